@@ -39,6 +39,7 @@ LAYERS = (
     ("checker/interpreted", "checker/symbolic"),
     ("checker/compiled",),
     ("checker/runs", "checker/catalog"),
+    ("checker/commands/interrupts",),
     ("checker/commands/output", "checker/commands/target_options", "checker/commands/workers_option"),
     ("checker/conformance",),
     ("checker/report", "checker/settings", "checker/seeded_bugs"),

@@ -11,29 +11,39 @@ import signal
 from collections.abc import Callable, Iterable, Iterator, Sequence
 from contextlib import suppress
 from dataclasses import dataclass, field
-from importlib.resources import files
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
-from ... import specs
 from ...model.diagnostics import InputError, InternalError, MemoryExhausted, SpecError, TraceError
 from ...model.files import is_folder
+from ..commands.interrupts import STOP_REQUESTS
 from .follow import follow
-from .logs.live import live_logs, live_traces
+from .logs.live import live_run
 from .logs.runs import read_run, runs
 from .logs.table import Log
-from .mapping import mapping_beside, read_mapping
+from .mapping import Mapping, mapping_beside, read_mapping
 from .mutation import mutation_score
-from .reports.text import error_object, result_object, text_report
-from .trace import read_trace
-from .validation import EXIT_CODES, MAX_STEPS, Result, Validator, Verdict, find_module, load_validator, names_protocol
+from .reports.text import error_object, printable, result_object, text_report
+from .validation import (
+    EXIT_CODES,
+    HINT_SECONDS,
+    MAX_STEPS,
+    SPECS,
+    Result,
+    Validator,
+    Verdict,
+    find_module,
+    load_validator,
+    names_protocol,
+)
 
 if TYPE_CHECKING:
     from concurrent.futures import Future, ProcessPoolExecutor
     from multiprocessing.connection import Connection
     from multiprocessing.process import BaseProcess
 
-SPECS = Path(str(files(specs)))
+STOP_SECONDS = 5.0
+"""How long an interrupted `--follow` waits for the summaries of its processes."""
 TRACE_EXTENSIONS = (".ndjson", ".jsonl", ".ndjson.gz", ".jsonl.gz")
 """File extensions that identify the traces in a folder."""
 
@@ -75,12 +85,17 @@ class Judge:
     covering: bool = False
     mutations: int = 0
     """Number of mutants (slightly altered copies) to make of each conforming trace, to test that they are refused."""
+    hint_seconds: float = HINT_SECONDS
+    _mapping: Mapping | None = None
     _validators: dict[Path, Validator] = field(default_factory=dict)
     _errors: dict[Path, SpecError] = field(default_factory=dict)
 
-    def __call__(self, path: Path) -> Judgement:
-        """Validate a trace file. An error in the file or the specification is returned as a judgement, not raised."""
-        return self._guarded(path, self._judged)
+    def __call__(self, path: Path, announce: Callable[[str], None] | None = None) -> Judgement:
+        """Validate a trace file. An error in the file or the specification is returned as a judgement, not raised.
+
+        If the trace is refused, `announce` receives the start of the report before the diagnosis is computed.
+        """
+        return self._guarded(path, lambda path: self._judged(path, announce))
 
     def follow(self, path: Path) -> Judgement:
         """Validate a trace that is still being written, until it ends or an event decides the verdict."""
@@ -89,15 +104,20 @@ class Judge:
     def log(self) -> Log | None:
         """Return the `[log]` settings of the mapping file, or None if the traces are in Comitia's own format."""
         with suppress(SpecError):
+            return self._read_mapping().log
+        return None  # `_guarded` reports the error, once for each trace
+
+    def _read_mapping(self) -> Mapping:
+        """Return the mapping, as far as it is known before a trace names its module. Raises SpecError."""
+        if self._mapping is None:
             module = None if names_protocol(self.target, SPECS) else find_module(self.target, "", SPECS)
-            mapping = self.mapping or (mapping_beside(module) if module is not None else None)
-            return None if mapping is None else read_mapping(mapping).log
-        # The mapping file or the module could not be loaded. That error is reported later, once for each trace.
-        return None
+            path = self.mapping or (mapping_beside(module) if module is not None else None)
+            self._mapping = Mapping() if path is None else read_mapping(path)
+        return self._mapping
 
     def _guarded(self, path: Path, judged: Callable[[Path], Judgement]) -> Judgement:
         try:
-            if is_folder(path) and self.log() is None:
+            if self._read_mapping().log is None and is_folder(path):
                 raise InputError(
                     f"there are no traces in the folder {path}",
                     expected=f"files ending in {', '.join(TRACE_EXTENSIONS)}",
@@ -112,14 +132,16 @@ class Judge:
         except Exception as error:
             return _failure(str(path), InternalError(error))
 
-    def _judged(self, path: Path) -> Judgement:
-        if self.log() is None:
-            trace = read_trace(path)
+    def _judged(self, path: Path, announce: Callable[[str], None] | None) -> Judgement:
+        log = self.log()
+        if log is None or log.format == "trace":
+            trace = read_run(path, self._read_mapping(), "")
             validator = self._validator(trace.header.spec)
         else:
             validator = self._validator("")
-            trace = read_run(path, validator.mapping, validator.module.name)
-        result = validator.validate(trace, covering=self.covering)
+            trace = validator.read(path)
+        early = None if announce is None else lambda result: announce(text_report(result))
+        result = validator.validate(trace, covering=self.covering, announce=early)
         judgement = self._judgement(path, result)
         if self.mutations and result.verdict is Verdict.CONFORMS:
             judgement.data["mutations"] = mutation_score(validator, trace, self.mutations)
@@ -128,9 +150,10 @@ class Judge:
     def _followed(self, path: Path) -> Judgement:
         log = self.log()
         if log is None or log.format == "trace":
-            return self._judgement(path, follow(lambda trace: self._validator(trace.header.spec), live_traces(path)))
+            traces = live_run(path, self._read_mapping())
+            return self._judgement(path, follow(lambda trace: self._validator(trace.header.spec), traces))
         validator = self._validator("")
-        traces = live_logs(path, validator.mapping, validator.module.name)
+        traces = live_run(path, validator.mapping, validator.module.name, validator.actions())
         return self._judgement(path, follow(lambda _: validator, traces))
 
     def _judgement(self, path: Path, result: Result) -> Judgement:
@@ -139,8 +162,10 @@ class Judge:
         if self.is_strict and verdict is Verdict.CONFORMS and result.gaps:
             verdict, exit_code = Verdict.UNCHECKED, EXIT_CODES[Verdict.UNCHECKED]
             data |= {"verdict": str(verdict), "exit_code": exit_code}
-            text = f"{path}: {verdict}: {'; '.join(result.gaps)}"
+            text = printable(f"{path}: {verdict}: {'; '.join(result.gaps)}")
             warnings = tuple(text for text in warnings if text not in result.gaps)
+        if result.is_interrupted:
+            exit_code = data["exit_code"] = STOP_REQUESTS.exit_code or 128 + signal.SIGINT
         event = result.refused if verdict is not Verdict.CONFORMS else None
         place = (str(path), result.trace.place().line) if event is None else (event.source.name, event.line)
         return Judgement(str(path), verdict, exit_code, text, warnings, data, place, result.seconds, result.coverage)
@@ -157,6 +182,7 @@ class Judge:
         if module not in self._validators:
             try:
                 self._validators[module] = load_validator(module, self.mapping, self.max_steps, self.library)
+                self._validators[module].hint_seconds = self.hint_seconds
             except SpecError as error:
                 self._errors[module] = error
                 raise
@@ -166,7 +192,13 @@ class Judge:
 def _failure(name: str, error: SpecError) -> Judgement:
     """Return the judgement for a trace that could not be replayed because of `error`."""
     verdict = Verdict.MALFORMED if isinstance(error, TraceError) else Verdict.ERROR
-    text = str(error) if error.span else f"{name}: {error}"
+    if isinstance(error, TraceError):  # its parts may quote a log
+        error.message = printable(error.message)
+        error.expected, error.got, error.hint = (
+            part and printable(part) for part in (error.expected, error.got, error.hint)
+        )
+    text = str(error) if error.span else f"{printable(name)}: {error}"
+    text = "\n".join(map(printable, text.split("\n")))
     place = (error.span.source.name, error.span.line) if error.span else (name, 1)
     data = error_object(name, error, verdict)
     return Judgement(name, verdict, error.exit_code, text, (), data, place)
@@ -224,13 +256,13 @@ def _judged(path: Path) -> Judgement:
     return _judge(path)
 
 
-def judgements(judge: Judge, paths: Sequence[Path], workers: int = 1) -> Iterator[Judgement]:
-    """Yield a judgement for each trace, in the order of `paths`. With several workers, traces are validated in
-    parallel.
-    """
+def judgements(
+    judge: Judge, paths: Sequence[Path], workers: int = 1, announce: Callable[[str], None] | None = None
+) -> Iterator[Judgement]:
+    """Yield a judgement for each trace, in the order of `paths`. `announce` is called only if there is one worker."""
     workers = min(workers, len(paths))
     if workers < 2:
-        yield from map(judge, paths)
+        yield from (judge(path, announce) for path in paths)
         return
     pool = _pool(judge, workers)
     try:
@@ -250,7 +282,9 @@ def _pool(judge: Judge, workers: int) -> ProcessPoolExecutor:
 
 
 def _follow(judge: Judge, path: Path, answer: Connection) -> None:
-    signal.signal(signal.SIGINT, signal.SIG_DFL)
+    # Ctrl-C reaches the whole process group. Ignore it, and wait for the parent's one request to stop.
+    signal.signal(signal.SIGINT, signal.SIG_IGN)
+    signal.signal(signal.SIGTERM, signal.default_int_handler)
     answer.send(judge.follow(path))
 
 
@@ -262,7 +296,7 @@ def followed(judge: Judge, paths: Sequence[Path]) -> Iterator[Judgement]:
     if len(paths) == 1:
         yield judge.follow(paths[0])
         return
-    from multiprocessing import connection, get_context
+    from multiprocessing import get_context
 
     context = get_context("spawn")
     waiting: dict[Any, Path] = {}
@@ -275,17 +309,29 @@ def followed(judge: Judge, paths: Sequence[Path]) -> Iterator[Judgement]:
             sender.close()
             processes.append(process)
             waiting[receiver] = path
-        while waiting:
-            ready = connection.wait(waiting)
-            for receiver in [one for one in waiting if one in ready]:
-                path = waiting.pop(receiver)
-                try:
-                    yield receiver.recv()
-                except EOFError:
-                    yield _killed(path)
+        try:
+            yield from _received(waiting, None)
+        except KeyboardInterrupt:
+            for process in processes:
+                process.terminate()
+            yield from _received(waiting, STOP_SECONDS)
+            raise
     finally:
         for process in processes:
-            process.terminate()
+            process.kill()
+
+
+def _received(waiting: dict[Any, Path], timeout: float | None) -> Iterator[Judgement]:
+    """Yield the judgement from each pipe in `waiting` as it arrives, until none arrives for `timeout` seconds."""
+    from multiprocessing import connection
+
+    while waiting and (ready := connection.wait(waiting, timeout)):
+        for receiver in [one for one in waiting if one in ready]:
+            path = waiting.pop(receiver)
+            try:
+                yield receiver.recv()
+            except EOFError:
+                yield _killed(path)
 
 
 def _killed(path: Path) -> Judgement:

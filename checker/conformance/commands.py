@@ -10,6 +10,8 @@ from typing import Any
 
 import click
 
+from ...model.diagnostics import SpecError
+from ..commands import interrupts
 from ..commands.output import STANDARD_OUTPUT, require_output, write_json, write_output
 from ..commands.target_options import library_option
 from ..commands.workers_option import workers_option_with
@@ -19,7 +21,7 @@ from .logs.files import STANDARD_INPUT
 from .replay.coverage import coverage_object, merged, percentage
 from .reports.github import workflow_commands
 from .reports.summary import Summary
-from .validation import MAX_STEPS
+from .validation import HINT_SECONDS, MAX_STEPS
 
 MOST_SEVERE_FIRST = (1, 2)
 INCONCLUSIVE = 3
@@ -37,7 +39,7 @@ INCONCLUSIVE = 3
 )
 @library_option
 @click.option(
-    "--strict", is_flag=True, help="Refuse traces in which an event checks nothing, or no event observes a variable."
+    "--strict", is_flag=True, help="Refuse traces that leave a variable, an argument or a suspicious line unchecked."
 )
 @click.option(
     "--json", "json_file", metavar="FILE|-", help="Write the results as JSON to FILE. With `-`, print only that."
@@ -73,6 +75,14 @@ INCONCLUSIVE = 3
     metavar="N",
     help="Maximum number of search steps for a trace. Beyond it the verdict is `inconclusive`.",
 )
+@click.option(
+    "--hint-seconds",
+    type=click.FloatRange(min=0),
+    default=HINT_SECONDS,
+    show_default=True,
+    metavar="S",
+    help="CPU time for finding hints about a refused trace. 0 turns them off.",
+)
 @click.pass_context
 def validate(
     ctx: click.Context,
@@ -90,6 +100,7 @@ def validate(
     follow: bool,
     workers: int,
     max_steps: int,
+    hint_seconds: float,
 ) -> None:
     """Replay recorded runs against a specification.
 
@@ -101,7 +112,7 @@ def validate(
     for file in (json_file, junit_file, coverage_file):
         require_output(file, [*traces, *filter(None, [mapping])])
     is_covering = coverage_file is not None or min_coverage is not None
-    judge = Judge(target, mapping, library, max_steps, strict, is_covering, mutations)
+    judge = Judge(target, mapping, library, max_steps, strict, is_covering, mutations, hint_seconds)
     if follow and (is_covering or mutations):
         raise click.UsageError("--follow cannot be combined with --coverage, --min-coverage or --mutations")
     if follow and len(traces) > 1 and STANDARD_INPUT in traces:
@@ -110,30 +121,44 @@ def validate(
     summary = Summary(len(paths), is_quiet=json_file == STANDARD_OUTPUT)
     found: list[Judgement] = []
     coverage: dict[str, Any] = {}
+    codes: list[int] = []
     try:
-        for judgement in followed(judge, paths) if follow else judgements(judge, paths, workers):
+        for judgement in followed(judge, paths) if follow else judgements(judge, paths, workers, summary.announce):
             found.append(replace(judgement, coverage={}))
             coverage = merged([coverage, judgement.coverage])
             summary.add(judgement)
         summary.finish(coverage)
+    except KeyboardInterrupt as interrupt:
+        codes.append(interrupts.exit_code_of(interrupt))
+        summary.finish(coverage)
+        raise
+    except BaseException:
+        codes.append(SpecError.exit_code)
+        raise
     finally:
-        code = exit_code_of([judgement.exit_code for judgement in found])
-        if json_file is not None:
-            write_json(json_file, {"exit_code": code, "traces": [judgement.data for judgement in found]})
-        if junit_file is not None:
-            from .reports.junit import junit_report
-
-            write_output(junit_file, [junit_report(found)])
-        if github or (github is None and os.environ.get("GITHUB_ACTIONS")):
-            sys.stdout.flush()
-            for command in workflow_commands(found):
-                click.echo(command, err=True)
+        code = exit_code_of([*codes, *(judgement.exit_code for judgement in found)])
+        _write_reports(found, code, json_file, junit_file, github)
     if is_covering:
         if coverage_file is not None:
             write_json(coverage_file, coverage_object(coverage))
         if is_too_low(percentage(coverage), min_coverage):
             code = exit_code_of([code, BELOW_MINIMUM])
     ctx.exit(code)
+
+
+def _write_reports(
+    found: list[Judgement], code: int, json_file: str | None, junit_file: str | None, github: bool | None
+) -> None:
+    if json_file is not None:
+        write_json(json_file, {"exit_code": code, "traces": [judgement.data for judgement in found]})
+    if junit_file is not None:
+        from .reports.junit import junit_report
+
+        write_output(junit_file, [junit_report(found)])
+    if github or (github is None and os.environ.get("GITHUB_ACTIONS")):
+        sys.stdout.flush()
+        for command in workflow_commands(found):
+            click.echo(command, err=True)
 
 
 def exit_code_of(codes: list[int]) -> int:

@@ -8,17 +8,17 @@ from __future__ import annotations
 
 import time
 from collections.abc import Callable, Iterable
+from contextlib import suppress
 from dataclasses import dataclass, field, replace
 
-from ...model.diagnostics import TraceError
+from ...model.diagnostics import InputError, SpecError, TraceError
 from ..interpreted.failures import prepared_interpreter
 from ..interpreted.program import State
 from .binding.events import Binder, BoundEvent
-from .mapping import MappingError
-from .replay.invariants import Invariants
-from .replay.search import MAX_FRONTIER, BudgetsLeft, Search, StepLimitReached, Taken, Violation
-from .trace import Event, Trace
-from .validation import Result, Validator, Verdict, refuse_vacuous, trace_warnings
+from .binding.initial_state import start_mid_run
+from .replay.search import MAX_FRONTIER, BudgetsLeft, Search, StepLimitReached
+from .trace import Trace
+from .validation import Result, Validator, Verdict, absent_events, evaluation_warning, run_result, search_result
 
 
 @dataclass(slots=True)
@@ -29,147 +29,107 @@ class Follower:
     events: int = 0
     """Number of events matched so far."""
     _binder: Binder | None = None
-    _invariants: Invariants | None = None
     _frontier: dict[tuple[State, BudgetsLeft], None] = field(default_factory=dict)
-    _last: Event | None = None
-    _checks: bool = False
-    """True once some event has checked something, by observing a value or requiring a particular action."""
-    _idle: BoundEvent | None = None
-    """The first event that would match any step, because it observes no value and requires no particular action."""
+    _absent: list[str] = field(default_factory=list)
+    _error: SpecError | None = None
+    """The first evaluation error. It becomes the verdict if no behaviour matches the run."""
 
     def take(self, trace: Trace) -> Result | None:
         """Replay the next batch of events. Return a result if they decide the verdict, else None. Raises TraceError."""
-        trace = self.validator.prepared(trace, is_beginning=self._last is None)
+        validator = self.validator
+        trace = validator.prepared(trace, is_beginning=self._binder is None)
         with prepared_interpreter():
-            binder = self._binder_of(trace)
-            for index, event in enumerate(binder.events()):
-                self._note(event)
-                self._check_order(event.event)
-                result = self._step(event, binder, replace(trace, events=trace.events[index : index + 1]))
+            if self._binder is None:
+                self._binder = Binder(validator.subject_for(trace), trace)
+                self._absent = list(validator.mapping.events)
+            binder = self._binder
+            binder.trace = trace
+            absent = absent_events(validator.mapping, trace)
+            self._absent = [name for name in self._absent if name in absent]
+            for event in binder.events():
+                result = self._step(event, binder)
                 if result is not None:
-                    return result
+                    return run_result(replace(result, earlier=self.events), binder.subject, [], [])
                 self.events += 1
         return None
 
-    def finished(self, seconds: float) -> Result:
-        """Return the result at the end of the run. Raises TraceError if no event checked anything."""
+    def finished(self, seconds: float, *, is_interrupted: bool = False) -> Result:
+        """Return the result for the events matched so far. Raises TraceError if none of them checked anything."""
         assert self._binder is not None
-        trace = self._binder.trace
-        if not self._checks and self._idle is not None:
-            refuse_vacuous(trace, [self._idle])
-        warnings = list(trace_warnings(self._binder, []))
-        if self._idle is not None:
-            warnings.append((f"some events check nothing, the first in line {self._idle.event.line}", True))
-        return Result(
-            Verdict.CONFORMS,
-            replace(trace, events=[]),
+        binder = self._binder
+        result = Result(
+            Verdict.INCONCLUSIVE if is_interrupted else Verdict.CONFORMS,
+            replace(binder.trace, events=[]),
             0,
             seconds=seconds,
-            warnings=tuple(text for text, _ in warnings),
-            gaps=tuple(text for text, is_gap in warnings if is_gap),
+            warnings=() if self._error is None else (evaluation_warning(self._error),),
             earlier=self.events,
+            is_interrupted=is_interrupted,
         )
+        return run_result(result, binder.subject, binder.finish(), self._absent)
 
-    def _note(self, event: BoundEvent) -> None:
-        if event.checks_nothing:
-            self._idle = self._idle or event
-        else:
-            self._checks = True
-
-    def _binder_of(self, trace: Trace) -> Binder:
-        if self._binder is None:
-            mapping = self.validator.mapping
-            if mapping.begins_anywhere:
-                raise MappingError(
-                    "--follow needs a trace that starts at the beginning of its run", mapping.place("init")
-                )
-            subject = self.validator.subject_for(trace)
-            self._binder = Binder(subject, trace)
-            self._invariants = Invariants(subject)
-            search = Search(subject, [], self._binder.silent(), self.validator.max_steps)
-            self._frontier = {(state, search.budgets): None for state in subject.initial_states()}
-        self._binder.trace = trace
-        return self._binder
-
-    def _check_order(self, event: Event) -> None:
-        last, self._last = self._last, event
-        if last is not None and event.seq != last.seq + 1:
-            is_gap = event.seq > last.seq
-            raise TraceError(
-                "events are missing before this one" if is_gap else "events are out of order",
-                event.place(("seq",)),
-                expected=f"seq {last.seq + 1}",
-                got=str(event.seq),
-            )
-
-    def _step(self, event: BoundEvent, binder: Binder, trace: Trace) -> Result | None:
+    def _step(self, event: BoundEvent, binder: Binder) -> Result | None:
         """Advance every possible current state by one event. Return a result only if validation ends here."""
+        subject, validator = binder.subject, self.validator
+        if not self.events and validator.mapping.begins_anywhere:
+            (event,) = start_mid_run(subject, [event])
+        invariants = validator.invariants_of(subject)
+        search = Search(subject, [event], binder.silent(), validator.max_steps, invariants=invariants)
         if not self.events:
-            violations = {state: self._violation(state, 0) for state, _ in self._frontier}
-            self._frontier = {key: None for key in self._frontier if violations[key[0]] is None}
-            if not self._frontier and violations:
-                violation = next(iter(violations.values()))
-                return Result(Verdict.DOES_NOT_CONFORM, trace, 0, violation=violation)
-        before = [state for state, _ in self._frontier]
-        search = Search(binder.subject, [event], binder.silent(), self.validator.max_steps, initial=before)
+            self._frontier = {(one.state, one.left): None for one in search.beginnings()}
         successors: dict[tuple[State, BudgetsLeft], None] = {}
-        violation: Violation | None = None
+        verdict = Verdict.DOES_NOT_CONFORM
         try:
             for candidate in search.outcomes(self._frontier):
-                violated = self._violated(candidate.taken)
-                violation = violation or violated
-                if violated is None:
-                    successors[candidate.state, candidate.left] = None
+                successors[candidate.state, candidate.left] = None
                 if len(successors) > MAX_FRONTIER:
                     raise StepLimitReached
         except StepLimitReached:
-            return Result(Verdict.INCONCLUSIVE, trace, 0, evaluated=search.findings.evaluated, earlier=self.events)
+            verdict, successors = Verdict.INCONCLUSIVE, {}
+        self._error = self._error or search.findings.error
         if successors:
             self._frontier = successors
             return None
-        if violation is not None:
-            return Result(Verdict.DOES_NOT_CONFORM, trace, 1, violation=violation, earlier=self.events)
-        return self._refusal(trace, before)
+        return self._failure(search, replace(binder.trace, events=[event.event]), verdict)
 
-    def _refusal(self, trace: Trace, before: list[State]) -> Result:
-        """Return the "does not conform" result, with an explanation, for the event in `trace`.
-
-        `before` lists all states that the system may be in before the event. The event is possible in none of them.
-        """
-        result = replace(self.validator.validate(trace, initial=before), earlier=self.events, warnings=(), gaps=())
-        if result.verdict is Verdict.DOES_NOT_CONFORM:
+    def _failure(self, search: Search, trace: Trace, verdict: Verdict) -> Result:
+        """Return the result for a search that could not match the only event of `trace`."""
+        if self._error is not None:
+            return Result(Verdict.ERROR, trace, 0, error=self._error)
+        states = list(dict.fromkeys(state for state, _ in self._frontier))
+        search.findings.frontier = states
+        result = search_result(search, trace, verdict)
+        if result.violation is not None:
+            return replace(result, violation=replace(result.violation, events=result.violation.events + self.events))
+        if verdict is Verdict.INCONCLUSIVE:
             return result
-        # The event was refused as a part of the run, but accepted just now on its own. The two checks differ in one
-        # thing: the second starts with a fresh allowance of silent (unlogged) steps. So the run must have used up its
-        # total allowance.
-        spent = "the total budgets of silent steps are used up"
-        return Result(Verdict.DOES_NOT_CONFORM, trace, 0, warnings=(spent,), earlier=self.events)
-
-    def _violated(self, taken: Taken | None) -> Violation | None:
-        """Check the invariants in the state after each step of the linked list `taken`. Return a violation or None."""
-        while taken is not None:
-            violation = self._violation(taken.state, 1)
-            if violation is not None:
-                return violation
-            taken = taken.earlier
-        return None
-
-    def _violation(self, state: State, events: int) -> Violation | None:
-        assert self._invariants is not None
-        name = self._invariants.false_in(state)
-        variables = self._invariants.subject.variables
-        return None if name is None else Violation(name, events, dict(zip(variables, state, strict=True)))
+        # Search again with full budgets of silent steps, to get a diagnosis.
+        again = Search(search.subject, search.events, search.silent, search.max_steps, initial=states)
+        with suppress(StepLimitReached, SpecError):
+            if again.run():
+                return replace(result, warnings=("the total budgets of silent steps are used up",))
+        return replace(result, causes=self.validator.diagnose(again, 0))
 
 
 def follow(validator_of: Callable[[Trace], Validator], traces: Iterable[Trace]) -> Result:
-    """Validate a run that arrives in batches of events, stopping at the first event that decides the verdict."""
+    """Validate a run that arrives in batches of events, stopping at the first event that decides the verdict.
+
+    If the user interrupts it, the result says how many events matched until then.
+    """
     started = time.perf_counter()
     follower: Follower | None = None
-    for trace in traces:
-        follower = follower or Follower(validator_of(trace))
-        result = follower.take(trace)
-        if result is not None:
-            return result
+    try:
+        for trace in traces:
+            if follower is None and not trace.events:
+                continue
+            follower = follower or Follower(validator_of(trace))
+            result = follower.take(trace)
+            if result is not None:
+                return result
+    except KeyboardInterrupt:
+        if follower is None or not follower.events:
+            raise InputError("interrupted before the first event") from None
+        return follower.finished(time.perf_counter() - started, is_interrupted=True)
     if follower is None:
         raise TraceError("the trace has no events")
     return follower.finished(time.perf_counter() - started)

@@ -12,6 +12,7 @@ import tomllib
 from collections.abc import Iterable
 from collections.abc import Mapping as MappingType
 from dataclasses import dataclass, field
+from functools import cached_property
 from pathlib import Path
 from typing import Any
 
@@ -24,9 +25,16 @@ SUFFIX = ".trace.toml"
 NODE = "$node"
 OPEN = "*"
 OPTIONAL = "?"
+NULL = "null"
+"""The key under which `values` and `values_of` give a meaning to JSON's `null`."""
 OBSERVED = "observed"
 """Value of `init` that lets a trace begin in the middle of a run."""
 EVENT_FORMS = ("action", "sequence", "any", "stutter")
+PLACEHOLDER = re.compile(r"\$(node\b|\w+(?:\.\w+)*)")
+"""Matches `$node`, or a field of the event, in an observed path such as `store[$key]`."""
+STRING = re.compile(r'"(?:[^"\\]|\\.)*"')
+FREE_NAME = re.compile(r"(?<![\w.!\\])[A-Za-z_]\w*\b(?!\s*\|->)")
+"""Matches an identifier in an expression, except for the name of a record field."""
 
 
 class MappingError(TraceError):
@@ -35,7 +43,7 @@ class MappingError(TraceError):
     kind = "mapping"
 
 
-@dataclass(frozen=True, slots=True)
+@dataclass(frozen=True)
 class Member:
     """One step of the specification in the mapping's rule for an event. A rule may list several steps.
 
@@ -47,6 +55,13 @@ class Member:
     is_optional: bool = False
     condition: str | None = None
     """The `where` condition: a TLA+ predicate over the action's parameters and the event's fields."""
+    from_spec: frozenset[str] = frozenset()
+    """The names in `condition` that always belong to the specification, even if an event has such a field."""
+
+    @cached_property
+    def names(self) -> tuple[str, ...]:
+        """Return the identifiers in `condition` that may be parameters or fields of the event, sorted."""
+        return tuple(sorted(set(FREE_NAME.findall(STRING.sub("", self.condition or ""))) - self.from_spec))
 
 
 Alternative = tuple[Member, ...]
@@ -66,6 +81,19 @@ class Rule:
     """Path into the state after the event → the event field that holds its value."""
     before: MappingType[str, str] = field(default_factory=dict)
     """Path into the state before the event → the event field that holds its value."""
+
+    @property
+    def members(self) -> list[Member]:
+        return [member for alternative in self.alternatives for member in alternative]
+
+    @property
+    def fields(self) -> set[str]:
+        """Return the event fields that the rule names in `args`, `observe` and `before`."""
+        observed = [*self.observe.items(), *self.before.items()]
+        found = {origin for member in self.members for origin in member.args.values()}
+        found |= {name for _, name in observed}
+        found |= {name for path, _ in observed for name in PLACEHOLDER.findall(path) if f"${name}" != NODE}
+        return found - {NODE, OPEN}
 
 
 @dataclass(frozen=True, slots=True)
@@ -103,6 +131,7 @@ class Mapping:
     """Settings for reading logs. None if the traces are in Comitia's own format."""
     constants_from: str | None = None
     """Path of a `.cfg` file that supplies the constants missing from both the trace and the mapping."""
+    properties: tuple[str, ...] = ()
 
     history: dict[str, Any] = field(default_factory=dict)
     """The `[history]` table, which only `comitia linearize` reads."""
@@ -188,6 +217,7 @@ class _Reader:
             next=self._text(data.get("next", "Next"), "next"),
             specification=self._text(data["specification"], "specification") if "specification" in data else None,
             invariants=tuple(self._texts(data.get("invariants", []), "invariants")),
+            properties=tuple(self._texts(data.get("properties", []), "properties")),
             unobserved=tuple(self._texts(data.get("unobserved", []), "unobserved")),
             node_is=self._node_is(data["node_is"]) if "node_is" in data else None,
             constants=self._table(data, "constants"),
@@ -250,7 +280,9 @@ class _Reader:
         if not isinstance(form, dict):
             raise self._error(event, f"a step of the event `{event}` is malformed", "the name of an action, or a table")
         self._only(
-            form, ["action", "args", "where", *(["optional"] if may_skip else [])], f"a step of the event `{event}`"
+            form,
+            ["action", "args", "where", "from_spec", *(["optional"] if may_skip else [])],
+            f"a step of the event `{event}`",
         )
         if "action" not in form:
             raise self._error(event, f"a step of the event `{event}` has no action", 'action = "…"')
@@ -259,7 +291,8 @@ class _Reader:
         if not isinstance(is_optional, bool):
             raise self._error(event, f"a step of the event `{event}` is malformed", "optional = true")
         condition = self._text(form["where"], event) if "where" in form else None
-        return Member(self._text(form["action"], event), args, is_optional, condition)
+        from_spec = frozenset(self._texts(form.get("from_spec", []), "from_spec"))
+        return Member(self._text(form["action"], event), args, is_optional, condition, from_spec)
 
     def _node_is(self, form: object) -> tuple[str, ...]:
         return tuple(self._texts(form if isinstance(form, list) else [form], "node_is"))

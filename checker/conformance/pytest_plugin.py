@@ -176,7 +176,7 @@ def comitia_trace(request: pytest.FixtureRequest) -> Judgement:
 
 @dataclass
 class Run:
-    """The trace that a test records. It is validated after the test body passes.
+    """The trace that a test records. It is validated if the test passes, once its fixtures have ended.
 
     The system under test must write its trace to `path`.
     """
@@ -184,29 +184,111 @@ class Run:
     path: Path
 
 
+@dataclass
+class _Recorded:
+    """The run of one test, with the judgement on the latest version of its file."""
+
+    item: pytest.Item
+    path: Path
+    has_passed: bool = False
+    """True once the test's body has passed, so that the run decides the outcome."""
+    _version: tuple[int, int] | None = None
+    _judgement: Judgement | None = None
+    _kept: Path | None = None
+
+    @property
+    def judge(self) -> Judge:
+        item = self.item
+        return _judge(item.config, _settings(item.config, item.get_closest_marker(MARKER), item.path.parent))
+
+    def judged(self) -> Judgement:
+        """Validate the file unless it is unchanged, or pytest has removed it since the last call."""
+        status = self.path.stat() if self.path.exists() else None
+        version = None if status is None else (status.st_size, status.st_mtime_ns)
+        if self._judgement is None or version not in (None, self._version):
+            self._judgement, self._version, self._kept = self.judge(self.path), version, None
+        return self._judgement
+
+    def keep(self) -> None:
+        """Save a copy of the run if it fails."""
+        if self.judged().exit_code and self._kept is None:
+            self._kept = _save_run(self.item, self.path)
+
+    def require(self) -> None:
+        self.keep()
+        _require(self.judged(), "", f"The run is kept in {self._kept}")
+
+
+RECORDED = pytest.StashKey[_Recorded]()
+DECIDED_LATER = "comitia_decides"
+"""A report attribute that marks the two phases of a test whose outcome is known only after its teardown."""
+
+
 @pytest.fixture
-def comitia_run(request: pytest.FixtureRequest, tmp_path: Path) -> Run:
+def comitia_run(request: pytest.FixtureRequest, tmp_path: Path) -> Iterator[Run]:
     """Provide a file for the test's trace, and fail the test if that trace does not conform."""
-    return Run(tmp_path / "run.ndjson")
+    recorded = request.node.stash[RECORDED] = _Recorded(request.node, tmp_path / "run.ndjson")
+    yield Run(recorded.path)
+    if recorded.has_passed:
+        recorded.keep()  # pytest may remove tmp_path next
 
 
 @pytest.hookimpl(wrapper=True)
-def pytest_pyfunc_call(pyfuncitem: pytest.Function) -> Generator[None, object, object]:
-    """Validate the recorded trace right after the test body, so that pytest reports a failure, not a teardown error."""
-    outcome = yield
-    run = pyfuncitem.funcargs.get("comitia_run")
-    if isinstance(run, Run):
-        settings = _settings(pyfuncitem.config, pyfuncitem.get_closest_marker(MARKER), pyfuncitem.path.parent)
-        judgement = _judge(pyfuncitem.config, settings)(run.path)
-        if judgement.exit_code:
-            _require(judgement, "", f"The run is kept in {_save_run(pyfuncitem, run.path)}")
-    return outcome
+def pytest_runtest_call(item: pytest.Item) -> Generator[None, None, None]:
+    """Fail a test at once if no further event can make its run conform, so that `xfail` and JUnit see a failure."""
+    yield
+    recorded = item.stash.get(RECORDED, None)
+    if recorded is not None:
+        from .validation import Verdict
+
+        log = recorded.judge.log()
+        if (log is None or log.is_in_line_order) and recorded.judged().verdict is Verdict.DOES_NOT_CONFORM:
+            recorded.require()
+
+
+@pytest.hookimpl(wrapper=True)
+def pytest_runtest_teardown(item: pytest.Item) -> Generator[None, None, None]:
+    """Validate the run after all fixtures have ended, because they may flush or write its last events."""
+    yield
+    recorded = item.stash.get(RECORDED, None)
+    if recorded is not None and recorded.has_passed:
+        recorded.require()
+
+
+@pytest.hookimpl(wrapper=True, tryfirst=True)
+def pytest_runtest_makereport(
+    item: pytest.Item, call: pytest.CallInfo[None]
+) -> Generator[None, pytest.TestReport, pytest.TestReport]:
+    report = yield
+    recorded = item.stash.get(RECORDED, None)
+    if recorded is None:
+        return report
+    if report.when == "call":
+        recorded.has_passed = report.passed
+    if recorded.has_passed:
+        is_other_error = call.excinfo is not None and not call.excinfo.errisinstance(DoesNotConform)
+        setattr(report, DECIDED_LATER, not is_other_error)
+    if report.failed and call.excinfo is not None and call.excinfo.errisinstance(DoesNotConform):
+        report.longrepr = str(call.excinfo.value)
+    if report.when == "teardown":
+        del item.stash[RECORDED]
+    return report
+
+
+@pytest.hookimpl(tryfirst=True)
+def pytest_report_teststatus(report: pytest.CollectReport | pytest.TestReport) -> tuple[str, str, str] | None:
+    """Count a test that records a run once: as passed or failed, after its teardown."""
+    if not getattr(report, DECIDED_LATER, False) or report.skipped:
+        return None
+    if report.when == "call":
+        return "", "", ""
+    return ("passed", ".", "PASSED") if report.passed else ("failed", "F", "FAILED")
 
 
 def _save_run(item: pytest.Item, run: Path) -> Path:
     """Copy a failing trace to a file named after its test, and return the path of the copy."""
     named = item.config.getoption("comitia_keep")
-    cache = item.config.cache
+    cache = getattr(item.config, "cache", None)  # absent with `-p no:cacheprovider`
     if named is None and cache is None:
         return run
     folder = Path(named) if named is not None else cache.mkdir(CACHE_FOLDER)  # pyright: ignore[reportOptionalMemberAccess]

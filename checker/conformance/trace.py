@@ -6,23 +6,26 @@ Values remain JSON data here. The `binding` module interprets them for a specifi
 from __future__ import annotations
 
 import json
-from contextlib import suppress
+import re
 from dataclasses import dataclass, field
 from functools import cache
 from importlib.resources import files
-from itertools import pairwise
 from pathlib import Path as FilePath
 from typing import Any, NoReturn
 
 from ...model.diagnostics import TraceError, did_you_mean
 from ...model.source import Source, Span
 from .logs.files import Recording, cut_line, read_recording
-from .logs.json_lines import JsonLines
+from .logs.ignored import NO_EVENT, line_place
+from .logs.json_lines import JsonLines, check_characters
 from .logs.json_places import Path, element_range
 
 SCHEMA = "trace-schema.json"
 TYPES: dict[str, type] = {"object": dict, "array": list, "string": str, "integer": int}
 ARTICLES = {"object": "an object", "array": "an array", "string": "a string", "integer": "an integer"}
+TRACE_KEY = re.compile(r'"seq"\s*:.*"(action|obs|pre)"|"(action|obs|pre)"\s*:.*"seq"|"kind"\s*:\s*"(header|end)"')
+"""Recognises a line of a trace among other output."""
+EVENT_PART = re.compile(r'"(seq|action|args|obs|pre)"\s*:')
 UNORDERED = {"vc": "a vector clock", "t": "a time interval"}
 """Event keys that describe a partial order, such as a vector clock.
 
@@ -95,15 +98,14 @@ class Event:
             return place_in(self.source, self.line, path, key=key)
         if path[:1] == ("args",) and len(path) > 1:
             return self._place_of(str(path[1]), path[2:])
-        return Span(self.source, self.line, 1, self.line, max(1, len(self.source.line(self.line))))
+        return line_place(self.source, self.line)
 
     def _place_of(self, name: str, path: Path) -> Span:
         """Return the location of the element at `path` inside the log field `name`, or else that of the whole line."""
-        if self.root is not None:
-            for way in ((name,), tuple(int(key) if key.isdecimal() else key for key in name.split("."))):
-                with suppress(AssertionError, IndexError, ValueError):
-                    return place_in(self.source, self.line, (*self.root, *way, *path))
-        return self.place()
+        if self.root is None:
+            return self.place()
+        way = (name,) if name in self.fields else (int(key) if key.isdecimal() else key for key in name.split("."))
+        return place_in(self.source, self.line, (*self.root, *way, *path))
 
 
 @dataclass(frozen=True, slots=True)
@@ -116,9 +118,11 @@ class Trace:
     ignored: int = 0
     """Number of lines that are not events."""
     warnings: tuple[str, ...] = ()
-    """Warnings from reading the files, such as a truncated last line."""
+    """Warnings from reading the files, such as a truncated last line. `--strict` refuses all of them."""
     is_mapped: bool = False
     """True once the events' arguments and observations have been derived from their fields."""
+    ignored_names: dict[str, int] = field(default_factory=dict)
+    """The number of ignored lines for each event name."""
 
     def place(self, path: Path = (), *, key: bool = False) -> Span:
         """Return the location of the JSON element at `path` in the header, or of its key if `key` is true.
@@ -152,31 +156,97 @@ def parse_trace(source: Source) -> Trace:
 
 
 def _parse(recording: Recording) -> Trace:
-    reader = _Reader(recording.source)
-    lines = JsonLines(recording)
-    objects = list(lines)
-    if not objects:
-        raise TraceError("the trace is empty", expected="a header line, then one event per line")
-    header = reader.header(*objects[0])
-    count = header.events
-    if objects[-1][1].get("kind") == "end":
-        count = reader.end(*objects.pop())
-    events = [reader.event(number, data) for number, data in objects[1:]]
-    if not events:
-        raise TraceError(
-            "the trace has no events",
-            reader.place(header.line),
-            hint="an empty trace would conform to any specification",
-        )
-    reader.check_order(events)
-    if count is not None and count != len(events):
-        raise TraceError(
-            "the trace is not complete", events[-1].place(), expected=f"{count} events", got=str(len(events))
-        )
-    warnings = list(recording.warnings)
-    if lines.is_cut:
-        warnings.append(cut_line(recording))
-    return Trace(recording.source, header, events, lines.ignored, tuple(warnings))
+    reader = TraceReader()
+    trace = reader.read(recording)
+    reader.finish()
+    assert trace is not None
+    return trace
+
+
+class TraceReader:
+    """Reads a trace, whole or in batches."""
+
+    def __init__(self) -> None:
+        self._header: Header | None = None
+        self._header_source = Source("", "")
+        self._last: Event | None = None
+        self._events = 0
+        self._end: int | None = None
+        """The number of events that the end marker states."""
+        self._ignored = 0
+        self._warnings: list[str] = []
+        self._first_error: TraceError | None = None
+
+    @property
+    def is_complete(self) -> bool:
+        """Return True after the end marker, or after as many events as the header announces."""
+        announced = None if self._header is None else self._header.events
+        return self._end is not None or (announced is not None and self._events >= announced)
+
+    def read(self, recording: Recording) -> Trace | None:
+        """Parse the next lines. Return their events as a trace, or None before the header. Raises TraceError.
+
+        The trace's warnings and counts cover all lines read so far.
+        """
+        source = recording.source
+        parser, events = _Parser(source), []
+        self._warnings += recording.warnings
+        lines = JsonLines(recording, TRACE_KEY.search, self._skip, is_log=False)
+        for number, data in lines:
+            recording.check_encoding(number)
+            check_characters(source, number)
+            if self._header is None:
+                self._header, self._header_source = parser.header(number, data), source
+            elif self._end is not None:
+                raise TraceError("the trace continues after its end marker", parser.place(number))
+            elif data.get("kind") == "end":
+                self._end = parser.end(number, data)
+            else:
+                events.append(self._in_order(parser.event(number, data)))
+        self._first_error = self._first_error or lines.first_error
+        if lines.is_cut:
+            self._warnings.append(cut_line(recording))
+        if self._header is None:
+            return None
+        names = {NO_EVENT: self._ignored} if self._ignored else {}
+        warnings = tuple(self._warnings)
+        return Trace(self._header_source, self._header, events, self._ignored, warnings, ignored_names=names)
+
+    def finish(self) -> None:
+        """Raise TraceError unless the lines read make up a whole trace."""
+        header = self._header
+        if header is None:
+            raise self._first_error or TraceError(
+                "the trace is empty", expected="a header line, then one event per line"
+            )
+        if self._last is None:
+            raise TraceError(
+                "the trace has no events",
+                place_in(self._header_source, header.line),
+                hint="an empty trace would conform to any specification",
+            )
+        for count in (header.events, self._end):
+            if count not in (None, self._events):
+                place = self._last.place()
+                raise TraceError("the trace is not complete", place, expected=f"{count} events", got=str(self._events))
+
+    def _skip(self, number: int, text: str) -> None:
+        self._ignored += 1
+        if EVENT_PART.search(text):
+            self._warnings.append(f"line {number} looks like a part of an event, but was ignored")
+
+    def _in_order(self, event: Event) -> Event:
+        """Raise TraceError unless `event` has the next sequence number. A gap would leave part of the run unchecked."""
+        previous, self._last = self._last, event
+        self._events += 1
+        if previous is not None and event.seq != previous.seq + 1:
+            raise TraceError(
+                "events are missing before this one" if event.seq > previous.seq else "events are out of order",
+                event.place(("seq",)),
+                expected=f"seq {previous.seq + 1}, after {previous.seq} in line {previous.line}",
+                got=str(event.seq),
+            )
+        return event
 
 
 def check_beginning(trace: Trace) -> None:
@@ -199,7 +269,9 @@ def schema() -> dict[str, Any]:
     return json.loads((files(__package__) / SCHEMA).read_text(encoding="utf-8"))["$defs"]
 
 
-class _Reader:
+class _Parser:
+    """Converts the JSON object of one line to a header, an event or an end marker."""
+
     def __init__(self, source: Source) -> None:
         self.source = source
 
@@ -250,18 +322,6 @@ class _Reader:
             data.get("msg_id"),
             args,
         )
-
-    def check_order(self, events: list[Event]) -> None:
-        """Raise TraceError unless sequence numbers are consecutive. A gap would leave part of the run unchecked."""
-        for previous, event in pairwise(events):
-            if event.seq != previous.seq + 1:
-                is_gap = event.seq > previous.seq
-                raise TraceError(
-                    "events are missing before this one" if is_gap else "events are out of order",
-                    self.place(event.line, ("seq",)),
-                    expected=f"seq {previous.seq + 1}, after {previous.seq} in line {previous.line}",
-                    got=str(event.seq),
-                )
 
     def _check_shape(self, line: int, data: dict[str, Any], kind: str) -> None:
         definition = schema()[kind]

@@ -5,32 +5,40 @@ from __future__ import annotations
 import json
 import time
 from collections import Counter
-from collections.abc import Iterator, Sequence
-from dataclasses import dataclass, field
+from collections.abc import Callable, Sequence
+from dataclasses import dataclass, field, replace
 from enum import StrEnum
+from importlib.resources import files
 from pathlib import Path
 from typing import Any
 
-from ...model.diagnostics import InputError, SpecError, TraceError, did_you_mean
+from ... import specs
+from ...model.diagnostics import InputError, SpecError, did_you_mean
 from ...model.files import is_file
 from ...model.modules.loader import load_module
+from ...model.semantics.ir import Level
 from ...model.semantics.resolved import ResolvedModule
 from ...model.values import Domain, domain_of
 from ..interpreted.failures import prepared_interpreter
 from ..interpreted.program import State
-from .binding.events import Binder, BoundEvent
+from .binding.events import Binder
 from .binding.initial_state import start_mid_run
-from .binding.subject import Subject
+from .binding.subject import Checks, Subject
 from .diagnosis.causes import Causes, find_causes
-from .diagnosis.explanation import Explainer, Refusal
+from .diagnosis.explanation import Refusal
 from .logs.mapped import mapped
 from .logs.runs import read_run
 from .mapping import SUFFIX, Mapping, mapping_beside, read_mapping
 from .replay.coverage import Recorder
+from .replay.invariants import Invariants
 from .replay.search import Search, SilentStep, StepLimitReached, Violation
 from .trace import Event, Trace, check_beginning
 
 MAX_STEPS = 1_000_000
+HINT_SECONDS = 2.0
+"""Default CPU time for diagnosing a refused trace."""
+SPECS = Path(str(files(specs)))
+"""The folder of the bundled protocols."""
 
 
 class Verdict(StrEnum):
@@ -96,6 +104,11 @@ class Result:
     """With `--follow`, a run is validated in batches. This is the number of events in the batches before this one."""
     coverage: dict[str, Any] = field(default_factory=dict, repr=False)
     """Coverage data (see the `coverage` module). Empty unless it was requested and the trace conforms."""
+    checks: Checks = field(default_factory=Checks)
+    absent: tuple[str, ...] = ()
+    """The events of the mapping that the run does not contain."""
+    is_interrupted: bool = False
+    """True if the user stopped `--follow`. The verdict is then inconclusive."""
 
     @property
     def exit_code(self) -> int:
@@ -109,6 +122,8 @@ class Result:
     @property
     def refused(self) -> Event | None:
         """Return the event that no behaviour matches, or None if all events match."""
+        if self.violation is not None:
+            return self.violation.event
         index = self.explained if self.next_event is None else self.next_event
         return self.trace.events[index] if index < len(self.trace.events) else None
 
@@ -116,18 +131,33 @@ class Result:
 class Validator:
     """Replays traces against one specification. Consecutive traces with the same constants reuse the compiled code."""
 
-    def __init__(self, module: ResolvedModule, mapping: Mapping | None = None, max_steps: int = MAX_STEPS) -> None:
+    def __init__(
+        self,
+        module: ResolvedModule,
+        mapping: Mapping | None = None,
+        max_steps: int = MAX_STEPS,
+        hint_seconds: float = HINT_SECONDS,
+    ) -> None:
         self.module = module
         self.mapping = mapping or Mapping()
         self.max_steps = max_steps
+        self.hint_seconds = hint_seconds
         self._subject: Subject | None = None
+        self._invariants: Invariants | None = None
         self._recorder: Recorder | None = None
         self._constants = ""
         self._token: Domain | None = None
 
     def read(self, path: Path) -> Trace:
         """Read a trace file or log folder, as the trace mapping file specifies. Raises InputError or TraceError."""
-        return read_run(path, self.mapping, self.module.name)
+        return read_run(path, self.mapping, self.module.name, self.actions())
+
+    def actions(self) -> list[str]:
+        """Return the names of the module's actions, which a log must not contain unless the mapping lists them."""
+        if self.mapping.log is None:
+            return []
+        levels, definitions = self.module.levels, self.module.definitions
+        return [name for name in definitions if levels.definition_level(definitions[name]) == Level.ACTION]
 
     def prepared(self, trace: Trace, *, is_beginning: bool) -> Trace:
         """Derive the events' arguments and observations from their fields, as the trace mapping file specifies.
@@ -146,12 +176,13 @@ class Validator:
         explained: bool = True,
         hinted: bool = True,
         covering: bool = False,
+        announce: Callable[[Result], None] | None = None,
     ) -> Result:
         """Replay `trace` and return the result.
 
-        If the trace does not conform, the flag `explained` adds the reasons to the result. The flag `hinted` also adds
-        suggested fixes, which takes many times longer. The flag `covering` adds coverage data. `initial` gives the
-        start states for a trace that is only a part of a run.
+        If the trace does not conform, `explained` adds the reasons and `hinted` also adds suggested fixes. `announce`
+        receives the result before that diagnosis starts. `covering` adds coverage data. `initial` gives the start
+        states for a trace that is only a part of a run; invariants are then not checked.
 
         Raises:
             TraceError: the trace does not match the specification's names, or checks nothing.
@@ -164,47 +195,40 @@ class Validator:
             subject = self.subject_for(trace)
             binder = Binder(subject, trace)
             events = binder.events()
-            refuse_vacuous(trace, events)
+            warnings = binder.finish()
             if initial is None and self.mapping.begins_anywhere:
                 events = start_mid_run(subject, events)
             recorder = self._recorder_of(subject) if covering else None
-            observer = None if recorder is None else recorder.observe
-            search = Search(subject, events, binder.silent(), self.max_steps, initial=initial, observer=observer)
-            causes = Causes()
-            error: SpecError | None = None
-            try:
-                verdict = Verdict.CONFORMS if search.run() else Verdict.DOES_NOT_CONFORM
-            except StepLimitReached:
-                verdict = Verdict.INCONCLUSIVE
-            except SpecError as caught:
-                if not search.findings.frontier:
-                    raise
-                verdict, error = Verdict.ERROR, caught
-            if verdict in (Verdict.DOES_NOT_CONFORM, Verdict.INCONCLUSIVE) and explained:
-                causes = find_causes(search) if hinted else Causes(tuple(Explainer(search).refusals()))
-        findings = search.findings
-        violation = findings.violation if verdict is Verdict.CONFORMS else None
-        warnings = list(trace_warnings(binder, events))
-        return Result(
-            verdict if violation is None else Verdict.DOES_NOT_CONFORM,
-            trace,
-            findings.deepest,
-            causes,
-            len(findings.frontier),
-            violation,
-            findings.actions,
-            findings.silent,
-            findings.evaluated,
-            time.perf_counter() - started,
-            (*trace.warnings, *(text for text, _ in warnings)),
-            tuple(text for text, is_gap in warnings if is_gap),
-            error,
-            tuple(findings.silent_steps),
-            tuple(findings.order),
-            findings.refused,
-            tuple(subject.variables),
-            coverage=recorder.data() if recorder and verdict is Verdict.CONFORMS and violation is None else {},
-        )
+            search = Search(
+                subject,
+                events,
+                binder.silent(),
+                self.max_steps,
+                initial=initial,
+                observer=None if recorder is None else recorder.observe,
+                invariants=self.invariants_of(subject) if initial is None else None,
+            )
+            result = run_result(_searched(search, trace), subject, warnings, absent_events(self.mapping, trace))
+            result = replace(result, seconds=time.perf_counter() - started)
+            if result.verdict is Verdict.CONFORMS:
+                return result if recorder is None else replace(result, coverage=recorder.data())
+            if not explained or result.error is not None or result.violation is not None:
+                return result
+            if announce is not None:
+                announce(result)
+            return replace(result, causes=self.diagnose(search, result.seconds, hinted=hinted))
+
+    def diagnose(self, search: Search, search_seconds: float, *, hinted: bool = True) -> Causes:
+        """Explain why `search` failed, within the time budget."""
+        if not search.findings.frontier:
+            return Causes()
+        return find_causes(search, self.hint_seconds, search_seconds, hinted=hinted and self.hint_seconds > 0)
+
+    def invariants_of(self, subject: Subject) -> Invariants:
+        """Return the compiled invariants and properties of `subject`."""
+        if self._invariants is None or self._invariants.subject is not subject:
+            self._invariants = Invariants(subject)
+        return self._invariants
 
     def _recorder_of(self, subject: Subject) -> Recorder:
         if self._recorder is None or self._recorder.subject is not subject:
@@ -233,15 +257,87 @@ def string_order_token() -> Domain:
     return domain_of(frozenset(("",)))
 
 
+def _searched(search: Search, trace: Trace) -> Result:
+    """Run the search, and return its result without a diagnosis."""
+    findings = search.findings
+    try:
+        verdict = Verdict.CONFORMS if search.run() else Verdict.DOES_NOT_CONFORM
+    except StepLimitReached:
+        verdict = Verdict.INCONCLUSIVE
+    except SpecError:
+        if findings.error_event is None:
+            raise
+        verdict = Verdict.ERROR
+    return search_result(search, trace, verdict)
+
+
+def search_result(search: Search, trace: Trace, verdict: Verdict) -> Result:
+    """Convert the findings of a finished search to a result."""
+    findings = search.findings
+    violation, error, warnings = findings.violation, findings.error, []
+    if verdict is not Verdict.DOES_NOT_CONFORM:
+        violation = None
+    elif violation is not None and findings.frontier and violation.events <= findings.deepest:
+        when = "in the initial state" if violation.event is None else f"after event {violation.event.seq}"
+        warnings.append(f"some behaviours were ruled out because {violation.invariant} is false {when}")
+        violation = None
+    if error is not None and verdict is not Verdict.ERROR:
+        warnings.append(evaluation_warning(error))
+        error = None
+    return Result(
+        verdict,
+        trace,
+        findings.deepest if violation is None else violation.events,
+        prefixes=len(findings.frontier),
+        violation=violation,
+        actions=findings.actions,
+        silent=findings.silent,
+        evaluated=findings.evaluated,
+        warnings=tuple(warnings),
+        error=error,
+        silent_steps=tuple(findings.silent_steps),
+        order=tuple(findings.order),
+        next_event=findings.refused if error is None else findings.error_event,
+        variables=tuple(search.subject.variables),
+    )
+
+
+def evaluation_warning(error: SpecError) -> str:
+    """Return the warning for an evaluation error on a path that the matching behaviour does not take."""
+    place = "" if error.span is None else f" ({error.span.place})"
+    return f"the specification cannot be evaluated in a behaviour that was not needed: {error.message}{place}"
+
+
+def run_result(result: Result, subject: Subject, warnings: Sequence[tuple[str, bool]], absent: Sequence[str]) -> Result:
+    """Add to `result` what the run checked and left unchecked. `warnings` come from `Binder.finish`."""
+    read = result.trace.warnings
+    return replace(
+        result,
+        warnings=(*read, *(text for text, _ in warnings), *result.warnings),
+        gaps=(*read, *(text for text, is_gap in warnings if is_gap)),
+        checks=subject.checks,
+        absent=tuple(absent),
+    )
+
+
+def absent_events(mapping: Mapping, trace: Trace) -> list[str]:
+    """Return the events of the mapping that do not occur in `trace`."""
+    found = {name for event in trace.events for name in event.actions or ()} if mapping.events else set()
+    return [name for name in mapping.events if name not in found]
+
+
 def load_validator(
     module: Path, mapping: Path | None = None, max_steps: int = MAX_STEPS, library: Sequence[Path] = ()
 ) -> Validator:
     """Load a module and its mapping (default: `<Module>.trace.toml` beside it, if present) into a Validator.
 
-    Imported modules are also searched for in the `library` folders. Raises SpecError if a file cannot be read.
+    Imported modules are also searched for in the `library` folders, and then among the bundled protocols. Raises
+    SpecError if a file cannot be read.
     """
     mapping = mapping or mapping_beside(module)
-    return Validator(load_module(module, library), read_mapping(mapping) if mapping is not None else None, max_steps)
+    rules = read_mapping(mapping) if mapping is not None else None
+    bundled = sorted({path.parent for path in SPECS.glob(f"*/*{SUFFIX}")})
+    return Validator(load_module(module, [*library, *bundled]), rules, max_steps)
 
 
 def names_protocol(target: str, specs: Path) -> bool:
@@ -253,9 +349,13 @@ def find_module(target: str, spec: str, specs: Path) -> Path:
     """Return the path of the TLA+ module that `target`, from the command line, refers to.
 
     `target` may name a protocol folder in the directory `specs`. Then `spec` is the name of the module in that folder.
-    Raises InputError if there is no such module.
+    A log names none, and gets the module in the target (`raft/RaftExtended`) or the one named like the protocol. Raises
+    InputError if there is no such module.
     """
-    protocol = target.partition("/")[0]
+    protocol, _, wanted = target.partition("/")
+    if not spec and names_protocol(target, specs):
+        modules = {path.stem.lower(): path.stem for path in (specs / protocol).glob("*.tla")}
+        spec = modules.get((wanted or protocol).lower(), wanted or protocol)
     in_catalog = specs / protocol / f"{spec}.tla"
     if not names_protocol(target, specs):
         path = Path(target)
@@ -272,55 +372,9 @@ def find_module(target: str, spec: str, specs: Path) -> Path:
     if not in_catalog.is_file():
         known = sorted(path.name.removesuffix(SUFFIX) for path in (specs / protocol).glob(f"*{SUFFIX}"))
         raise InputError(
-            f"the protocol {protocol} has no module {spec}, which the trace names",
+            f"the protocol {protocol} has no module {spec}"
+            + ("" if spec in (wanted, protocol) else ", which the trace names"),
             expected=" or ".join(known) or None,
             got=spec,
         )
     return in_catalog
-
-
-def refuse_vacuous(trace: Trace, events: list[BoundEvent]) -> None:
-    if all(event.checks_nothing for event in events):
-        raise TraceError(
-            "the trace checks nothing",
-            trace.place(),
-            expected="events that observe a variable, or name an action that has to be possible",
-            hint="such a trace would match any run",
-        )
-
-
-def trace_warnings(binder: Binder, events: list[BoundEvent]) -> Iterator[tuple[str, bool]]:
-    """Yield a (warning, is_gap) pair for each warning about a trace.
-
-    `is_gap` is true if the trace leaves something unchecked, such as a variable that no event observes, and the trace
-    mapping file does not declare that as intended. With `--strict`, such a warning fails the trace.
-    """
-    subject = binder.subject
-    yield from ((text, False) for text in binder.subject.warnings)
-    named = {step.action: None for event in events for steps in event.alternatives for step in steps if step.action}
-    yield from ((text, False) for action in named if (text := subject.unfollowed(action.name)))
-    yield from ((text, True) for text in binder.warnings)
-    for name in subject.variables:
-        if name not in binder.observed and name not in subject.mapping.unobserved:
-            yield f"no event observes `{name}`", True
-    empty = [event for event in events if event.checks_nothing]
-    if empty:
-        words = "1 event checks" if len(empty) == 1 else f"{len(empty)} events check"
-        yield f"{words} nothing, the first in {_line(binder, empty[0].event)}", True
-    blind = [event for event in events if not (event.checks_nothing or event.before or event.after)]
-    if blind:
-        words = "1 event observes nothing, and checks"
-        if len(blind) > 1:
-            words = f"{len(blind)} events observe nothing, and check"
-        yield f"{words} only that an action is possible, the first in {_line(binder, blind[0].event)}", False
-    for (action, parameter), event in binder.open.items():
-        text = (
-            f"`{parameter}` of {action} is not given ({_line(binder, event)}): any value that fits will do;"
-            f' set `args = {{ {parameter} = "*" }}` in the mapping if that is intended'
-        )
-        yield text, True
-
-
-def _line(binder: Binder, event: Event) -> str:
-    """Return `line N` for an event, or `file:N` if the trace spans several files."""
-    return f"line {event.line}" if event.source is binder.trace.source else event.where

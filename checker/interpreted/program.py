@@ -136,8 +136,8 @@ class Program(Namespace):
             if id(key) in self._in_progress or not self.analysis.is_closed(node):
                 return None
             if isinstance(key, ir.Definition) and self.analysis.body(key).impure:
-                # This definition reads a file or draws a random value, so it must be evaluated only once. Normally an
-                # evaluation that creates a string is abandoned and repeated later. Here, let it create strings.
+                # This definition reads a file, draws a random value or prints, so it must be evaluated only once. Any
+                # other evaluation that creates a string is abandoned and repeated later. Let this one create strings.
                 may_create_strings = True
             if not may_create_strings and self._postponed.get(id(key)) == string_count():
                 return None

@@ -17,7 +17,7 @@ class Effect(IntEnum):
 
     NONE = 0
     ONCE = 1
-    """The operator reads a file or draws a random value.
+    """The operator reads a file, draws a random value or prints.
 
     As in TLC, a constant definition without parameters that uses it is evaluated once and keeps that value.
     """

@@ -84,21 +84,22 @@ def constants_of(module: ResolvedModule, mapping: Mapping, trace: Trace) -> Cons
     return found
 
 
-def unused_replacements(module: ResolvedModule, mapping: Mapping) -> list[str]:
-    """Return a warning if the `.cfg` file overrides definitions of the module.
-
-    Trace validation ignores those overrides, and uses the definitions as the module has them.
-    """
+def model_config(module: ResolvedModule, mapping: Mapping) -> tuple[str, ModelConfig]:
+    """Return the name and the statements of the module's `.cfg` file. Both are empty if there is no readable file."""
     try:
         path = _config_path(module, mapping)
-        config = ModelConfig() if path is None else read_config(read_source(path))
+        return ("", ModelConfig()) if path is None else (path.name, read_config(read_source(path)))
     except SpecError:
-        return []  # The `.cfg` file cannot be read. If the trace needs that file, `constants_of` reports the error.
+        return "", ModelConfig()  # If the trace needs the file, `constants_of` reports the error.
+
+
+def unused_replacements(module: ResolvedModule, name: str, config: ModelConfig) -> list[str]:
+    """Return a warning if the `.cfg` file overrides definitions of the module, because validation ignores that."""
     lines = [*config.assignments, *config.replacements]
     names = [one.name for one in lines if one.module or one.name in module.definitions or one.name in module.operators]
-    if path is None or not names:
+    if not names:
         return []
-    return [f"{path.name} replaces {', '.join(dict.fromkeys(names))}; validation uses the module's own definitions"]
+    return [f"{name} replaces {', '.join(dict.fromkeys(names))}; validation uses the module's own definitions"]
 
 
 def _config_path(module: ResolvedModule, mapping: Mapping) -> Path | None:

@@ -25,6 +25,8 @@ from ....model.semantics.substitute import unfold
 from ....model.source import Span
 from ....model.structs import replace
 
+ARGUMENTS_REGISTER = 1_000_003
+"""Number of the TLCSet register through which a generated step reports its action's arguments to the caller."""
 _ROWS = {row.name: row for row in LANGUAGE}
 _TLC_SET = next(row for row in STANDARD["TLC"] if row.name == "TLCSet")
 

@@ -7,10 +7,10 @@ than non-conforming.
 
 from __future__ import annotations
 
-import re
 from collections.abc import Callable, Iterator
 from dataclasses import dataclass, field, replace
 from functools import partial
+from itertools import islice
 
 from ....model.diagnostics import ParseError, SpecError, TraceError, did_you_mean
 from ....model.semantics import ir
@@ -22,13 +22,13 @@ from ...interpreted.runtime import EVALUATION_FAILURES
 from ..logs.json_places import Path
 from ..mapping import NODE, OPEN, Alternative, Budget, MappingError, Member, Rule
 from ..trace import Event, Trace
-from .messages import check_messages
+from .messages import Messages, check_messages
 from .nodes import Nodes
 from .subject import Expression, Given, Steps, Subject
 from .values import FIELD, MISSING, NAME, PATH, Keys, ObservationPath, look_up
 
-FREE_NAME = re.compile(r"(?<![\w.!])[A-Za-z_]\w*")
-"""Matches an identifier in an expression, except for the name of a record field."""
+MAX_MESSAGES = 100_000
+"""Number of message ids remembered from earlier batches of a followed run."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -106,21 +106,38 @@ class BoundEvent:
 
     def fits(self, state: State, before: State) -> bool:
         """Return True if the values recorded after this trace event hold for the step from `before` to `state`."""
-        return all(observation.since(before).holds(state) for observation in self.after)
+        for observation in self.after:
+            if (observation.since(before) if observation.has_primes else observation).found(state) != observation.value:
+                return False
+        return True
 
     @property
     def checks_nothing(self) -> bool:
         """Return True if the event would match any run: it observes nothing and requires no particular action."""
-        needs_action = all(
+        if self.before or self.after:
+            return False
+        return not all(
             any(step.action is not None and not step.is_optional for step in steps) for steps in self.alternatives
         )
-        return not (self.before or self.after or needs_action)
+
+
+@dataclass(slots=True)
+class _Tally:
+    """The number of events of some kind, and the first of them."""
+
+    count: int = 0
+    first: Event | None = None
+
+    def add(self, event: Event) -> None:
+        self.count += 1
+        self.first = self.first or event
 
 
 @dataclass(slots=True)
 class Binder:
-    """Resolves the events of one trace against the specification, and collects data for warnings about the
-    whole trace.
+    """Resolves the events of one run against the specification, and collects what the run leaves unchecked.
+
+    A followed run arrives in batches. Set `trace` to each batch, and call `events` for it.
     """
 
     subject: Subject
@@ -132,25 +149,89 @@ class Binder:
 
     A parameter is not listed if the trace mapping file explicitly allows any value for it, with `*`.
     """
-    warnings: list[str] = field(default_factory=list)
-    """Warnings about events that one node logged, although the action's argument suggests that another node acted.
-
-    An example is an event with `node` n1 for the step `Timeout(i = n2)`.
-    """
+    _state_names: dict[tuple[str, str], Event] = field(default_factory=dict)
+    """(action, name) → the first event for which that name in a `where` condition meant a variable."""
+    _is_field: dict[tuple[object, ...], tuple[bool, Event]] = field(default_factory=dict)
+    """(event name, condition, name that the module defines) → whether the first such event had it as a field."""
+    _idle: _Tally = field(default_factory=_Tally)
+    """The events that check nothing."""
+    _blind: _Tally = field(default_factory=_Tally)
+    """The events that check only that an action is possible."""
+    _count: int = 0
+    _named: dict[ir.Definition, None] = field(default_factory=dict)
+    """The actions that events stand for, in order of first use."""
+    _new_strings: set[str] = field(default_factory=set)
+    """Arguments that are strings which neither the specification nor the constants mention."""
+    _messages: Messages = field(default_factory=dict)
     _paths: dict[str, ObservationPath] = field(default_factory=dict)
     _expressions: dict[str, Expression] = field(default_factory=dict)
     _arguments: dict[Value, Value] = field(default_factory=dict)
     _nodes: Nodes = field(init=False)
 
-    def events(self) -> list[BoundEvent]:
-        """Bind all events. Raises TraceError or MappingError at the first unknown name or contradiction."""
+    def __post_init__(self) -> None:
         self._check_header()
         self._check_mapping()
         self._nodes = Nodes(self.subject)
-        check_messages(self.trace)
+
+    def events(self) -> list[BoundEvent]:
+        """Bind all events. Raises TraceError or MappingError at the first unknown name or contradiction."""
+        self._arguments.clear()
+        for key in list(islice(self._messages, max(0, len(self._messages) - MAX_MESSAGES))):
+            del self._messages[key]
+        check_messages(self.trace.events, self._messages)
         bound = [self._event(event) for event in self.trace.events]
-        self.warnings += self._nodes.check_guess()
+        self._count += len(bound)
+        for event in bound:
+            if not (event.before or event.after):
+                (self._idle if event.checks_nothing else self._blind).add(event.event)
         return bound
+
+    def finish(self) -> list[tuple[str, bool]]:
+        """Return the warnings about the whole run, each with True if it is a gap that `--strict` refuses.
+
+        Raises TraceError if the run checks nothing, or if no event's node matches its arguments.
+        """
+        found = [(text, True) for text in self._nodes.check_guess()]
+        if self._idle.count == self._count:
+            raise TraceError(
+                "the trace checks nothing",
+                self.trace.place(),
+                expected="events that observe a variable, or name an action that has to be possible",
+                hint="such a trace would match any run",
+            )
+        subject = self.subject
+        unfollowed = (subject.unfollowed(action.name) for action in self._named)
+        return [*((text, False) for text in (*subject.warnings, *unfollowed) if text), *found, *self._gaps()]
+
+    def _gaps(self) -> Iterator[tuple[str, bool]]:
+        for name in self.subject.variables:
+            if name not in self.observed and name not in self.subject.mapping.unobserved:
+                yield f"no event observes `{name}`", True
+        idle, blind = self._idle, self._blind
+        if idle.first is not None:
+            words = "1 event checks" if idle.count == 1 else f"{idle.count} events check"
+            yield f"{words} nothing, the first in {self._line(idle.first)}", True
+        if blind.first is not None:
+            words = "1 event observes nothing, and checks"
+            if blind.count > 1:
+                words = f"{blind.count} events observe nothing, and check"
+            yield f"{words} only that an action is possible, the first in {self._line(blind.first)}", False
+        for (action, parameter), event in self.open.items():
+            text = (
+                f"`{parameter}` of {action} is not given ({self._line(event)}): any value that fits will do;"
+                f' set `args = {{ {parameter} = "*" }}` in the mapping if that is intended'
+            )
+            yield text, True
+        for (action, name), event in self._state_names.items():
+            text = (
+                f"`{name}` in `where` of {action} is no field of the event ({self._line(event)}), so it means the"
+                f' variable; set `from_spec = ["{name}"]` beside `where` if that is intended'
+            )
+            yield text, True
+
+    def _line(self, event: Event) -> str:
+        """Return `line N` for an event, or `file:N` if the trace spans several files."""
+        return f"line {event.line}" if event.source.name == self.trace.source.name else event.where
 
     def silent(self) -> list[tuple[Step, Budget]]:
         """Return the silent actions, which may occur without an event, each with the limits on its number of steps."""
@@ -179,7 +260,7 @@ class Binder:
                     hint=did_you_mean(name, self.subject.variables),
                 )
         for rule in mapping.events.values():
-            for member in (member for alternative in rule.alternatives for member in alternative):
+            for member in rule.members:
                 action = self._mapped_action(member.action)
                 parameters = [param.name for param in action.params]
                 for name in member.args:
@@ -245,6 +326,8 @@ class Binder:
 
     def _intern(self, value: Value) -> Value:
         """Intern an argument, so that equal arguments are one object and compare quickly."""
+        if type(value) is str and value not in self.subject.strings:
+            self._new_strings.add(value)
         return self._arguments.setdefault(value, value)
 
     def _rule(self, event: Event, index: int, name: str) -> Rule:
@@ -266,7 +349,7 @@ class Binder:
         return [*self.subject.mapping.events, *(name for name in names if self.subject.action(name) is not None)]
 
     def _unknown_argument(self, event: Event, name: str, rules: list[Rule]) -> None:
-        members = [member for rule in rules for alternative in rule.alternatives for member in alternative]
+        members = [member for rule in rules for member in rule.members]
         known: list[str] = []
         for member in members:
             action = self._mapped_action(member.action)
@@ -300,18 +383,20 @@ class Binder:
         values: list[Value] = []
         for position, param in enumerate(action.params):
             origin = member.args.get(param.name)
-            if origin is None and param.name not in args:
-                if param.name not in NAME.findall(member.condition or ""):
-                    self.open.setdefault((action.name, param.name), event)
-            elif origin != OPEN:
+            if origin != OPEN and (origin is not None or param.name in args):
                 given.append(position)
                 values.append(self._argument(event, origin or param.name, args, used))
         left_open = frozenset(name for name, origin in member.args.items() if origin == OPEN)
         positions, known, is_same = self._nodes.with_node(event, action, tuple(given), tuple(values), left_open)
         if not is_same:
             return None
+        self._named[action] = None
+        if len(positions) < len(action.params):
+            for position, param in enumerate(action.params):
+                if position not in positions and param.name not in left_open and param.name not in member.names:
+                    self.open.setdefault((action.name, param.name), event)
         if member.condition is not None:
-            fields = self._fields_of(event, action, member.condition, used)
+            fields = self._fields_of(event, action, member, used)
             action = self._restricted(action, member.condition, tuple(fields))
             positions += tuple(range(len(action.params) - len(fields), len(action.params)))
             known += tuple(fields.values())
@@ -325,17 +410,41 @@ class Binder:
             message = f"`where` of `{action.name}` is invalid: {error.message}"
             raise MappingError(message, place, got=condition, hint=error.hint) from error
 
-    def _fields_of(self, event: Event, action: ir.Definition, condition: str, used: set[str]) -> dict[str, Value]:
+    def _fields_of(self, event: Event, action: ir.Definition, member: Member, used: set[str]) -> dict[str, Value]:
         """Return the event fields that a `where` condition refers to, sorted by name."""
         parameters = {param.name for param in action.params}
-        named = sorted(set(FREE_NAME.findall(condition)) - parameters)
+        module = self.subject.module
         fields = {**event.args, **event.fields}
+        named = [name for name in member.names if name not in parameters]
+        for name in named:
+            if name in self.subject.variables or name in module.constants or name in module.definitions:
+                self._check_meaning(event, member, name, is_field=name in fields)
         found = {name: fields[name] for name in named if name in fields}
         used.update(found)
         return {
             name: self.subject.reading.value(data, self._value_locator(event, "args", name))
             for name, data in found.items()
         }
+
+    def _check_meaning(self, event: Event, member: Member, name: str, *, is_field: bool) -> None:
+        """Raise TraceError if a name in `where`, which the module also defines, is a field that an event lacks.
+
+        The name is known to be a field if another event of this kind has it, or if the mapping uses it as one.
+        """
+        key = (event.actions, member.condition, name)
+        if key not in self._is_field:
+            is_known = any(name in rule.fields for rule in self.subject.mapping.events.values())
+            self._is_field[key] = (is_field or is_known, event)
+        was_field, first = self._is_field[key]
+        if was_field != is_field:
+            raise TraceError(
+                f"the event has no field `{name}`, which `where` of `{member.action}` needs",
+                (first if is_field else event).place(),
+                expected=f"`{name}`",
+                hint=f'to use `{name}` of the specification, set `from_spec = ["{name}"]` beside `where`',
+            )
+        if not is_field and name in self.subject.variables:
+            self._state_names.setdefault((member.action, name), event)
 
     def _argument(self, event: Event, origin: str, args: dict[str, Value], used: set[str]) -> Value:
         """Return the value that a trace event supplies for one parameter of an action.
@@ -424,9 +533,10 @@ class Binder:
                 expected=", ".join(observed) or "none",
             )
         for candidates in path.keys:
-            # Every string in a state comes from the specification or its constants. If an observed path such as
-            # `log[n9]` uses any other string as a key, no state can contain that path.
-            if all(isinstance(key, str) and key not in self.subject.strings for key in candidates):
+            # Every string in a state comes from the specification, its constants or an argument. No state can contain
+            # a path such as `log[n9]` that has any other string as a key.
+            strings = (self.subject.strings, self._new_strings)
+            if all(isinstance(key, str) and not any(key in known for known in strings) for key in candidates):
                 raise TraceError(
                     f"no state has an entry `{candidates[0]}`: neither the constants nor the specification mention it",
                     place(),

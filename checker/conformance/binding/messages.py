@@ -5,18 +5,20 @@ from __future__ import annotations
 from typing import Any
 
 from ....model.diagnostics import TraceError
-from ..trace import Event, Trace
+from ..trace import Event
+
+Messages = dict[tuple[object, ...], tuple[Event, Any]]
+"""(message id, event name, argument name) → the first event with that key, and its message."""
 
 
-def check_messages(trace: Trace) -> None:
-    """Raise TraceError if two events with the same message id carry different messages.
+def check_messages(events: list[Event], known: Messages) -> None:
+    """Raise TraceError if two events with the same message id carry different messages. Update `known`.
 
     Only events of the same name are compared, because a reply may reuse the id of its request. The copies of a
     broadcast may share one id and differ in their recipient. So the comparison ignores the name of the receiving node
     wherever it occurs in a message.
     """
-    known: dict[tuple[object, ...], tuple[Event, Any]] = {}
-    for event in trace.events:
+    for event in events:
         if event.message_id is None:
             continue
         for name, data in event.args.items():
@@ -39,4 +41,4 @@ def _without(data: Any, node: str | None) -> Any:
         return {key: _without(value, node) for key, value in data.items()}
     if isinstance(data, list):
         return [_without(value, node) for value in data]
-    return None if data == node else data
+    return None if type(data) in (str, int) and str(data) == node else data

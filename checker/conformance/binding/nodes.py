@@ -8,6 +8,7 @@ there is a warning.
 
 from __future__ import annotations
 
+from collections import Counter
 from collections.abc import Iterator, Mapping
 from typing import NamedTuple
 
@@ -42,12 +43,13 @@ class Nodes:
         self.node_of = subject.node
         self.declared = subject.mapping.node_is
         self.guessed = None if self.declared is not None else _guess(subject)
-        self._claims: list[_Claim] = []
+        self._claims: dict[tuple[Value, str, Value], _Claim] = {}
+        """The first claim for each (node, action, value)."""
+        self._counts: Counter[tuple[Value, str, Value]] = Counter()
         for text in self.declared or ():
             name = text.partition(".")[0]
-            actions = [action for action in _actions(subject) if action.params]
-            known = list(dict.fromkeys(param.name for action in actions for param in action.params))
-            if text != OPEN and name not in known:
+            if text != OPEN and not any(param.name == name for one in _actions(subject) for param in one.params):
+                known = list(dict.fromkeys(param.name for action in _actions(subject) for param in action.params))
                 raise MappingError(
                     f"no action has a parameter `{name}`",
                     subject.mapping.place(name),
@@ -73,7 +75,9 @@ class Nodes:
         if self.guessed in names:
             position = names.index(self.guessed)
             if position in given:
-                self._claims.append(_Claim(event, node, action.name, values[given.index(position)]))
+                key = (node, action.name, values[given.index(position)])
+                self._claims.setdefault(key, _Claim(event, *key))
+                self._counts[key] += 1
         for text in self.declared or ():
             name, *fields = text.split(".")
             if name not in names:
@@ -104,7 +108,7 @@ class Nodes:
 
         Yield a warning if they differ for some events. Raise TraceError if they agree for none.
         """
-        claims = self._claims
+        claims = self._claims.values()
         taken = {claim.value for claim in claims}
         # Skip events logged by a node that never occurs as a value of the guessed action parameter. Such a node is
         # probably of another kind, such as a client among servers.
@@ -121,7 +125,8 @@ class Nodes:
                 got=first.event.node,
                 hint=f'if `{self.guessed}` is not the node that takes the step, set `node_is = "*"` in the mapping',
             )
-        words = "1 event has" if len(differing) == 1 else f"{len(differing)} events have"
+        count = sum(self._counts[claim.node, claim.action, claim.value] for claim in differing)
+        words = "1 event has" if count == 1 else f"{count} events have"
         yield (
             f"{words} a node that differs from the argument `{self.guessed}`, the first in {first.event.where}:"
             f' set `node_is = "{self.guessed}"` in the mapping to refuse this, or `node_is = "*"` if it is intended'

@@ -2,27 +2,33 @@
 
 from __future__ import annotations
 
+import re
 from collections.abc import Callable
+from contextlib import suppress
+from functools import cached_property
 from typing import NamedTuple
 
 from ....model.build import build_problem
 from ....model.config import Assignment, ConfigName, ModelConfig
 from ....model.diagnostics import TraceError, did_you_mean
 from ....model.semantics import ir
+from ....model.semantics.names import referent
 from ....model.semantics.resolved import ResolvedModule
 from ....model.source import Source, Span
 from ....model.syntax.parser import parse_expression
-from ....model.values import Value, from_itf, set_string_order, show
+from ....model.values import Value, expanded, from_itf, set_string_order, show
 from ...interpreted.failures import checked_program, false_assumption, reproduced
 from ...interpreted.program import Program, State
 from ...interpreted.runtime import EVALUATION_FAILURES
 from ...interpreted.startup import create_startup_strings
-from ..mapping import Mapping, MappingError
+from ..mapping import STRING, Mapping, MappingError
 from ..trace import Trace
-from .constants import Constants, constants_of, unused_replacements
-from .disjuncts import Occurrence, equality, occurrences, unfollowed_call
+from .constants import Constants, constants_of, model_config, unused_replacements
+from .disjuncts import ARGUMENTS_REGISTER, Occurrence, equality, occurrences, unfollowed_call
 from .trace_program import TraceProgram
 from .values import INTEGER, NAME, Reading
+
+QUOTED_KEY = re.compile(rf"\[({STRING.pattern})\]")
 
 Given = tuple[int, ...]
 """The positions, in an action's parameter list, of the parameters whose values a trace event supplies."""
@@ -39,15 +45,27 @@ class Expression(NamedTuple):
     has_primes: bool
 
 
+class Checks(NamedTuple):
+    """The invariants and properties that validation checks, and those of the file `config` that it does not."""
+
+    checked: tuple[str, ...] = ()
+    unchecked: tuple[str, ...] = ()
+    config: str = ""
+
+
 class Steps:
     """The compiled successor function of one action, or of Next if no action is given.
 
-    The caller supplies the values of some of the action's parameters.
+    The caller supplies the values of some of the action's parameters. `retry` computes the successors in another way if
+    evaluation fails.
     """
 
-    def __init__(self, program: Program, action: ir.Definition | None, found: list[Occurrence]) -> None:
+    def __init__(
+        self, program: Program, action: ir.Definition | None, found: list[Occurrence], retry: Retry | None = None
+    ) -> None:
         problem = program.problem
         assert problem.next is not None
+        self._retry = retry
         if action is None:
             self._functions = [program.compile_next(problem.next)]
         else:
@@ -56,15 +74,61 @@ class Steps:
     def __call__(self, state: State, values: tuple[Value, ...]) -> list[State]:
         """Return the distinct successors of `state` for these arguments. May raise any of EVALUATION_FAILURES."""
         pairs: list[tuple[State, int]] = []
+        failure: Exception | None = None
         for function in self._functions:
-            function(state, pairs.append, *values)
+            try:
+                function(state, pairs.append, *values)
+            except EVALUATION_FAILURES as caught:
+                # Arguments from the trace may make one call of the action fail although another call accepts them.
+                if not values and self._retry is None:
+                    raise
+                failure = failure or caught
         found = [successor for successor, _ in pairs]
+        if failure is not None:
+            more = None if self._retry is None else self._retry(state, values)
+            if more is None and not (found and values):
+                raise failure
+            found += more or ()
         if len(found) < 2:
             return found
         if len(found) == 2:
             # Two disjuncts often yield the same state, and comparing two states is cheaper than hashing them.
             return found[:1] if found[0] == found[1] else found
         return list(dict.fromkeys(found))
+
+
+class Retry:
+    """Evaluates an action first, and then its `where` condition for each step separately.
+
+    Normally the condition comes first, because it prunes most choices. But it may be undefined for some of them, as
+    `m.size = 2` is for a message without that field. Such a choice does not match, and must not hide the others.
+    """
+
+    def __init__(self, program: Program, action: ir.Definition, restricted: ir.Definition, given: Given) -> None:
+        self._program, self._action, self._restricted = program, action, restricted
+        self._given = tuple(position for position in given if position < len(action.params))
+
+    @cached_property
+    def _compiled(self) -> tuple[list[Callable[..., None]], Callable[..., bool]]:
+        program, body = self._program, self._restricted.body
+        assert isinstance(body, ir.Junction)
+        calls = occurrences(program.problem, self._action, self._given, register=ARGUMENTS_REGISTER)
+        parameters = [param for param in self._restricted.params if not param.arity]
+        test = program.compile_test(body.items[0], action=True, parameters=parameters)
+        return [program.compile_action(call.expr, call.inputs) for call in calls], test
+
+    def __call__(self, state: State, values: tuple[Value, ...]) -> list[State] | None:
+        """Return the successors, or None if the condition cannot be evaluated for any step of the action."""
+        functions, test = self._compiled
+        registers, count = self._program.registers.values, len(self._given)
+        steps: list[tuple[State, Value]] = []
+        for function in functions:
+            function(state, lambda pair: steps.append((pair[0], registers[ARGUMENTS_REGISTER])), *values[:count])
+        results: list[tuple[State, bool]] = []
+        for after, arguments in steps:
+            with suppress(*EVALUATION_FAILURES):
+                results.append((after, test(state, after, *expanded(arguments)[1:], *values[count:])))
+        return [after for after, holds in results if holds] if results else None
 
 
 def initial_states(program: Program, init: ir.Expr | None = None) -> list[State]:
@@ -90,7 +154,8 @@ class Subject:
         self.mapping = mapping
         _check_spec(module, trace)
         constants = constants_of(module, mapping, trace)
-        self.warnings = unused_replacements(module, mapping)
+        config_name, config = model_config(module, mapping)
+        self.warnings = unused_replacements(module, config_name, config)
         set_string_order([*constants.identifiers, *module.strings])
         self.reading = Reading(mapping, constants.model_values)
         self._names = frozenset(constants.identifiers)
@@ -107,6 +172,17 @@ class Subject:
         self._steps: dict[tuple[ir.Definition | None, Given], Steps] = {}
         self.variables = {variable.name: variable.index for variable in module.variables}
         self.strings = frozenset(self.problem.strings)
+        self._nodes: dict[str, Value] = {}
+        named = (*mapping.invariants, *mapping.properties)
+        temporal = dict.fromkeys(item.name for item in self.problem.temporal_properties)
+        problem = self.problem
+        safety = [*problem.invariants, *problem.initial_properties, *problem.action_properties]
+        self.checks = Checks(
+            tuple(dict.fromkeys(item.name for item in safety)),
+            tuple(one.name for one in (*config.invariants, *config.properties) if one.name not in named),
+            config_name,
+        )
+        self.warnings += [f"the temporal part of `{name}` cannot be checked on a finite trace" for name in temporal]
 
     # --- building the Problem from the trace and the mapping ----------------------------------------------------------
 
@@ -146,6 +222,7 @@ class Subject:
                 )
             config.init, config.next = self._named(init, trace), self._named(mapping.next, trace)
         config.invariants = [self._named(name, trace) for name in mapping.invariants]
+        config.properties = [self._named(name, trace) for name in mapping.properties]
         return config
 
     def _named(self, name: str, trace: Trace) -> ConfigName:
@@ -154,7 +231,7 @@ class Subject:
             raise MappingError(
                 f"module {self.module.name} does not define `{name}`",
                 place,
-                expected="a definition of the module for each of init, next, specification and invariants",
+                expected="a definition of the module for each of init, next, specification, invariants and properties",
                 hint=did_you_mean(name, self.module.definitions),
             )
         return ConfigName(name, place or trace.place())
@@ -187,23 +264,60 @@ class Subject:
     def node(self, name: str) -> Value:
         """Return the TLA+ value for the name of a node in a trace.
 
-        A name such as "3" becomes the integer 3, unless the specification or its constants contain the string "3".
+        A numeral becomes an integer, unless it is a string in the constants or in a set that the specification lists,
+        as in `Node == {"1", "2"}`. The mapping's `values` table overrides this.
         """
-        meaning = self.reading.meaning(name)
-        if meaning != name:
-            return from_itf(meaning)
-        return int(name) if INTEGER.fullmatch(name) and name not in self.strings else name
+        found = self._nodes.get(name)
+        if found is None:
+            meaning = self.reading.meaning(name)
+            if name in self.mapping.values or meaning != name:
+                found = from_itf(meaning)
+            elif INTEGER.fullmatch(name) and name not in self._names and name not in self._listed_strings:
+                found = int(name)
+            else:
+                found = name
+            self._nodes[name] = found
+        return found
+
+    @cached_property
+    def _listed_strings(self) -> frozenset[str]:
+        """Return the string literals that are elements of a set enumeration in the model."""
+        found: set[str] = set()
+        pending: list[ir.Node] = [expr for expr, _ in self.problem.formulas()]
+        seen: set[ir.Definition] = set()
+        while pending:
+            node = pending.pop()
+            if isinstance(node, ir.SetEnumeration):
+                literals = (one.value for one in node.elements if isinstance(one, ir.Literal))
+                found.update(value for value in literals if isinstance(value, str))
+            target = self.problem.resolve(referent(node))
+            if isinstance(target, ir.Definition) and target not in seen:
+                seen.add(target)
+                pending.append(target.body)
+            pending += ir.children(node)
+        return frozenset(found)
 
     def expression(self, text: str) -> Expression:
-        """Compile an observed TLA+ expression. A string that occurs in the constants may be written without quotes,
-        like `n1` in `Len(log[n1])`.
+        """Compile an observed TLA+ expression. Raises SpecError if it is invalid or reads no variable.
 
-        Raises SpecError if the expression is invalid or reads no variable.
+        A string that occurs in the constants may be written without quotes, like `n1` in `Len(log[n1])`. A quoted key
+        is renamed like any other string of the trace.
         """
-        names = {name: ir.Constant(name) for name in NAME.findall(text) if name in self._names}
-        definition = self.module.define("observation", parse_expression(Source(text, text)), names)
+        values = {name: self.node(name) for name in NAME.findall(text) if name in self._names}
+
+        def renamed_key(match: re.Match[str]) -> str:
+            meaning = self.reading.meaning(match[1][1:-1])
+            if meaning == match[1][1:-1]:
+                return match[0]
+            name = f"observed_key_{len(values)}"
+            values[name] = from_itf(meaning)
+            return f"[{name}]"
+
+        source = Source(text, QUOTED_KEY.sub(renamed_key, text))
+        names = {name: ir.Constant(name) for name in values}
+        definition = self.module.define("observation", parse_expression(source), names)
         for name, constant in names.items():
-            self.problem.constants[constant] = self.node(name)
+            self.problem.constants[constant] = values[name]
         facts = self.program.analysis.facts(definition.body)
         if not facts.reads:
             raise TraceError("it does not depend on the state", hint="it has to read a variable")
@@ -289,11 +403,16 @@ class Subject:
 
         `program` must be for the same specification and constants as this object.
         """
-        return Steps(program, action, [] if action is None else self.occurrences(action, given))
+        if action is None:
+            return Steps(program, None, [])
+        whole = self._unrestricted.get(action)
+        retry = None if whole is None else Retry(program, whole, action, given)
+        return Steps(program, action, self.occurrences(action, given), retry)
 
 
 def _check_spec(module: ResolvedModule, trace: Trace) -> None:
-    if trace.header.spec != module.name:
+    """Raise TraceError unless the trace is for this module, or for one that it extends or instantiates."""
+    if trace.header.spec != module.name and trace.header.spec not in module.module_names:
         raise TraceError(
             "the trace is for a different specification",
             trace.place(("spec",)),

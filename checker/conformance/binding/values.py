@@ -16,7 +16,7 @@ from ....model.source import Span
 from ....model.values import Value, boolean, expanded, from_itf, is_function
 from ....model.values.persistent_sequences import PersistentSequence
 from ..logs.json_places import Path
-from ..mapping import Mapping, MappingError
+from ..mapping import NULL, Mapping, MappingError
 
 NAME = re.compile(r"[A-Za-z0-9_]*[A-Za-z_][A-Za-z0-9_]*")
 FIELD = re.compile(r"\.([A-Za-z0-9_]+)")
@@ -154,8 +154,8 @@ class Reading:
         A string is first renamed by the mapping's `values` table. If it then names a model value, it becomes that
         value.
         """
-        if isinstance(leaf, str):
-            leaf = self.mapping.values.get(leaf, leaf)
+        if leaf is None or isinstance(leaf, str):
+            leaf = self.mapping.values.get(NULL if leaf is None else leaf, leaf)
         return self.model_values.get(leaf, leaf) if isinstance(leaf, str) else leaf
 
     def _value_of(self, variable: str, leaf: Any) -> Any:
@@ -176,6 +176,9 @@ def _read(data: Any, place: Callable[[Path], Span]) -> Value:
     try:
         return from_itf(data)
     except TraceError as error:
+        if error.got == NULL:
+            error.message = "`null` is not a TLA+ value"
+            error.hint = 'give it a meaning in the mapping: `null = "…"` under [values] or [values_of.VARIABLE]'
         raise error.located(place(_culprit(data))) from None
     except RecursionError as error:
         raise TraceError("the value is nested too deeply", place(())) from error

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import time
 from dataclasses import dataclass, field
 
 from ..replay.search import Search
@@ -29,16 +30,29 @@ class Causes:
 
     None if shrinking could not remove any event.
     """
+    is_partial: bool = False
+    """True if the time budget ran out, so that hints may be missing."""
 
 
-def find_causes(search: Search) -> Causes:
-    """Diagnose why the search for a matching behaviour failed or reached its step limit."""
+def find_causes(search: Search, seconds: float, search_seconds: float, *, hinted: bool) -> Causes:
+    """Diagnose why the search failed or reached its step limit, within about `seconds` of CPU time.
+
+    Hints need the matched prefix to be replayed once more. That may take `search_seconds`, the time of the search, on
+    top of the budget.
+    """
+    search.deadline = time.process_time() + seconds / 2
     refusals = tuple(Explainer(search).refusals())
-    if not refusals:
-        return Causes()
+    if not refusals or not hinted:
+        return Causes(refusals)
+    left = max(0.0, search.deadline - time.process_time()) + seconds / 2
     nearest = refusals[0]
     locations = {location: None for one in refusals if one.state == nearest.state for _, location in one.locations}
     history = History(search, nearest, tuple(locations))
-    if not history.replay():
-        return Causes(refusals)
-    return Causes(refusals, history.last_writes, find_hints(search, history, nearest), Shrinker(search, history).part())
+    search.deadline = time.process_time() + search_seconds + left
+    if not history.replay(search.deadline):
+        return Causes(refusals, is_partial=search.is_late)
+    end = min(search.deadline, time.process_time() + left)
+    search.deadline = end - left / 4  # reserve time for shrinking
+    hints, is_partial = find_hints(search, history, nearest), search.is_late
+    search.deadline = end
+    return Causes(refusals, history.last_writes, hints, Shrinker(search, history).part(), is_partial)

@@ -28,7 +28,7 @@ from ...interpreted.program import Program, State
 from ..binding.events import BoundEvent, Observation, Step
 from ..binding.subject import Given, Steps
 from ..binding.values import MISSING, Keys, look_up
-from ..replay.search import Search, StepLimitReached, Taken
+from ..replay.search import Search, StepLimitReached, Taken, steps_of
 
 MEMBERSHIP = next(row for row in LANGUAGE if row.name == r"\in")
 
@@ -190,6 +190,8 @@ class Explainer:
         for start, taken in self._states():
             for refusal in self._refusals_in(event, start, taken):
                 found.setdefault(refusal.key, refusal)
+            if found and self.search.is_late:
+                break
         # Attempts with fewer unlogged steps were found first. The sort is stable, so they stay first among attempts
         # that come equally close to a match.
         return sorted(found.values(), key=lambda refusal: refusal.rank, reverse=True)[:MAX_REFUSALS]
@@ -427,16 +429,6 @@ class Explainer:
                     if isinstance(target, ir.VariableRef) and target.variable.index == variable:
                         found.setdefault(_start(node.span), node.span)
         return list(found.values())
-
-
-def steps_of(taken: Taken | None) -> list[Taken]:
-    """Return the steps of the linked list whose newest step is `taken`, oldest first."""
-    steps: list[Taken] = []
-    while taken is not None:
-        steps.append(taken)
-        taken = taken.earlier
-    steps.reverse()
-    return steps
 
 
 def _start(span: Span) -> object:

@@ -106,7 +106,7 @@ class HintFinder:
             known = found.get(what)
             if known is None or known.carried < hint.carried:
                 found[what] = hint
-            if self._spent > MAX_STEPS:
+            if self._is_spent:
                 break
         best = max((hint.carried for hint in found.values()), default=0)
         # Drop edits that let at most half as many events match as the best edit does: they are probably coincidences.
@@ -133,6 +133,14 @@ class HintFinder:
 
     # --- trials -------------------------------------------------------------------------------------------------------
 
+    @property
+    def _is_spent(self) -> bool:
+        return self._spent > MAX_STEPS or self.search.is_late
+
+    def _search(self, events: list[BoundEvent], initial: list[State]) -> Search:
+        search = self.search
+        return Search(search.subject, events, search.silent, MAX_TRIAL_STEPS, initial=initial, deadline=search.deadline)
+
     def _state(self, at: int) -> State:
         """Return the state just before the trace event `events[at]`.
 
@@ -146,10 +154,12 @@ class HintFinder:
         Return how many events then match, counting from the event that was refused. Return 0 unless the replay gets
         past both the edited events and the refused event.
         """
+        if self._is_spent:
+            return 0
         events = [*edited]
         first = len(events) + max(0, self.refused + 1 - following)
         events += self.events[following:]
-        trial = Search(self.search.subject, events, self.search.silent, MAX_TRIAL_STEPS, initial=[self._state(at)])
+        trial = self._search(events, [self._state(at)])
         with suppress(StepLimitReached, SpecError):
             # If the trial replay stops with an error, the events that it matched until then still count.
             trial.run()
@@ -209,7 +219,7 @@ class HintFinder:
         event = self.events[at]
         for action in self._actions():
             for step in self._enabled_steps(action, at)[:MAX_CHOICES]:
-                if self._spent > MAX_STEPS:
+                if self._is_spent:
                     return
                 extra = BoundEvent(event.event, ((step,),), (), ())
                 text = f"{step.title} is missing before event {event.event.seq}"
@@ -228,7 +238,7 @@ class HintFinder:
 
     def _states(self, at: int) -> list[State]:
         state = self._state(at)
-        scout = Search(self.search.subject, [], self.search.silent, MAX_TRIAL_STEPS, initial=[])
+        scout = self._search([], [])
         states = [state]
         with suppress(StepLimitReached, SpecError):
             states += [after for after, _ in islice(scout.silent_successors(state), 8)]
@@ -238,7 +248,8 @@ class HintFinder:
         """Return the steps of `action` that are enabled just before `events[at]`. Ignore evaluation errors."""
         subject, given = self.search.subject, tuple(range(len(action.params)))
         ignore = lambda failure, way: None  # noqa: E731
-        found = (values for state in self._states(at) for _, values in self.choices.steps(action, state, ignore))
+        states = (state for state in self._states(at) if not self._is_spent)
+        found = (values for state in states for _, values in self.choices.steps(action, state, ignore))
         return [Step(action, given, values, subject.steps(action, given)) for values in dict.fromkeys(found)]
 
     # --- values -------------------------------------------------------------------------------------------------------
@@ -276,7 +287,7 @@ class HintFinder:
                     for position, value in zip(step.given, step.values, strict=True)
                     if other.values[position] != value
                 ]
-                if len(differing) != 1 or self._spent > MAX_STEPS:
+                if len(differing) != 1 or self._is_spent:
                     continue
                 position, value = differing[0]
                 named = show(value)

@@ -6,12 +6,13 @@ from collections import deque
 from collections.abc import Sequence
 from dataclasses import dataclass, field
 
+from ....model.diagnostics import SpecError
 from ....model.values import Value
 from ...interpreted.program import State
 from ..binding.events import Step
-from ..replay.search import Search, StepLimitReached, Taken
+from ..replay.search import Search, StepLimitReached, Taken, steps_of
 from ..trace import Event
-from .explanation import Location, Refusal, steps_of
+from .explanation import Location, Refusal
 
 MAX_KEPT = 64
 """Number of states to remember while a trace is replayed. Only the most recent ones are kept."""
@@ -46,10 +47,10 @@ class History:
     """
     _values: dict[Location, Value] = field(default_factory=dict)
 
-    def replay(self) -> bool:
+    def replay(self, deadline: float) -> bool:
         """Repeat the search up to the refused event, this time recording the states and the changes to values.
 
-        Return False if the repeated search exceeds its step limit.
+        Return False if the repeated search exceeds its step limit or the deadline.
         """
         search = self.search
         again = Search(
@@ -60,10 +61,11 @@ class History:
             initial=search.subject.initial_states() if search.initial is None else search.initial,
             observer=self._observe,
             until=(search.findings.deepest, self.refusal.start),
+            deadline=deadline,
         )
         try:
             has_arrived = again.run()
-        except StepLimitReached:
+        except (StepLimitReached, SpecError):
             return False
         self._note(search.findings.refused, steps_of(self.refusal.after_silent))
         return has_arrived

@@ -100,14 +100,16 @@ class Shrinker:
 
         `changed` maps event indices to replacement events that are optional or record fewer values.
         """
-        if self._spent > MAX_STEPS:
+        if self._spent > MAX_STEPS or self.search.is_late:
             return False
         events = [changed.get(index, event) for index, event in enumerate(self.events)]
         search = self.search
         initial = [self.history.states[-len(events)]]
         if len(self.history.order) <= MAX_EVENTS:
             initial = search.subject.initial_states() if search.initial is None else search.initial
-        trial = Search(search.subject, events, search.silent, MAX_TRIAL_STEPS, initial=initial)
+        trial = Search(
+            search.subject, events, search.silent, MAX_TRIAL_STEPS, initial=initial, deadline=search.deadline
+        )
         try:
             is_refused = not trial.run()
         except (StepLimitReached, SpecError):

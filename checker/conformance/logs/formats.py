@@ -4,13 +4,15 @@ from __future__ import annotations
 
 import json
 import re
-from collections.abc import Callable, Iterator
+from collections.abc import Iterator
 from datetime import UTC, datetime, time
 from typing import Any
 
 from ....model.diagnostics import TraceError
+from ....model.values.core import PYTHON_DIGITS
 from .files import Recording
-from .json_lines import JsonLines, read_number
+from .ignored import IgnoredLines, line_place
+from .json_lines import LOG_DECODER, DuplicateKey, JsonLines, read_number, unambiguous
 from .table import Log
 
 PAIR = re.compile(r'([^\s="]+)=("(?:[^"\\]|\\.)*"|\S*)')
@@ -22,41 +24,46 @@ UNITS = ((1e17, 1), (1e14, 1_000), (1e11, 1_000_000))
 Timestamps below 1e11 are in seconds. Larger ones cannot be, because they would lie centuries in the future.
 """
 SECOND = 1_000_000_000
+ABSENT = object()
+"""A default for `field_at` that distinguishes a missing field from `null`."""
 
 
 class Lines:
-    """Iterates over the parseable lines of one log. `ignored` counts the other lines."""
+    """Iterates over the lines of one log that have fields. The other lines are added to `ignored`."""
 
-    def __init__(self, recording: Recording, log: Log, mentions_event: Callable[[str], bool]) -> None:
-        """Prepare to parse the log text `recording` with the settings `log`.
-
-        `mentions_event` is called with each line that cannot be parsed. It returns True if the line looks like a
-        damaged event rather than unrelated text.
-        """
+    def __init__(self, recording: Recording, log: Log, ignored: IgnoredLines) -> None:
         self.recording = recording
         self.log = log
-        self.mentions_event = mentions_event
-        self.ignored = 0
+        self.ignored = ignored
         self.is_cut = False
+        """True if the last line is truncated JSON."""
 
     def __iter__(self) -> Iterator[tuple[int, dict[str, Any]]]:
         """Yield (line number, fields) pairs. Raises TraceError if a line with an event is damaged."""
         if self.log.format == "json":
-            objects = JsonLines(self.recording, self.mentions_event)
+            objects = JsonLines(self.recording, self.ignored.mentioned, self._skip)
             yield from objects
-            self.ignored, self.is_cut = objects.ignored, objects.is_cut
+            self.is_cut = objects.is_cut
             return
-        for number, text in enumerate(self.recording.source.lines, 1):
-            if text and not text.isspace():
+        for number, text in self.recording.lines():
+            try:
                 found = _logfmt(text) if self.log.format == "logfmt" else _text(text, self.log)
-                if found is None:
-                    self.ignored += 1
-                else:
-                    yield number, found
+            except DuplicateKey as error:
+                if self.ignored.mentioned(text):
+                    place = line_place(self.recording.source, number)
+                    raise TraceError(f"the key `{error}` occurs twice in the line", place) from error
+                found = None
+            if found is None:
+                self._skip(number, text)
+            else:
+                yield number, found
+
+    def _skip(self, number: int, text: str) -> None:
+        self.ignored.add_line(text, self.recording.source, number)
 
 
 def _logfmt(text: str) -> dict[str, Any] | None:
-    return {key: _scalar(value) for key, value in PAIR.findall(text)} or None
+    return unambiguous([(key, _scalar(value)) for key, value in PAIR.findall(text)]) or None
 
 
 def _text(text: str, log: Log) -> dict[str, Any] | None:
@@ -75,18 +82,18 @@ def _scalar(text: str) -> Any:
     """Interpret untyped text as a boolean, null, number or JSON data, or else keep it as a string."""
     if text in WORDS:
         return WORDS[text]
-    if NUMBER.fullmatch(text):
+    if NUMBER.fullmatch(text) and len(text) < PYTHON_DIGITS:
         return read_number(text) if "." in text else int(text)
     if text[:1] in ('"', "{", "["):
         try:
-            return json.loads(text, parse_float=read_number)
+            return LOG_DECODER.decode(text)
         except (ValueError, RecursionError):
             return text.strip('"')
     return text
 
 
-def field_at(fields: dict[str, Any], name: str) -> Any:
-    """Look up a field, or a nested field such as `event.name`. Return None if it is missing."""
+def field_at(fields: dict[str, Any], name: str, default: Any = None) -> Any:
+    """Look up a field, or a nested field such as `event.name`. Return `default` if it is missing."""
     if name in fields:
         return fields[name]
     value: Any = fields
@@ -96,7 +103,7 @@ def field_at(fields: dict[str, Any], name: str) -> Any:
         elif isinstance(value, dict) and key in value:
             value = value[key]
         else:
-            return None
+            return default
     return value
 
 

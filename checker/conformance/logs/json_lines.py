@@ -1,11 +1,11 @@
-"""Reads one JSON object per line, skipping lines that are not JSON."""
+"""Reads one JSON object per line. Text around the object, such as a timestamp or a container's name, is skipped."""
 
 from __future__ import annotations
 
 import json
 import re
 from collections.abc import Callable, Iterator
-from dataclasses import dataclass, field
+from dataclasses import dataclass
 from decimal import Decimal
 from typing import Any
 
@@ -13,83 +13,86 @@ from ....model.diagnostics import TraceError
 from ....model.source import Source, Span
 from ....model.values.core import PYTHON_DIGITS
 from .files import Recording
-from .json_places import element_range
+from .json_places import OBJECT_START, element_range
 
 ESCAPE = re.compile(r"\\u[dD][89abAB]\w\w\\u[dD][c-fC-F]\w\w|(?P<half>\\u[dD][89a-fA-F]\w\w)|\\.")
 """Matches an escape in a JSON string. The group `half` is an unpaired surrogate, which is not a character."""
 TRUNCATED_TOKEN = re.compile(r"|-|\.|[eE][+-]?|t(ru?)?|f(a(ls?)?)?|n(ul?)?|u[0-9a-fA-F]{0,4}")
 """Matches what remains of a JSON literal, number or escape when a line is truncated inside it."""
+FRAGMENT = re.compile(r'"\s*:|\{\s*"')
+"""Matches a piece of a JSON object."""
 
 
 @dataclass(slots=True)
 class JsonLines:
-    """Iterates over the JSON objects in a file. `ignored` counts the other lines, such as a library's debug output."""
+    """Iterates over the JSON objects in a recording."""
 
     recording: Recording
-    mentions_event: Callable[[str], bool] | None = None
-    """A callback that says whether a line that cannot be parsed may have been an event.
-
-    It is set only for a system's own logs, where such lines may also be unrelated text.
-    """
-    ignored: int = 0
+    mentions_event: Callable[[str], object]
+    """Returns a true value for a line that may be an event. Such a line is an error if its JSON is damaged."""
+    skip: Callable[[int, str], None]
+    """Receives the number and text of each line that has no object."""
+    is_log: bool = True
+    """False for Comitia's own format, in which every line of JSON must be an event."""
     is_cut: bool = False
-    """True if the last line ends in the middle of an object. That line is skipped."""
-    _first_ignored: TraceError | None = field(default=None)
+    """True if the last line ends in the middle of an object. That line is not yielded."""
+    first_error: TraceError | None = None
+    """The reason why the first skipped line is not JSON."""
 
     def __iter__(self) -> Iterator[tuple[int, dict[str, Any]]]:
         """Yield (line number, object) pairs. Raises TraceError if a line holds a damaged event."""
-        source = self.recording.source
-        has_objects = False
-        for number, text in enumerate(source.lines, 1):
-            if not text or text.isspace():
-                continue
+        for number, text in self.recording.lines():
             try:
                 data = self._read(number, text)
             except TraceError as error:
                 if self.is_cut:
                     return
-                if self._is_event(text):
+                is_object = text.lstrip().startswith("{")
+                if (is_object and not self.is_log) or ("{" in text and self.mentions_event(text[text.find("{") :])):
                     raise
-                self.ignored += 1
-                self._first_ignored = self._first_ignored or error
+                self.first_error = self.first_error or error
+                self.skip(number, text)
                 continue
-            if self.mentions_event is not None:
-                if isinstance(data, dict):
-                    yield number, data
-                else:
-                    self.ignored += 1
-                continue
-            self.recording.check_encoding(number)
-            check_characters(source, number)
-            if not isinstance(data, dict):
+            if isinstance(data, dict):
+                yield number, data
+            elif self.is_log:
+                self.skip(number, text)
+            else:
                 start, end = element_range(text, ())
-                place = Span(source, number, start + 1, number, end)
+                place = Span(self.recording.source, number, start + 1, number, end)
                 raise TraceError("each line of a trace must be a JSON object", place, got=type(data).__name__)
-            has_objects = True
-            yield number, data
-        if not has_objects and self._first_ignored is not None and self.mentions_event is None:
-            raise self._first_ignored
-
-    def _is_event(self, text: str) -> bool:
-        return text.lstrip().startswith("{") and (self.mentions_event is None or self.mentions_event(text))
 
     def _read(self, number: int, text: str) -> Any:
         """Parse one line of JSON. On failure raise TraceError, and set `is_cut` if the line is truncated."""
         source = self.recording.source
-        pairs = _unique if self.mentions_event is None else None
         try:
-            return json.loads(text, object_pairs_hook=pairs, parse_float=read_number)
+            return self._decode(text)
         except json.JSONDecodeError as error:
-            is_last = number == self.recording.last_line
-            self.is_cut = is_last and text.lstrip().startswith("{") and _is_cut(text, error)
+            is_object = text.lstrip().startswith("{") or OBJECT_START.search(text) is not None
+            self.is_cut = number == self.recording.last_line and is_object and _is_cut(text, error)
             raise _no_json(source, number, error.colno, error.msg) from error
-        except _DuplicateKey as error:
+        except DuplicateKey as error:
             column = max(0, text.rfind(json.dumps(str(error), ensure_ascii=False))) + 1
             raise _no_json(source, number, column, f"the key `{error}` occurs twice in one object") from error
         except RecursionError as error:
             raise _no_json(source, number, 1, "it is nested too deeply") from error
         except ValueError as error:
             raise _no_json(source, number, 1, f"a number has more than {PYTHON_DIGITS:,} digits") from error
+
+    def _decode(self, text: str) -> Any:
+        """Parse the line, or else the only object within it."""
+        decoder = LOG_DECODER if self.is_log else _TRACE_DECODER
+        try:
+            return decoder.decode(text)
+        except json.JSONDecodeError:
+            start = OBJECT_START.search(text)
+            if start is None or not (self.is_log or self.mentions_event(text)):
+                raise
+            data, end = decoder.raw_decode(text, start.start())
+            # JSON syntax around the object means that it is only a part of a damaged line.
+            if FRAGMENT.search(text[: start.start()]) or FRAGMENT.search(text[end:]):
+                raise
+            return data
 
 
 def check_characters(source: Source, line: int) -> None:
@@ -111,16 +114,33 @@ def read_number(text: str) -> int | float:
     return int(number) if is_integer else float(text)
 
 
-class _DuplicateKey(Exception):
-    """A JSON object has a duplicate key."""
+class DuplicateKey(Exception):
+    """An object or a line has a duplicate key. The message is the key."""
 
 
 def _unique(pairs: list[tuple[str, Any]]) -> dict[str, Any]:
     out = dict(pairs)
     if len(out) < len(pairs):
         seen: set[str] = set()
-        raise _DuplicateKey(next(key for key, _ in pairs if key in seen or seen.add(key)))
+        raise DuplicateKey(next(key for key, _ in pairs if key in seen or seen.add(key)))
     return out
+
+
+def unambiguous(pairs: list[tuple[str, Any]]) -> dict[str, Any]:
+    """Convert pairs to a dictionary. Raises DuplicateKey if a key has two different values.
+
+    Loggers often repeat a field of their context, which is harmless.
+    """
+    out = dict(pairs)
+    if len(out) < len(pairs):
+        for key, value in pairs:
+            if repr(out[key]) != repr(value):  # repr, because 1 == True
+                raise DuplicateKey(key)
+    return out
+
+
+_TRACE_DECODER = json.JSONDecoder(object_pairs_hook=_unique, parse_float=read_number)
+LOG_DECODER = json.JSONDecoder(object_pairs_hook=unambiguous, parse_float=read_number)
 
 
 def _is_cut(text: str, error: json.JSONDecodeError) -> bool:

@@ -4,17 +4,31 @@ from __future__ import annotations
 
 import json
 import re
+from contextlib import suppress
 
 Path = tuple[str | int, ...]
 """Object keys and array indices, outermost first."""
 
+OBJECT_START = re.compile(r'\{\s*"')
 _SPACE = re.compile(r"[ \t\r\n]*")
 _DECODER = json.JSONDecoder()
 
 
 def element_range(text: str, path: Path, *, key: bool = False) -> tuple[int, int]:
-    """Return the start and end (exclusive) of the element at `path` in the JSON `text`; with `key`, of its key."""
-    at = _skip_space(text, 0)
+    """Return the start and end (exclusive) of the element at `path` in the JSON `text`; with `key`, of its key.
+
+    Text around the outermost object is skipped. If the element cannot be found, the range is the whole text.
+    """
+    start = OBJECT_START.search(text)
+    for at in (_skip_space(text, 0), *([] if start is None else [start.start()])):
+        with suppress(LookupError, ValueError):
+            found = _range(text, at, path, key)
+            if start is None or found[1] > start.start():
+                return found
+    return 0, len(text)
+
+
+def _range(text: str, at: int, path: Path, key: bool) -> tuple[int, int]:
     found = (at, _end_of(text, at))
     for step in path:
         key_at, at = _child(text, at, step)
@@ -42,7 +56,8 @@ def _child(text: str, at: int, step: str | int) -> tuple[int, int]:
         if text[at] == ",":
             at = _skip_space(text, at + 1)
         position += 1
-    assert found is not None, f"no element {step!r}"
+    if found is None:
+        raise KeyError(step)
     return found
 
 

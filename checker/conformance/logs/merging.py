@@ -11,6 +11,7 @@ from typing import Any
 
 from ....model.diagnostics import TraceError
 from ....model.source import Source, Span
+from .ignored import line_place
 
 
 @dataclass(slots=True)
@@ -34,7 +35,7 @@ class Line:
     @property
     def place(self) -> Span:
         """Return the span of the whole line."""
-        return Span(self.source, self.number, 1, self.number, max(1, len(self.source.line(self.number))))
+        return line_place(self.source, self.number)
 
 
 Order = tuple[list[Line], list[tuple[int, ...] | None]]
@@ -63,7 +64,7 @@ def ordered(
         if sending:
             _after_sending([lines], [[[] for _ in lines]], sending, is_whole=is_whole)
         return lines, [None] * len(lines)
-    chains = _chains(files)
+    chains = _by_own_clock(files) if order == "clocks" else _chains(files)
     if order == "time":
         before = _before_by_time(chains, skew)
     elif order == "clocks":
@@ -76,8 +77,7 @@ def ordered(
 
 
 def _chains(files: Sequence[Sequence[Line]]) -> list[list[Line]]:
-    """Group the events into chains, one per node or file, adjusting timestamps so that they never decrease within a
-    chain.
+    """Group the events into one chain per node or file. Timestamps are adjusted so that they never decrease.
 
     If a node's events are spread over several files, they are merged by timestamp.
     """
@@ -92,6 +92,26 @@ def _chains(files: Sequence[Sequence[Line]]) -> list[list[Line]]:
                 line.time = latest
             parts.setdefault(chain, []).append(lines)
     return [list(heapq.merge(*lines, key=lambda line: line.time)) for lines in parts.values()]
+
+
+def _by_own_clock(files: Sequence[Sequence[Line]]) -> list[list[Line]]:
+    """Group the events by node, and sort each node's events by its own entry in the vector clock.
+
+    If an entry occurs twice, the clock may have been reset. The order of the lines is then kept, and checked later.
+    """
+    chains = _chains(files)
+    for chain in chains:
+        ticks = list(map(_own_tick, chain))
+        if len(set(ticks)) == len(ticks):
+            chain.sort(key=_own_tick)
+    return chains
+
+
+def _own_tick(line: Line) -> int:
+    assert line.clock is not None and line.node is not None
+    if line.node not in line.clock:
+        raise TraceError(f"the vector clock has no entry for its own node `{line.node}`", line.place)
+    return line.clock[line.node]
 
 
 Place = tuple[int, int]
@@ -127,10 +147,7 @@ def _before_by_clocks(chains: list[list[Line]]) -> list[list[list[Place]]]:
     for index, chain in enumerate(chains):
         ticks: list[int] = []
         for line in chain:
-            assert line.clock is not None and line.node is not None
-            if line.node not in line.clock:
-                raise TraceError(f"the vector clock has no entry for its own node `{line.node}`", line.place)
-            ticks.append(line.clock[line.node])
+            ticks.append(_own_tick(line))
             if len(ticks) > 1 and ticks[-1] < ticks[-2]:
                 raise TraceError(
                     f"the vector clock of `{line.node}` goes back",

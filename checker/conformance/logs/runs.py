@@ -5,7 +5,6 @@ from __future__ import annotations
 from collections import Counter
 from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import replace
-from difflib import get_close_matches
 from pathlib import Path
 from typing import Any
 
@@ -14,18 +13,17 @@ from ....model.files import is_folder
 from ....model.source import Source
 from ..mapping import Mapping
 from ..trace import Event, Header, Trace, read_trace
-from .files import STANDARD_INPUT, Recording, cut_line, read_recording
-from .formats import SECOND, Lines, field_at, groups, nanoseconds
-from .json_lines import check_characters
-from .json_places import Path as JsonPath
+from .files import STANDARD_INPUT, Recording, cut_line, read_recording, uncoloured
+from .formats import ABSENT, SECOND, Lines, field_at, groups, nanoseconds
+from .ignored import EXCLUDED, NO_EVENT, IgnoredLines, line_place
+from .json_lines import DuplicateKey, check_characters
 from .merging import Line, ordered
+from .rotation import current_of, rotations
 from .table import FILE, Log
 
 GZIP_SUFFIX = ".gz"
 SEPARATOR = " "
 """Joins the field values when several fields make up an event's name."""
-TYPO_SIMILARITY = 0.85
-"""Minimum similarity at which an unknown event name is reported as a likely typo."""
 MAX_NAMES = 6
 """Maximum number of event names listed in an error."""
 
@@ -56,8 +54,8 @@ def _logs_in(folder: Path, log: Log, below: str = "") -> list[Path]:
     return sorted(path for path in folder.glob(below + log.files) if path.is_file() and not path.name.startswith("."))
 
 
-def read_run(path: Path, mapping: Mapping, spec: str) -> Trace:
-    """Read one run, a file or a folder of logs, as a trace of the module `spec`.
+def read_run(path: Path, mapping: Mapping, spec: str, actions: Iterable[str] = ()) -> Trace:
+    """Read one run, a file or a folder of logs, as a trace of the module `spec`, whose actions are `actions`.
 
     Raises:
         InputError: a file cannot be read.
@@ -69,44 +67,45 @@ def read_run(path: Path, mapping: Mapping, spec: str) -> Trace:
     run = _logs_in(path, log) if _is_folder(path) else [path]
     if log.format == "trace":
         return _reordered([read_trace(one) for one in run], log)
-    reader = _Reader(log, mapping, is_alone=len(run) == 1)
-    files = [reader.lines(one) for one in run]
+    reader = LogReader(mapping, spec, actions, is_alone=len(run) == 1)
+    files = [
+        [line for one in parts for line in reader.lines(read_recording(one), parts[-1])] for parts in rotations(run)
+    ]
     if not any(files):
         raise reader.no_events(path)
+    order = _order(log, len(files))
+    if _is_folder(path):
+        reader.warnings += _unread_rotations(path, run)
+    reader.warnings += _unknown_order(files, order, log)
     lines, after = ordered(
-        files,
-        _order(log, len(run)),
-        round(log.skew * SECOND),
-        frozenset(log.sending),
-        is_whole=not mapping.begins_anywhere,
+        files, order, round(log.skew * SECOND), frozenset(log.sending), is_whole=not mapping.begins_anywhere
     )
-    root = () if log.format == "json" else None
-    events = [_event(line, seq, needed, root) for seq, (line, needed) in enumerate(zip(lines, after, strict=True), 1)]
-    source = lines[0].source if len(run) == 1 else Source(str(path), "")
-    warnings = (*reader.warnings, *reader.misspelt({line.name for line in lines}))
-    return Trace(source, Header(0, spec, {}, None, None), events, reader.ignored, warnings)
+    return reader.trace(lines[0].source if len(run) == 1 else Source(str(path), ""), lines, after)
 
 
-def read_lines(recording: Recording, path: Path, mapping: Mapping, spec: str, first: int) -> Trace:
-    """Convert a batch of log lines to a trace whose events are numbered from `first`.
-
-    The lines must already be in the order in which their events happened.
-    """
-    log = mapping.log
-    assert log is not None
-    if _order(log, 1) != "file" or log.sending:
-        expected = 'order = "file" in the mapping, and no `sending`'
-        raise InputError(f"{path} cannot be validated while it is written", expected=expected)
-    reader = _Reader(log, mapping, is_alone=True)
-    root = () if log.format == "json" else None
-    events = [_event(line, seq, None, root) for seq, line in enumerate(reader.lines(path, recording), first)]
-    return Trace(recording.source, Header(0, spec, {}, None, None), events, reader.ignored, tuple(reader.warnings))
+def _unread_rotations(folder: Path, run: list[Path]) -> Iterator[str]:
+    for path in sorted(folder.iterdir()):
+        if path not in run and current_of(path) in run:
+            yield f"{path.name} is an older part of a log, but `files` under [log] does not select it"
 
 
-def _event(line: Line, seq: int, after: tuple[int, ...] | None, root: JsonPath | None) -> Event:
-    """Convert a log line to an Event without arguments or observations. The function `mapped` adds those later."""
-    names = (line.name,)
-    return Event(line.source, line.number, seq, line.node, names, {}, {}, {}, line.message, line.fields, after, root)
+def _unknown_order(files: list[list[Line]], order: str, log: Log) -> Iterator[str]:
+    """Yield a warning for each way in which the logs say less about the order of events than the mapping assumes."""
+    lines = [line for file in files for line in file]
+    if order == "clocks":
+        nodes = {line.node for line in lines}
+        silent = {node: None for line in lines for node, tick in (line.clock or {}).items() if tick > 0}
+        yield from (
+            f"the vector clocks count events of `{node}`, but it has none" for node in silent if node not in nodes
+        )
+    elif order == "nodes" and log.time is None and len(files) > 1:
+        chains = Counter(chain for file in files for chain in {line.chain for line in file})
+        for chain in sorted(str(chain) for chain, count in chains.items() if count > 1):
+            yield f"`{chain}` has events in several logs, which were taken in the order of their names; set `time`"
+    unsent = next((line for line in lines if line.name in log.sending and line.message is None), None)
+    if unsent is not None:
+        where = f"{unsent.source.name}:{unsent.number}"
+        yield f"`{unsent.name}` has no field `{log.message}` ({where}), so no event is ordered after it"
 
 
 def _order(log: Log, files: int) -> str:
@@ -136,84 +135,102 @@ def _reordered(traces: Sequence[Trace], log: Log) -> Trace:
         before = last.get(event.node)
         events.append(replace(event, after=() if before is None else (before,)))
         last[event.node] = index
-    return Trace(trace.source, trace.header, events, trace.ignored, trace.warnings)
+    return replace(trace, events=events)
 
 
-class _Reader:
-    """Reads the logs of one run, and counts the lines that it skips."""
+class LogReader:
+    """Reads the logs of one run, whole or in batches, and accounts for every line."""
 
-    def __init__(self, log: Log, mapping: Mapping, *, is_alone: bool) -> None:
-        self.log = log
+    def __init__(self, mapping: Mapping, spec: str, actions: Iterable[str], *, is_alone: bool = True) -> None:
+        assert mapping.log is not None
+        self.mapping = mapping
+        self.log = log = mapping.log
+        self.spec = spec
         self.is_alone = is_alone
-        self.known = frozenset(mapping.events)
         self.only = {name: value if isinstance(value, list) else [value] for name, value in log.only.items()}
-        self.ignored = 0
+        self.ignored = IgnoredLines(log, mapping.events, actions)
         self.warnings: list[str] = []
-        self.others: Counter[str] = Counter()
-        """Number of log lines for each event name that the trace mapping file does not define."""
+        self.events = 0
+        self._latest: dict[str, dict[str, Any]] = {}
+        """Event name → the fields of its latest line."""
 
-    def prefix(self, path: Path) -> str:
-        """Return the prefix for a warning about the log file `path`: the file name, or "" if there is only one log."""
-        return "" if self.is_alone else f"{path.name}: "
+    def trace(self, source: Source, lines: list[Line], after: Sequence[tuple[int, ...] | None]) -> Trace:
+        """Convert the next lines to a trace. Its warnings and counts cover all lines read so far.
 
-    def mentions_event(self, text: str) -> bool:
-        """Return True if a damaged line may have been an event."""
-        if self.log.patterns:
-            return any(pattern.search(text) for pattern in self.log.patterns.values())
-        if len(self.log.event) > 1:
-            return any(all(part in text for part in name.split(SEPARATOR)) for name in self.known)
-        return any(name in text for name in self.known)
-
-    def lines(self, path: Path, recording: Recording | None = None) -> list[Line]:
-        """Return the events of the log file `path`, in file order.
-
-        If `recording` is given, it supplies the text, and the file is not read.
+        The events have no arguments or observations yet. The function `mapped` adds them.
         """
-        recording = recording or read_recording(path)
-        self.warnings += [f"{self.prefix(path)}{warning}" for warning in recording.warnings]
-        lines = Lines(recording, self.log, self.mentions_event)
+        root = () if self.log.format == "json" else None
+        events = [
+            Event(one.source, one.number, seq, one.node, (one.name,), {}, {}, {}, one.message, one.fields, needed, root)
+            for seq, (one, needed) in enumerate(zip(lines, after, strict=True), self.events + 1)
+        ]
+        self.events += len(events)
+        counts, warnings = self.ignored.counts, (*self.warnings, *self.ignored.warnings())
+        header = Header(0, self.spec, {}, None, None)
+        return Trace(source, header, events, counts.total(), warnings, ignored_names=dict(counts))
+
+    def lines(self, recording: Recording, path: Path) -> list[Line]:
+        """Return the events in `recording`, in file order. `path` is the log that it is a part of."""
+        lines = Lines(recording, self.log, self.ignored)
         found: list[Line] = []
-        sizes: dict[str, int] = {}
+        is_cut = False
         for number, fields in lines:
-            line = self._line(recording, path, number, fields)
-            if line is None:
-                self.ignored += 1
-            elif number == recording.last_line and len(line.fields) < sizes.get(line.name, 0):
-                lines.is_cut = True
+            if any(field_at(fields, name) not in values for name, values in self.only.items()):
+                self.ignored.add_excluded()
+                continue
+            name, fields = self._named(fields, recording.source, number)
+            if number == recording.last_line and self._is_cut(name, fields):
+                is_cut = True
+            elif name is None:
+                self.ignored.add_line(uncoloured(recording.source.line(number)), recording.source, number)
+            elif name not in self.mapping.events:
+                self.ignored.add_event(name, recording.source, number)
             else:
-                sizes[line.name] = len(line.fields)
-                found.append(line)
-        self.ignored += lines.ignored
-        if lines.is_cut:
-            self.warnings.append(f"{self.prefix(path)}{cut_line(recording)}")
+                self._latest[name] = fields
+                found.append(self._line(recording, path, number, name, fields))
+        prefix = "" if self.is_alone else f"{Path(recording.source.name).name}: "
+        warnings = [*recording.warnings, *([cut_line(recording)] if is_cut or lines.is_cut else [])]
+        self.warnings += [f"{prefix}{warning}" for warning in warnings]
         return found
 
-    def _line(self, recording: Recording, path: Path, number: int, fields: dict[str, Any]) -> Line | None:
-        """Parse the event in one log line, or return None if the line is to be skipped.
-
-        A line is skipped if the `only` filter of the trace mapping file excludes it, or if that file does not know its
-        event name.
-        """
-        if any(field_at(fields, name) not in values for name, values in self.only.items()):
-            return None
-        log = self.log
-        parts = [part for part in (field_at(fields, name) for name in log.event) if part is not None]
+    def _named(self, fields: dict[str, Any], source: Source, number: int) -> tuple[str | None, dict[str, Any]]:
+        """Return the event name of a line, or None, and its fields together with those that a pattern captures."""
+        parts = [part for part in (field_at(fields, name) for name in self.log.event) if part is not None]
         if not parts or any(isinstance(part, dict | list) for part in parts):
-            return None
-        event = SEPARATOR.join(map(str, parts))
-        for name, pattern in log.patterns.items():
+            return None, fields
+        event = uncoloured(SEPARATOR.join(map(str, parts)))
+        for name, pattern in self.log.patterns.items():
             match = pattern.search(event)
             if match is not None:
-                event, fields = name, {**fields, **groups(match)}
-                break
-        if event not in self.known:
-            self.others[event] += 1
-            return None
+                try:
+                    return name, {**fields, **groups(match)}
+                except DuplicateKey as error:
+                    raise TraceError(f"the key `{error}` occurs twice", line_place(source, number)) from error
+        return event, fields
+
+    def _is_cut(self, name: str | None, fields: dict[str, Any]) -> bool:
+        """Return True if a last line without a line end is too incomplete to judge.
+
+        That is the case if it stops within an event's name, or lacks a field that the mapping uses and that the
+        previous line of the same event has. A line of JSON that parses is always complete.
+        """
+        if self.log.format == "json" or name is None:
+            return False
+        rule, log = self.mapping.events.get(name), self.log
+        if rule is None:
+            return any(known.startswith(name) for known in self.mapping.events)
+        used = {*rule.fields, *(one for member in rule.members for one in member.names)}
+        used |= {one for one in (log.node, log.time, log.clock, log.message) if one is not None}
+        latest = self._latest.get(name, {})
+        return any(field_at(latest, one) is not None and field_at(fields, one, ABSENT) is ABSENT for one in used)
+
+    def _line(self, recording: Recording, path: Path, number: int, name: str, fields: dict[str, Any]) -> Line:
+        log = self.log
         recording.check_encoding(number)
         if log.format == "json":
             check_characters(recording.source, number)
         node = _stem(path) if log.node == FILE else self._text(fields, log.node)
-        line = Line(recording.source, number, path if node is None else node, node, event, fields)
+        line = Line(recording.source, number, path if node is None else node, node, name, fields)
         line.message = self._text(fields, log.message)
         if log.time is not None:
             line.time = self._time(line, log.time)
@@ -243,26 +260,15 @@ class _Reader:
             raise TraceError("the event has a vector clock but no node", line.place)
         return clock
 
-    def misspelt(self, found: set[str]) -> Iterator[str]:
-        """Yield a warning for each unknown event name in the logs that is probably a typo.
-
-        A name is suspect if it resembles an event that the mapping defines and that the logs never contain.
-        """
-        for name, count in self.others.items():
-            near = get_close_matches(name, sorted(self.known - found), n=1, cutoff=TYPO_SIMILARITY)
-            if near:
-                lines = "1 line" if count == 1 else f"{count} lines"
-                yield f"{lines} ignored: the mapping does not know the event `{name}`; did you mean `{near[0]}`?"
-
     def no_events(self, path: Path) -> TraceError:
-        """Build the error for logs that contain none of the events defined in the trace mapping file."""
-        names = ", ".join(name[:40] for name, _ in self.others.most_common(MAX_NAMES))
-        event = next(iter(self.others), "")
+        """Build the error for logs that contain none of the mapping's events."""
+        names = [name for name, _ in self.ignored.counts.most_common() if name not in (NO_EVENT, EXCLUDED)]
+        nothing = "no line that passes `only`" if EXCLUDED in self.ignored.counts else None
         return TraceError(
             f"no line of {path} is an event that the mapping knows",
-            expected=", ".join(sorted(self.known)) or "events under [events]",
-            got=names or f"no line with the field `{self.log.event[0]}`",
-            hint=did_you_mean(event, self.known),
+            expected=", ".join(sorted(self.mapping.events)) or "events under [events]",
+            got=", ".join(names[:MAX_NAMES]) or nothing or f"no line with the field `{self.log.event[0]}`",
+            hint=did_you_mean(names[0], self.mapping.events) if names else None,
         )
 
 

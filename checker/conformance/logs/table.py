@@ -61,6 +61,13 @@ class Log:
     """Says whether one `file` or one `folder` holds a run. Default: `folder` if `node` is `$file`, else `file`."""
     files: str = "*"
     """Glob pattern that selects the logs in a folder."""
+    ignore: tuple[str, ...] | None = None
+    """Glob patterns for the event names, or whole lines without one, to skip. If given, any other line is an error."""
+
+    @property
+    def is_in_line_order(self) -> bool:
+        """Return True if the lines of a single file are in the order of the run."""
+        return self.order == "file" or (self.order is None and self.clock is None)
 
     @property
     def is_folder(self) -> bool:
@@ -83,9 +90,11 @@ def read_log(data: dict[str, Any], make_error: ErrorFactory) -> Log:
     made["event"] = tuple(names) if isinstance(names, list) else (names,)
     if not made["event"] or not all(isinstance(name, str) and name for name in made["event"]):
         raise make_error("event", "`event` is malformed", "a field, or a list of fields")
-    made["sending"] = tuple(data.get("sending", ()))
-    if not isinstance(data.get("sending", []), list) or not all(isinstance(name, str) for name in made["sending"]):
-        raise make_error("sending", "`sending` is malformed", "a list of events")
+    for key in ("sending", "ignore"):
+        if key in data:
+            if not isinstance(data[key], list) or not all(isinstance(name, str) for name in data[key]):
+                raise make_error(key, f"`{key}` is malformed", "a list of events")
+            made[key] = tuple(data[key])
     for key in ("node", "time", "clock", "message", "files"):
         if key in data and (not isinstance(data[key], str) or not data[key]):
             raise make_error(key, f"`{key}` is malformed", "a string")

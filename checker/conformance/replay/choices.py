@@ -10,10 +10,7 @@ from ....model.semantics import ir
 from ....model.values import Value, expanded
 from ...interpreted.program import Program, State
 from ...interpreted.runtime import EVALUATION_FAILURES
-from ..binding.disjuncts import Occurrence, occurrences
-
-ARGUMENTS_REGISTER = 1_000_003
-"""Number of the TLCSet register through which a generated step reports its action's arguments to the caller."""
+from ..binding.disjuncts import ARGUMENTS_REGISTER, Occurrence, occurrences
 
 
 @dataclass(slots=True)

@@ -12,6 +12,11 @@ from ...interpreted.program import Program
 
 MAX_CALLS = 30
 """Maximum depth of nested calls to follow."""
+EARLIER = -1
+r"""Stands in for a parameter position if a bound variable cannot exceed the predicate's last parameter.
+
+An example is `n` in `P(i, k) == \A n \in 1..k : …`.
+"""
 
 Positions = Mapping[int, frozenset[int]]
 """Describes which function entries a predicate reads: state variable index → positions of the parameters used as keys.
@@ -65,16 +70,12 @@ class _Reader:
         self.last = last
         self.entries: dict[int, set[int]] = {}
         self.whole: set[int] = set()
-        self.earlier: set[ir.Local] = set()
-        r"""Bound variables whose value cannot exceed the last parameter of the analysed predicate.
-
-        In `P(i, k) == \A n \in 1..k : …`, the variable `n` is one of them, because `n <= k`.
-        """
 
     def visit(self, node: ir.Node, known: Mapping[ir.Local, int], depth: int) -> None:
         """Record which state variables, or entries of them, the expression `node` reads.
 
-        `known` maps each local name that stands for a parameter of the predicate to the position of that parameter.
+        `known` maps each local name that stands for a parameter of the predicate to the position of that parameter,
+        or to EARLIER.
         """
         match node:
             case ir.FunctionApplication(
@@ -83,18 +84,21 @@ class _Reader:
             ) if self._is_up_to_last(second, known) and self._is_within(of.variable, known.get(first.local)):
                 pass
             case ir.FunctionApplication(function=ir.VariableRef(variable=variable), arg=ir.LocalRef(local=local)):
-                if local in known:
+                if known.get(local, EARLIER) != EARLIER:
                     self.entries.setdefault(variable.index, set()).add(known[local])
                 else:
                     self.whole.add(variable.index)
             case ir.VariableRef():
                 self.whole.add(node.variable.index)
             case ir.Quantifier():
+                inner = dict(known)
                 for bound in node.bounds:
                     self.visit(bound.set, known, depth)
+                    for local in bound.locals:
+                        inner.pop(local, None)
                     if self._ends_at_last(bound.set, known):
-                        self.earlier.update(bound.locals)
-                self.visit(node.body, known, depth)
+                        inner |= dict.fromkeys(bound.locals, EARLIER)
+                self.visit(node.body, inner, depth)
             case ir.Enabled():
                 self.whole |= self.program.analysis.facts(node).reads
             case ir.Call():
@@ -124,7 +128,7 @@ class _Reader:
         """
         match node:
             case ir.LocalRef(local=local):
-                return known.get(local) == self.last or local in self.earlier
+                return known.get(local) in (self.last, EARLIER)
             case ir.Builtin(operator=operator, args=[number, ir.Literal(value=int(less))]):
                 return operator.name == "-" and less >= 0 and self._is_up_to_last(number, known)
         return False

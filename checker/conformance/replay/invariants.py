@@ -275,30 +275,54 @@ class Invariant:
 
 
 class Invariants:
-    """Checks the invariants on the states of one behaviour, which must be passed in order."""
+    """Checks the mapping's invariants and properties. It is fastest if each state is a successor of the last one."""
 
     def __init__(self, subject: Subject) -> None:
         self.subject = subject
+        problem, program = subject.problem, subject.program
         self.all = [
-            Invariant(item.name, item.expr, list(self._parts(item.expr, (), [()])))
-            for item in subject.problem.invariants
+            Invariant(item.name, item.expr, list(self._parts(item.expr, (), [()]))) for item in problem.invariants
         ]
+        initial = [] if subject.mapping.begins_anywhere else problem.initial_properties
+        self._initial = [(item, program.compile_test(item.expr)) for item in initial]
+        self._steps = [(item, program.compile_test(item.expr, action=True)) for item in problem.action_properties]
 
-    def false_in(self, state: State) -> str | None:
-        """Return the name of the first invariant that is false in `state`. Raises SpecError if evaluation fails."""
-        return next((one.name for one in self.all if not self.holds(one, state)), None)
+    def __bool__(self) -> bool:
+        return bool(self.all or self._initial or self._steps)
+
+    def false_in(self, state: State, before: State | None) -> tuple[str, str] | None:
+        """Return the kind and name of the first check that fails for the step from `before` to `state`, or None.
+
+        `before` is None for an initial state. Raises SpecError if evaluation fails.
+        """
+        for invariant in self.all:
+            if not self.holds(invariant, state):
+                return "invariant", invariant.name
+        states = (state,) if before is None else (before, state)
+        for item, test in self._initial if before is None else self._steps:
+            try:
+                holds = test(*states)
+            except EVALUATION_FAILURES as failure:
+                holds = self._checked(item.expr, failure, states)
+            if not holds:
+                return "property", item.name
+        return None
 
     def holds(self, invariant: Invariant, state: State) -> bool:
         try:
             return all(part.holds(state) for part in invariant.parts)
         except EVALUATION_FAILURES as failure:
-            program = self.subject.program
-            checked = checked_program(program)
-            whole = checked.compile_test(invariant.expr)
-            try:
-                return whole(state)
-            except EVALUATION_FAILURES:
-                raise reproduced(failure, program, checked, lambda: whole(state)) from failure
+            return self._checked(invariant.expr, failure, (state,))
+
+    def _checked(self, expr: ir.Expr, failure: Exception, states: tuple[State, ...]) -> bool:
+        """Evaluate the whole formula with error checks, after the fast code raised `failure`."""
+        program = self.subject.program
+        checked = checked_program(program)
+        whole = checked.compile_test(expr, action=len(states) == 2)
+        try:
+            return whole(*states)
+        except EVALUATION_FAILURES:
+            raise reproduced(failure, program, checked, lambda: whole(*states)) from failure
 
     # --- parts --------------------------------------------------------------------------------------------------------
 

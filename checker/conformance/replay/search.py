@@ -8,13 +8,18 @@ event. These are steps that the trace does not log.
 The rest of a search depends only on the state, the events taken and the number of silent steps still allowed. So a
 combination of these that failed once is never tried again.
 
-When the oldest frames have nothing left to try, they are committed: their states are checked against the invariants and
-then freed. A trace that determines its behaviour therefore takes time and memory linear in its length.
+A behaviour must also satisfy the mapping's invariants and properties. They are checked only for candidates that match
+their event. A step that cannot be evaluated is skipped, and its error is raised only if no behaviour is found. The
+verdict therefore does not depend on the order of the search.
+
+When the oldest frames have nothing left to try, they are committed and their states are freed. A trace that determines
+its behaviour therefore takes time and memory linear in its length.
 """
 
 from __future__ import annotations
 
 import operator
+import time
 from collections import Counter
 from collections.abc import Callable, Iterable, Iterator
 from dataclasses import dataclass, field
@@ -29,6 +34,7 @@ from ...interpreted.runtime import EVALUATION_FAILURES
 from ..binding.events import BoundEvent, Step
 from ..binding.subject import Subject
 from ..mapping import Budget
+from ..trace import Event
 from .invariants import Invariants
 from .precedence import Precedence, Ready
 
@@ -37,7 +43,7 @@ MAX_FRONTIER = 1_000
 
 
 class StepLimitReached(Exception):
-    """The search reached its step limit."""
+    """The search reached its step limit or its deadline."""
 
 
 BudgetsLeft = tuple[int, ...]
@@ -53,6 +59,16 @@ class Taken(NamedTuple):
     earlier: Taken | None
 
 
+def steps_of(taken: Taken | None) -> list[Taken]:
+    """Return the steps of the linked list whose newest step is `taken`, oldest first."""
+    steps: list[Taken] = []
+    while taken is not None:
+        steps.append(taken)
+        taken = taken.earlier
+    steps.reverse()
+    return steps
+
+
 class Candidate(NamedTuple):
     """One way to match a trace event: the resulting state, and the specification steps taken to reach it."""
 
@@ -66,10 +82,11 @@ class Frame:
     """One level of the depth-first search: the state before an event, and the successors that are still to be tried.
 
     `now` holds the successors that are already computed, and the iterator `later` computes the others on demand.
-    `state` becomes None once the search can no longer backtrack to this frame.
+    `state` becomes None once the search can no longer backtrack to this frame. If `is_filtered`, each step
+    was checked against the invariants when it was generated.
     """
 
-    __slots__ = ("chosen", "later", "left", "now", "ready", "state")
+    __slots__ = ("chosen", "is_filtered", "later", "left", "now", "ready", "state")
 
     def __init__(
         self,
@@ -85,6 +102,7 @@ class Frame:
         self.now = now
         self.later = later
         self.chosen: Candidate | None = None
+        self.is_filtered = False
 
     @property
     def is_exhausted(self) -> bool:
@@ -103,11 +121,14 @@ class Frame:
 
 @dataclass(frozen=True, slots=True)
 class Violation:
-    """An invariant that is false in the state reached after `events` events."""
+    """An invariant or property that is false when `events` events have been matched."""
 
     invariant: str
     events: int
     values: dict[str, Value]
+    event: Event | None = None
+    """The last of these events. None for an initial state."""
+    kind: str = "invariant"
 
 
 @dataclass(frozen=True, slots=True)
@@ -143,6 +164,11 @@ class Findings:
     actions: Counter[str] = field(default_factory=Counter)
     """Number of steps of each action in the behaviour found, including steps that the trace does not log."""
     violation: Violation | None = None
+    """The violation that ruled out the longest matching prefix."""
+    error: SpecError | None = None
+    """The first evaluation error."""
+    error_event: int | None = None
+    """Index of the event that was being matched when `error` occurred. None for an initial state."""
 
 
 Observer = Callable[[int, list[Taken], State], None]
@@ -155,8 +181,8 @@ Its arguments are the event's index (-1 for the initial state), the steps taken,
 class Search:
     """The search for a behaviour that matches one trace.
 
-    If `initial` is given, the search starts in those states and checks no invariants. If `until = (n, state)` is given,
-    it stops as soon as it reaches `state` after n events.
+    If `initial` is given, the search starts in those states. If `until = (n, state)` is given, it stops as soon as it
+    reaches `state` after n events. `deadline` is a value of `time.process_time` at which it gives up.
     """
 
     def __init__(
@@ -169,6 +195,8 @@ class Search:
         initial: list[State] | None = None,
         observer: Observer | None = None,
         until: tuple[int, State] | None = None,
+        invariants: Invariants | None = None,
+        deadline: float | None = None,
     ) -> None:
         self.subject = subject
         self.events = events
@@ -178,18 +206,15 @@ class Search:
         self.initial = initial
         self.observer = observer
         self.until = until
-        self.invariants = Invariants(subject) if initial is None else None
+        self.invariants = invariants or None
+        self.deadline = deadline
         self.precedence = Precedence([event.event for event in events])
         self._limited = [index for index, (_, budget) in enumerate(silent) if budget.total is not None]
         """Indices of the silent (unlogged) actions whose number of steps is limited for the whole trace."""
         self.budgets: BudgetsLeft = tuple(silent[index][1].total or 0 for index in self._limited)
         """For each silent action with a limit for the whole trace, the number of steps allowed at the start."""
         self._left = self.budgets
-        """How many more unlogged steps each action may take, at the furthest point that the search has reached.
-
-        That point is `findings.frontier[0]`, the first state found at the end of the longest matching prefix of the
-        trace. Until there is such a state, this holds the full allowance.
-        """
+        """The silent steps still allowed in the state `findings.frontier[0]`."""
         self._dead: dict[Ready, dict[State, list[BudgetsLeft]]] = {}
         self._frames: list[Frame] = []
         self._committed = 0
@@ -197,11 +222,18 @@ class Search:
 
     def run(self) -> bool:
         """Return True if a behaviour matches the trace. Raises StepLimitReached, or SpecError if evaluation fails."""
-        left = self._left
-        states = self.subject.initial_states() if self.initial is None else self.initial
-        # The bottom frame has no state; its candidates are the initial states.
-        beginnings = [Candidate(state, None, -1, left) for state in states]
-        self._frames = [Frame(None, self.precedence.first, left, beginnings[::-1], None)]
+        try:
+            if self._search():
+                return True
+        except StepLimitReached:
+            if self.findings.error is None:
+                raise
+        if self.findings.error is not None:
+            raise self.findings.error
+        return False
+
+    def _search(self) -> bool:
+        self._frames = [self._first_frame()]
         while self._frames:
             frame = self._frames[-1]
             candidate = frame.next()
@@ -210,7 +242,7 @@ class Search:
                 continue
             taken = len(self._frames) - 1
             ready = self.precedence.take(frame.ready, candidate.event) if taken else frame.ready
-            if self._dead and self._is_dead(ready, candidate):
+            if (self._dead and self._is_dead(ready, candidate)) or not self._admits(frame, candidate, taken):
                 self._take_back(candidate)
                 continue
             frame.chosen = candidate
@@ -222,14 +254,18 @@ class Search:
             self._frames.append(self._frame(ready, candidate.state, candidate.left))
         return False
 
-    def outcomes(self, states: Iterable[tuple[State, BudgetsLeft]]) -> Iterator[Candidate]:
-        """Yield every state that the trace's first event can lead to from one of `states`.
+    def beginnings(self) -> Iterator[Candidate]:
+        """Yield the initial states that satisfy the invariants."""
+        return self._admitted(self._first_frame(), 0)
 
-        Silent (unlogged) steps may be taken before the event.
-        """
+    def outcomes(self, states: Iterable[tuple[State, BudgetsLeft]]) -> Iterator[Candidate]:
+        """Yield every way to match the first event from one of `states`, with any silent steps before it."""
         for state, left in states:
-            frame = self._frame(self.precedence.first, state, left)
-            while (candidate := frame.next()) is not None:
+            yield from self._admitted(self._frame(self.precedence.first, state, left), 1)
+
+    def _admitted(self, frame: Frame, events: int) -> Iterator[Candidate]:
+        while (candidate := frame.next()) is not None:
+            if self._admits(frame, candidate, events):
                 yield candidate
 
     def _has_arrived(self, taken: int, state: State) -> bool:
@@ -239,23 +275,31 @@ class Search:
 
     # --- frames -------------------------------------------------------------------------------------------------------
 
-    def _frame(self, ready: Ready, state: State, left: BudgetsLeft) -> Frame:
-        if not ready:  # no event can come next
-            return Frame(state, ready, left, [], None)
-        now = [
-            Candidate(after, taken, ready[0], left) for after, taken in self._after(self.events[ready[0]], state, None)
-        ]
-        now.reverse()
-        later = self._later(ready, state, left) if self.silent or len(ready) > 1 else None
-        return Frame(state, ready, left, now, later)
+    def _first_frame(self) -> Frame:
+        """Return the bottom frame, which has no state. Its candidates are the initial states."""
+        states = self.subject.initial_states() if self.initial is None else self.initial
+        candidates = [Candidate(state, None, -1, self.budgets) for state in reversed(states)]
+        return Frame(None, self.precedence.first, self.budgets, candidates, None)
 
-    def _later(self, ready: Ready, state: State, left: BudgetsLeft) -> Iterator[Candidate]:
+    def _frame(self, ready: Ready, state: State, left: BudgetsLeft) -> Frame:
+        frame = Frame(state, ready, left, [], None)
+        if ready:
+            self._fill(frame, state)
+        return frame
+
+    def _fill(self, frame: Frame, state: State) -> None:
+        ready, left, is_filtered = frame.ready, frame.left, frame.is_filtered
+        found = self._after(ready[0], state, None, is_filtered)
+        frame.now = [Candidate(after, taken, ready[0], left) for after, taken in reversed(found)]
+        frame.later = self._later(ready, state, left, is_filtered) if self.silent or len(ready) > 1 else None
+
+    def _later(self, ready: Ready, state: State, left: BudgetsLeft, is_filtered: bool) -> Iterator[Candidate]:
         for index in ready[1:]:
-            for after, taken in self._after(self.events[index], state, None):
+            for after, taken in self._after(index, state, None, is_filtered):
                 yield Candidate(after, taken, index, left)
-        for after_silent, steps, rest in self._silent_successors(state, left):
+        for after_silent, steps, rest in self._silent_successors(state, left, ready[0], is_filtered):
             for index in ready:
-                for after, taken in self._after(self.events[index], after_silent, steps):
+                for after, taken in self._after(index, after_silent, steps, is_filtered):
                     yield Candidate(after, taken, index, rest)
 
     def _backtrack(self, frame: Frame) -> None:
@@ -317,18 +361,11 @@ class Search:
         self._committed = max(self._committed, count)
 
     def _record(self, events: int, before: State | None, candidate: Candidate) -> None:
-        steps: list[Taken] = []
-        taken = candidate.taken
-        while taken is not None:
-            steps.append(taken)
-            taken = taken.earlier
-        steps.reverse()
+        steps = steps_of(candidate.taken)
         if self.observer is not None:
             self.observer(candidate.event, steps, candidate.state)
         if events:
             self.findings.order.append(candidate.event)
-        else:
-            self._check_invariants(events, candidate.state)
         for taken in steps:
             name = "" if taken.step.action is None else taken.step.action.name
             self.findings.actions[name] += 1
@@ -337,18 +374,48 @@ class Search:
                 self.findings.silent += 1
                 changes, _ = state_changes(self._values(before), self._values(taken.state))
                 self.findings.silent_steps.append(SilentStep(name, candidate.event, tuple(changes)))
-            self._check_invariants(events, taken.state)
             before = taken.state
-
-    def _check_invariants(self, events: int, state: State) -> None:
-        if self.invariants is None or self.findings.violation is not None:
-            return
-        name = self.invariants.false_in(state)
-        if name is not None:
-            self.findings.violation = Violation(name, events, self._values(state))
 
     def _values(self, state: State) -> dict[str, Value]:
         return dict(zip(self.subject.variables, state, strict=True))
+
+    # --- invariants ---------------------------------------------------------------------------------------------------
+
+    def _admits(self, frame: Frame, candidate: Candidate, events: int) -> bool:
+        """Return True if all steps of the candidate, which completes `events` events, satisfy the invariants.
+
+        Of several paths to one state, only the first becomes a candidate. If that path is ruled out, another may still
+        be valid. The frame is then filled again, this time checking each step before duplicates are dropped.
+        """
+        if self.invariants is None or frame.is_filtered:
+            return True
+        before = frame.state
+        for state in [taken.state for taken in steps_of(candidate.taken)] if events else [candidate.state]:
+            if not self._holds(state, before, candidate.event, events):
+                if frame.state is not None:
+                    frame.is_filtered = True
+                    self._fill(frame, frame.state)
+                return False
+            before = state
+        return True
+
+    def _holds(self, state: State, before: State | None, event: int, events: int | None = None) -> bool:
+        """Check one step. Record a violation only if `events`, the number of matched events, is given."""
+        assert self.invariants is not None
+        try:
+            false = self.invariants.false_in(state, before)
+        except SpecError as error:
+            self._defer(error, event)
+            return False
+        known = self.findings.violation
+        if false is not None and events is not None and (known is None or known.events < events):
+            last = self.events[event].event if events else None
+            self.findings.violation = Violation(false[1], events, self._values(state), last, false[0])
+        return false is None
+
+    def _defer(self, error: SpecError, event: int) -> None:
+        if self.findings.error is None:
+            self.findings.error, self.findings.error_event = error, event if event >= 0 else None
 
     # --- candidates ---------------------------------------------------------------------------------------------------
 
@@ -358,9 +425,11 @@ class Search:
         States that need fewer steps come first.
         """
         left = self._frontier.get(state, self._left) if self._frontier else self._left
-        return ((after, taken) for after, taken, _ in self._silent_successors(state, left))
+        return ((after, taken) for after, taken, _ in self._silent_successors(state, left, -1, False))
 
-    def _silent_successors(self, state: State, left: BudgetsLeft) -> Iterator[tuple[State, Taken, BudgetsLeft]]:
+    def _silent_successors(
+        self, state: State, left: BudgetsLeft, event: int, is_filtered: bool
+    ) -> Iterator[tuple[State, Taken, BudgetsLeft]]:
         """Yield the states that silent (unlogged) steps can reach, breadth first.
 
         Each comes with the steps taken and the numbers of silent steps still allowed.
@@ -376,7 +445,7 @@ class Search:
                     if not unused[index]:
                         continue
                     rest = (*unused[:index], unused[index] - 1, *unused[index + 1 :])
-                    for after in self.successors(step, before):
+                    for after in self._successors(step, before, event, is_filtered):
                         if after == before or (after, rest) in seen:
                             continue
                         seen.add((after, rest))
@@ -386,50 +455,56 @@ class Search:
                         yield after, now, tuple(map(operator.sub, left, spent))
             layer = next_layer
 
-    def _after(self, event: BoundEvent, state: State, taken: Taken | None) -> list[tuple[State, Taken | None]]:
-        """Return the states that `event` can lead to from `state`, each with the steps taken."""
+    def _after(
+        self, index: int, state: State, taken: Taken | None, is_filtered: bool
+    ) -> list[tuple[State, Taken | None]]:
+        """Return the states that event number `index` can lead to from `state`, each with the steps taken."""
+        event = self.events[index]
         if event.before and not all(observation.holds(state) for observation in event.before):
             return []
         steps = event.alternatives[0]
         if len(event.alternatives) == 1 and len(steps) == 1 and not steps[0].is_optional:
-            successors = self.successors(steps[0], state)
+            successors = self._successors(steps[0], state, index, is_filtered)
             return [(after, Taken(steps[0], False, after, taken)) for after in successors if event.fits(after, state)]
         found: dict[State, Taken | None] = {}
         for steps in event.alternatives:
-            for after, last in self._sequence(steps, 0, state, taken):
+            for after, last in self._sequence(steps, state, taken, index, is_filtered):
                 if event.fits(after, state):
                     found.setdefault(after, last)
         return list(found.items())
 
     def _sequence(
-        self, steps: tuple[Step, ...], index: int, state: State, taken: Taken | None
+        self, steps: tuple[Step, ...], state: State, taken: Taken | None, event: int, is_filtered: bool
     ) -> Iterator[tuple[State, Taken | None]]:
-        if index == len(steps):
+        if not steps:
             yield state, taken
             return
-        step = steps[index]
-        for after in self.successors(step, state):
-            yield from self._sequence(steps, index + 1, after, Taken(step, False, after, taken))
+        step, rest = steps[0], steps[1:]
+        for after in self._successors(step, state, event, is_filtered):
+            yield from self._sequence(rest, after, Taken(step, False, after, taken), event, is_filtered)
         if step.is_optional:
-            yield from self._sequence(steps, index + 1, state, taken)
+            yield from self._sequence(rest, state, taken, event, is_filtered)
 
-    def successors(self, step: Step, state: State) -> list[State]:
-        """Return the successors of `state` under `step`, which is an action with the arguments that the trace gives.
+    def _successors(self, step: Step, state: State, event: int, is_filtered: bool) -> list[State]:
+        """Return the successors of `state` under `step`. With `is_filtered`, drop those that violate an invariant.
 
         If the trace gives arguments, an evaluation error means that the step is disabled. If it gives none, the error
-        must be a fault of the specification, and is raised.
+        is a fault of the specification.
         """
         try:
             found = step.steps(state, step.values)
         except EVALUATION_FAILURES as failure:
-            error = self.error(failure, step, state)
-            if not step.values:
-                raise error from failure
+            if not step.values and self.findings.error is None:
+                self._defer(self.error(failure, step, state), event)
             found = []
         self.findings.evaluated += 1 + len(found)
-        if self.findings.evaluated > self.max_steps:
+        if self.findings.evaluated > self.max_steps or self.is_late:
             raise StepLimitReached
-        return found
+        return [after for after in found if self._holds(after, state, event)] if is_filtered else found
+
+    @property
+    def is_late(self) -> bool:
+        return self.deadline is not None and time.process_time() > self.deadline
 
     def error(self, failure: Exception, step: Step, state: State) -> SpecError:
         """Return an error with a source location for a step whose evaluation raised `failure`.

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 from collections.abc import Iterator
 from typing import Any
 
@@ -25,11 +26,17 @@ MAX_SHOWN = 3
 MAX_SILENT_STEPS = 10
 """Maximum number of silent steps (steps that the trace does not log) that the text report lists."""
 INDENT = "  "
+CONTROL = re.compile("[\x00-\x08\x0a-\x1f\x7f-\x9f\u2028\u2029]")
 
 
 def text_report(result: Result) -> str:
     """Return the text report for one trace, starting with the verdict."""
-    return "\n".join(_lines(result))
+    return "\n".join(map(printable, _lines(result)))
+
+
+def printable(text: str) -> str:
+    """Escape line ends and other control characters, so that text from a log cannot forge a line of the output."""
+    return CONTROL.sub(lambda match: repr(match[0])[1:-1], text)
 
 
 def _lines(result: Result) -> Iterator[str]:
@@ -39,6 +46,8 @@ def _lines(result: Result) -> Iterator[str]:
     if result.verdict is Verdict.CONFORMS:
         yield f"{name}: conforms: {_statistics(result)}"
         yield from _silent_step_lines(result)
+    elif result.is_interrupted:
+        yield f"{name}: inconclusive: interrupted; the run conforms so far: {_statistics(result)}"
     elif result.verdict is Verdict.INCONCLUSIVE:
         yield (
             f"{name}: inconclusive: the search reached its limit after {result.evaluated:,} steps;"
@@ -56,10 +65,10 @@ def _lines(result: Result) -> Iterator[str]:
     elif result.violation is not None:
         violation = result.violation
         place, when = f"{name}:{trace.place().line}", "in the initial state"
-        if violation.events:
-            event = trace.events[violation.events - 1]
+        event = violation.event
+        if event is not None:
             place, when = event.where, f"after event {event.seq}, {event.title}"
-        yield f"{place}:1: does not conform: the invariant {violation.invariant} is false {when}"
+        yield f"{place}:1: does not conform: the {violation.kind} {violation.invariant} is false {when}"
         yield ""
         for variable, value in violation.values.items():
             yield f"{INDENT}{variable} = {brief(value)}"
@@ -120,6 +129,9 @@ def _cause_lines(result: Result) -> Iterator[str]:
     if result.causes.hints:
         yield ""
         yield from (f"{INDENT}Hint: {hint.text}{_reach(result, hint)}." for hint in result.causes.hints)
+    if result.causes.is_partial:
+        yield ""
+        yield f"{INDENT}The search for hints ran out of time; `--hint-seconds` gives it more."
     if result.causes.part is not None:
         yield ""
         yield from (INDENT + line for line in _part_lines(result.causes.part))
@@ -300,6 +312,11 @@ def result_object(result: Result) -> dict[str, Any]:
         "exit_code": result.exit_code,
         "events": len(result.trace.events) + result.earlier,
         "ignored": result.trace.ignored,
+        "ignored_names": result.trace.ignored_names,
+        "absent_events": list(result.absent),
+        "checked": list(result.checks.checked),
+        "not_checked": list(result.checks.unchecked),
+        "configuration": result.checks.config or None,
         "explained": result.explained + result.earlier,
         "steps": sum(result.actions.values()),
         "silent": result.silent,

@@ -257,7 +257,7 @@ def test_vector_clocks_that_contradict_themselves(tmp_path: Path) -> None:
         lines = [entry("ringing", who, vc=clock) for who, clock in zip(("ann", "bob"), clocks, strict=True)]
         with pytest.raises(TraceError, match=message):
             read(write_log(tmp_path, *lines), log)
-    lines = [entry("ringing", "ann", vc={"ann": 2}), entry("leaving", "ann", vc={"ann": 1})]
+    lines = [entry("ringing", "ann", vc={"ann": 2}), entry("leaving", "ann", vc={"ann": 1})] * 2
     with pytest.raises(TraceError, match="the vector clock of `ann` goes back"):
         read(write_log(tmp_path, *lines), log)
 
@@ -350,9 +350,9 @@ def test_multi_field_event_names_and_default_observations(tmp_path: Path) -> Non
 
 def test_a_misspelt_event_gives_a_warning(tmp_path: Path) -> None:
     path = write_log(tmp_path, entry("ringing", "ann"), entry("dispatchd", "ann"), entry("greeting", "ann"))
-    assert read(path).warnings == (
-        "1 line ignored: the mapping does not know the event `dispatchd`; did you mean `dispatched`?",
-    )
+    (warning,) = read(path).warnings
+    assert warning.startswith(f"1 ignored line looks like the event `dispatched` (`dispatchd` in {path}:2)")
+    assert read(path).ignored_names == {"dispatchd": 1, "greeting": 1}
 
 
 def test_a_trace_can_be_ordered_per_node(tmp_path: Path) -> None:

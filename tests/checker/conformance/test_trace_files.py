@@ -88,7 +88,9 @@ def test_non_json_lines_are_ignored_and_counted(tmp_path: Path) -> None:
 
 @given(st.integers(1, len(LINES[0]) - 1))
 def test_a_line_may_be_cut_anywhere(length: int) -> None:
-    objects = JsonLines(Recording(Source("run.ndjson", f"{HEADER}\n{LINES[0][:length]}")))
+    objects = JsonLines(
+        Recording(Source("run.ndjson", f"{HEADER}\n{LINES[0][:length]}")), bool, lambda *line: None, is_log=False
+    )
     assert (len(list(objects)), objects.is_cut) == (1, True)
 
 

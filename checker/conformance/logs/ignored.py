@@ -1,0 +1,107 @@
+"""Accounts for the lines of a log that are not events, and warns about those that may have been meant as events."""
+
+from __future__ import annotations
+
+import re
+from collections import Counter
+from collections.abc import Iterable
+from difflib import get_close_matches
+from fnmatch import translate
+from functools import lru_cache
+
+from ....model.diagnostics import TraceError
+from ....model.source import Source, Span
+from .table import Log
+
+NO_EVENT = "(no event name)"
+EXCLUDED = "(excluded by `only`)"
+OTHERS = "(other names)"
+MAX_NAMES = 200
+"""Number of distinct event names that are counted separately. Free text can have a new name in every line."""
+MAX_NAME_LENGTH = 60
+TYPO_SIMILARITY = 0.8
+"""Minimum similarity between an unknown event name and a mapped one that counts as a typo."""
+WORD = re.compile(r"[^\W_]+")
+ANCHOR = re.compile(r"^\^|(?<!\\)\$$")
+
+
+def _words(text: str) -> list[str]:
+    return WORD.findall(text.casefold())
+
+
+def line_place(source: Source, number: int) -> Span:
+    """Return the span of a whole line."""
+    return Span(source, number, 1, number, max(1, len(source.line(number))))
+
+
+class IgnoredLines:
+    """Counts the ignored lines of one run by event name."""
+
+    def __init__(self, log: Log, events: Iterable[str], actions: Iterable[str]) -> None:
+        """`events` are the event names of the mapping, and `actions` the names of the specification's actions."""
+        self.log = log
+        self.counts: Counter[str] = Counter()
+        self._events = {name: _words(name) for name in events}
+        self._squeezed = {"".join(words): name for name, words in self._events.items()}
+        self._actions = {"".join(_words(name)): name for name in actions}
+        self._patterns = {
+            name: re.compile(ANCHOR.sub("", pattern.pattern), re.IGNORECASE) for name, pattern in log.patterns.items()
+        }
+        self._listed = re.compile("|".join(map(translate, log.ignore))) if log.ignore else None
+        self._suspects: dict[str, tuple[int, str]] = {}
+        """What a line resembles → the number of such lines, and a description of the first."""
+        self._lookalike = lru_cache(MAX_NAMES)(self._find_lookalike)
+
+    def mentioned(self, text: str) -> str | None:
+        """Return an event whose pattern matches `text`, or whose words all occur in it, in any letter case."""
+        for name, pattern in self._patterns.items():
+            if pattern.search(text):
+                return name
+        found = set(_words(text))
+        return next((name for name, words in self._events.items() if words and found.issuperset(words)), None)
+
+    def add_excluded(self) -> None:
+        self.counts[EXCLUDED] += 1
+
+    def add_event(self, name: str, source: Source, number: int) -> None:
+        """Count a line whose event is not mapped. Raises TraceError if the mapping's `ignore` list excludes it."""
+        label = name if len(name) <= MAX_NAME_LENGTH else f"{name[: MAX_NAME_LENGTH - 1]}…"
+        self.counts[label if label in self.counts or len(self.counts) < MAX_NAMES else OTHERS] += 1
+        if not self._is_listed(name, f"the event `{label}` is neither mapped nor ignored", source, number):
+            self._suspect(self._lookalike(name), f"`{label}` in {source.name}:{number}")
+
+    def add_line(self, text: str, source: Source, number: int) -> None:
+        """Count a line that has no event name. Raises TraceError if the mapping's `ignore` list excludes it."""
+        self.counts[NO_EVENT] += 1
+        if not self._is_listed(text.strip(), "the line is not an event, and is not ignored", source, number):
+            event = self.mentioned(text)
+            self._suspect(event and f"the event `{event}`", f"{source.name}:{number}")
+
+    def _is_listed(self, text: str, message: str, source: Source, number: int) -> bool:
+        if self.log.ignore is None:
+            return False
+        if self._listed is None or not self._listed.match(text):
+            expected = "an event under [events], or a match for `ignore` under [log]"
+            raise TraceError(message, line_place(source, number), expected=expected)
+        return True
+
+    def _find_lookalike(self, name: str) -> str | None:
+        squeezed = "".join(_words(name))
+        near = get_close_matches(squeezed, self._squeezed, n=1, cutoff=TYPO_SIMILARITY)
+        event = self._squeezed[near[0]] if near else self.mentioned(name)
+        if event is not None:
+            return f"the event `{event}`"
+        return f"the action `{self._actions[squeezed]}`" if squeezed in self._actions else None
+
+    def _suspect(self, resembled: str | None, where: str) -> None:
+        if resembled is not None:
+            count, first = self._suspects.get(resembled, (0, where))
+            self._suspects[resembled] = (count + 1, first)
+
+    def warnings(self) -> list[str]:
+        """Return a warning for each event or action that an ignored line resembles."""
+        return [
+            f"{'1 ignored line looks' if count == 1 else f'{count} ignored lines look'} like {resembled}"
+            f" ({first}); map it, or list it in `ignore` under [log]"
+            for resembled, (count, first) in self._suspects.items()
+        ]

@@ -1,0 +1,3 @@
+---- MODULE Mine ----
+EXTENDS Raft
+====
