@@ -45,9 +45,10 @@ def models() -> list[object]:
 
 def marks_of(model: CatalogModel) -> list[pytest.MarkDecorator]:
     is_long = (model.distinct or 0) > LONG_DISTINCT
-    return [pytest.mark.long] * is_long + [pytest.mark.sampled(8)] * bool(model.bug or model.twin_of)
+    return [pytest.mark.long] * is_long
 
 
+@pytest.mark.sampled(5)
 @pytest.mark.slow(quick=1)
 @pytest.mark.parametrize("model", models())
 def test_a_model_matches_tlc(

@@ -89,11 +89,12 @@ def compare(module: str, workers: int) -> None:
 
 @pytest.mark.slow
 @pytest.mark.parametrize("name", MODELS)
-@pytest.mark.sampled(6)
+@pytest.mark.sampled(12)
 def test_a_model_of_the_catalog(name: str) -> None:
     compare(name, workers=1)
 
 
+@pytest.mark.sampled(2)
 @pytest.mark.slow(quick=1)
 @pytest.mark.parametrize("module", sorted(SPECS.glob("*.tla")), ids=lambda path: path.stem)
 def test_a_spec(module: Path) -> None:
@@ -271,6 +272,7 @@ def test_random_expressions(seed: int, all_of_tlc: bool, tmp_path: Path) -> None
     _require_equal(_checked(batch, expected, tmp_path), batch, expected)
 
 
+@pytest.mark.sampled(2)
 @pytest.mark.slow
 @pytest.mark.parametrize("expression", [loop, filter_use])
 @pytest.mark.parametrize("seed", EXPRESSION_SEEDS)

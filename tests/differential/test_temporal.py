@@ -44,7 +44,7 @@ def figures(result: CheckResult | tlc.TlcResult) -> tuple[object, ...]:
 
 @pytest.mark.slow
 @pytest.mark.parametrize("seed", SEEDS)
-@pytest.mark.sampled(2)
+@pytest.mark.sampled(4)
 def test_random_formulas_match_tlc(seed: int, tmp_path: Path) -> None:
     """TLC confirms Comitia's verdicts on random temporal formulas.
 

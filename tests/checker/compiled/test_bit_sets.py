@@ -116,6 +116,7 @@ FAILING = [
 ]
 
 
+@pytest.mark.sampled(2)
 @pytest.mark.slow
 @pytest.mark.parametrize("size", SIZES)
 def test_bit_sets_give_the_same_states(size: tuple[str, int], tmp_path: Path) -> None:

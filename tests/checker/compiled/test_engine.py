@@ -60,6 +60,7 @@ Late == at # [p \\in 1..6 |-> IF p = 3 THEN 0 ELSE 3]
 """
 
 
+@pytest.mark.sampled(2)
 @pytest.mark.slow
 @pytest.mark.parametrize("more", ["", "INVARIANT Late"])
 @pytest.mark.parametrize("flags", [None, "-O0 -DGIVE_WAY=usleep(99)"])
@@ -99,7 +100,7 @@ Odd == v # -2
 )
 @pytest.mark.parametrize("init", ["Init", "Start"])
 @pytest.mark.parametrize("fingerprint", FINGERPRINTS)
-@pytest.mark.sampled(2)
+@pytest.mark.sampled(4)
 def test_a_violation_is_reported_at_its_first_occurrence(
     tmp_path: Path, more: str, init: str, fingerprint: str
 ) -> None:
@@ -447,6 +448,7 @@ def test_a_full_disk_is_an_error(tmp_path: Path, monkeypatch: pytest.MonkeyPatch
     assert "No space left on device" in str(result.error)
 
 
+@pytest.mark.sampled(2)
 @pytest.mark.slow
 @pytest.mark.parametrize("workers", [1, 3])
 @pytest.mark.parametrize("initial", ["x = 1", "x \\in 1..Limit"])

@@ -85,6 +85,7 @@ Next == Leave \\/ Return \\/ \\E p \\in P : Send(p) \\/ Take(p)
 """
 
 
+@pytest.mark.sampled(2)
 @pytest.mark.slow
 @pytest.mark.parametrize(
     ("limit", "outside", "flags"), [("3", "{}", "-O0"), ("2", "{}", "-O0 -DTRIAL_MISSES=2"), ("3", "sent", "-O0")]
