@@ -1,4 +1,4 @@
-"""Paces the retransmission of snapshots, so that copies of a large message do not pile up on a slow link."""
+"""Paces retransmissions, so that copies of a large message do not pile up on a slow link."""
 
 from __future__ import annotations
 
@@ -12,6 +12,17 @@ BYTES_PER_TIMEOUT = 2**16
 """The slowest link that the backoff allows for carries this many bytes in one base timeout."""
 MAX_TIMEOUTS = 64
 """Upper limit of the backoff, in base timeouts, however large the message is."""
+BYTES_PER_BACKOFF = 2**12
+"""`backoff_factor` allows one more base timeout for this many bytes at stake."""
+
+
+def backoff_factor(failures: int, size: int) -> int:
+    """Return the factor for a timeout after `failures` attempts at a step that sends `size` bytes.
+
+    It doubles with each failure, up to a limit that grows with the size. For small commands it is always 1, so recovery
+    from a crash is not delayed. For large ones, retries would otherwise fill a slow link and make each other time out.
+    """
+    return min(2 ** min(failures, MAX_TIMEOUTS), 1 + size // BYTES_PER_BACKOFF, MAX_TIMEOUTS)
 
 
 class RetryTimer:

@@ -25,6 +25,7 @@ PROTOCOL = ReplicationProtocol(
     messages=lambda servers: 3 * (servers - 1),
     delays=2,
     has_leader=False,
+    settings={"window": (8, 25)},
     conflict_messages=lambda servers: 5 * (servers - 1),
     conflict_delays=5,
 )

@@ -56,9 +56,10 @@ class CatchingUpReplica(RecoveringReplica):
             self._send_snapshot(request.source)
             return
         lacking = sorted(_between(request.executed, self.executed), key=lambda id: id[1])
-        for id in lacking[:MAX_FETCHED]:
+        limit = min(MAX_FETCHED, self._window)
+        for id in lacking[:limit]:
             self._tell(request.source, id)
-        if len(lacking) > MAX_FETCHED:
+        if len(lacking) > limit:
             self._outbox.append(Known(self.node_id, request.source, 0, self.heard, self.executed))
 
     def _send_snapshot(self, peer: str) -> None:

@@ -48,7 +48,7 @@ class EPaxosCore(CatchingUpReplica):
     `draw_timeout_ticks` returns how long a server waits for a command to be committed before it recovers it. Two
     commands interfere if `keys` gives them a common key; without `keys`, all commands interfere. Servers may apply
     commands that do not interfere in different orders, so with `keys` the number of an applied command only identifies
-    it.
+    it. A server keeps state for at most `window` unexecuted commands of each owner.
     """
 
     # For the driver --------------------------------------------------------------------------------------------------
@@ -102,8 +102,9 @@ class EPaxosCore(CatchingUpReplica):
 
     def _effects(self) -> Effects:
         apply = self._execute()
-        if self._held and not self._is_blocked():
-            held, self._held = self._held, []
+        while self._held and not self._is_blocked():
+            room = self._window_end(self.place) - self._mentioned[self.place]
+            held, self._held = self._held[:room], self._held[room:]
             for command, context in held:
                 self._submit(command, context)
             apply += self._execute()
@@ -121,6 +122,9 @@ class EPaxosCore(CatchingUpReplica):
         if not is_well_formed(message, len(self.members)):
             return
         if message.dest != self.node_id or message.source not in self.peers:  # type: ignore[attr-defined]
+            return
+        id = getattr(message, "id", None)
+        if id is not None and id[1] > self._window_end(id[0]):
             return
         match message:
             case PreAccept():
@@ -169,7 +173,10 @@ class EPaxosCore(CatchingUpReplica):
 
         New commands are held back meanwhile. They could not be executed before that command anyway, and under steady
         load they would extend its chain of dependencies for ever (Tollman et al., "EPaxos Revisited", NSDI 2021).
+        They are also held back while this server's window is full.
         """
+        if self._mentioned[self.place] >= self._window_end(self.place):
+            return True
         return self._is_committed((self.place, self.execution.executed[self.place] + 1))
 
     def _submit(self, command: bytes, context: object) -> None:
@@ -247,6 +254,7 @@ class EPaxosCore(CatchingUpReplica):
         self._reads.tick(self._timers.now)
         if self.peers and self._timers.now >= self._ask_at:
             self._ask_at = self._timers.now + self._draw_timeout_ticks()
+            self._mention(self.heard)
             self._asked_last = (self._asked_last + 1) % len(self.peers)
             self._outbox.append(Ask(self.node_id, self.peers[self._asked_last], 0))
 
@@ -259,7 +267,7 @@ class EPaxosCore(CatchingUpReplica):
         """Resend the owner's current request to the peers that have not answered it."""
         entry = self.log.get(id)
         attempt = self._attempts.setdefault(id, Attempt(0))
-        self._timers.start(id, self._draw_timeout_ticks())
+        self._restart_timer(id)
         if entry.phase == ACCEPTED:
             attempt.proposal = entry.value, entry.deps
             attempt.votes.add(self.node_id)

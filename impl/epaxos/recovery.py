@@ -48,7 +48,7 @@ class RecoveringReplica(Replica):
         self.log.write(id, self._joined(had, ballot))
         self.steps.append(("Join", id, self.log.get(id)))
         self._mention(with_own((0,) * len(self.members), id, id[1]))
-        self._timers.start(id, self._draw_timeout_ticks())
+        self._restart_timer(id)
         self._checked.pop(id, None)
         return had
 
@@ -119,7 +119,7 @@ class RecoveringReplica(Replica):
         if attempt is not None and attempt.ballot == refusal.ballot:
             self._highest[id] = max(refusal.joined, self._highest.get(id, 0))
             del self._attempts[id]
-            self._timers.start(id, self._draw_timeout_ticks())
+            self._restart_timer(id)
 
     def _on_joined(self, answer: Joined) -> None:
         attempt = self._attempts.get(answer.id)

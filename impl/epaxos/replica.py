@@ -9,7 +9,7 @@ from typing import Any, TypeAlias
 from ..ballots import Ballots
 from ..quorum import distinct_peers, majority
 from ..replication import Decided
-from ..transfers import SnapshotTransfers
+from ..transfers import SnapshotTransfers, backoff_factor
 from .execution import Execution
 from .interference import EVERYTHING, Index
 from .log import DurableState, Log
@@ -69,6 +69,7 @@ class Replica:
         durable: DurableState | None = None,
         *,
         keys: Callable[[bytes], Collection[bytes]] | None = None,
+        window: int = 2**16,
     ) -> None:
         self.node_id = node_id
         self.peers = distinct_peers(node_id, peers)
@@ -91,7 +92,11 @@ class Replica:
         self._is_ordered = keys is None
         self._draw_timeout_ticks = draw_timeout_ticks
         self._ballots = Ballots(self.members)
+        self._window = window
         self._timers = Timers()
+        # How often each command's timer was restarted, and the size of the last command that this server heard of.
+        self._restarts: dict[Id, int] = {}
+        self._command_bytes = 0
         self._reads = Reads(node_id, majority(servers), self.log.last_round)
         self._attempts: dict[Id, Attempt] = {}
         # Recovery state per command, in this order: the highest ballot that others have joined; cached validation
@@ -117,12 +122,15 @@ class Replica:
         # A snapshot that cannot be installed yet, and the compacted entries that have been fetched again for it.
         self._pending: Snapshot | None = None
         self._refetched: dict[Id, Entry] = {}
-        # Each server's last command that this server knows to exist.
+        # Each server's last command that this server knows to exist, and the last that has been given a timer.
         self._mentioned = list(self.log.base)
+        self._timed = list(self.log.base)
         for id, entry in self.log.items():
             if entry.phase != HEARD or entry.offer:
                 self._hear(id, entry.value)
-        self._mention(self.log.heard.last((EVERYTHING,)))
+            # A dependency may be known only from here, and must still be recovered if its owner is gone.
+            self._mention(with_own(entry.deps or self.log.base, id, id[1]))
+        self._mention(self.heard)
 
     # Known commands ---------------------------------------------------------------------------------------------------
 
@@ -153,14 +161,28 @@ class Replica:
     def _hear(self, id: Id, command: bytes | None) -> None:
         """Make later interfering commands depend on `id`. A no-op counts as interfering with every command."""
         self.log.heard.add(id, (EVERYTHING,) if command is None else self._keys(command))
+        if command is not None:
+            self._command_bytes = len(command)
+
+    def _restart_timer(self, id: Id) -> None:
+        """Restart a command's timer, with a backoff that allows for the size of all uncommitted commands."""
+        restarts = self._restarts[id] = self._restarts.get(id, 0) + 1
+        factor = backoff_factor(restarts, len(self._restarts) * self._command_bytes)
+        self._timers.start(id, self._draw_timeout_ticks() * factor)
+
+    def _window_end(self, owner: int) -> int:
+        """Return the last command of `owner` that this server keeps any state for, until it has executed more."""
+        pending = 0 if self._pending is None else self._pending.executed[owner]
+        return max(self.execution.executed[owner], pending) + self._window
 
     def _mention(self, vector: Vector) -> None:
-        """Note that the commands up to `vector` exist, and start a recovery timer for each new uncommitted one."""
+        """Note that the commands up to `vector` exist, and start a timer for each uncommitted one in the window."""
         for owner, last in enumerate(vector):
-            for number in range(self._mentioned[owner] + 1, last + 1):
-                if not self._is_committed((owner, number)):
-                    self._timers.start((owner, number), self._draw_timeout_ticks())
             self._mentioned[owner] = max(self._mentioned[owner], last)
+            while self._timed[owner] < self._mentioned[owner] and self._timed[owner] < self._window_end(owner):
+                self._timed[owner] += 1
+                if not self._is_committed((owner, self._timed[owner])):
+                    self._timers.start((owner, self._timed[owner]), self._draw_timeout_ticks())
 
     # Votes -----------------------------------------------------------------------------------------------------------
 
@@ -209,7 +231,7 @@ class Replica:
         self.log.write(id, voted)
         self._hear(id, command)
         self._mention(with_own(deps, id, id[1]))
-        self._timers.start(id, self._draw_timeout_ticks())
+        self._restart_timer(id)
         return True
 
     def _propose(self, id: Id, attempt: Attempt, command: bytes | None, deps: Vector) -> None:
@@ -250,16 +272,13 @@ class Replica:
         self.execution.committed(id)
         if command is None and id in self._contexts:
             # A no-op took the command's place, so propose it again under a new number.
-            self._submit(*self._contexts.pop(id))
+            self._held.append(self._contexts.pop(id))
 
     def _forget(self, id: Id) -> None:
         """Drop the timer and the recovery state of a command that is committed."""
         self._timers.stop(id)
-        for kept in (self._attempts, self._highest, self._checked, self._joined_before, self._agreeing):
+        for kept in (self._attempts, self._highest, self._checked, self._joined_before, self._agreeing, self._restarts):
             kept.pop(id, None)
-
-    def _submit(self, command: bytes, context: object) -> None:
-        raise NotImplementedError
 
     def _execute(self) -> list[Decided]:
         """Execute all commands that are ready, and return them in order."""

@@ -22,6 +22,12 @@ PROTOCOL = ReplicationProtocol(
     make_tracer=Tracer,
     messages=lambda servers: 3 * (servers - 1),
     delays=2,
+    settings={
+        "max_message_bytes": (50, 2**14),
+        "max_applied": (2, 4096),
+        "retained_slots": (0, 4, 20),
+        "window": (8, 40),
+    },
 )
 
 __all__ = ["PROTOCOL", "DurableState", "MultiPaxosCore", "Persist", "Role"]

@@ -16,7 +16,7 @@ from ..ballots import Ballots
 from ..quorum import distinct_peers, index_held_by_majority, majority
 from ..reads import Reads
 from ..replication import Compaction, Decided, Effects, Input, Proposal, Read, Receipt, Tick
-from ..transfers import SnapshotTransfers
+from ..transfers import SnapshotTransfers, backoff_factor
 from .log import DurableState, Log
 from .messages import (
     Accept,
@@ -58,7 +58,7 @@ class MultiPaxosCore:
     `draw_timeout_ticks` returns how long a server waits for a leader, or a leader for a quorum. The leader sends a
     heartbeat every `heartbeat_ticks`. A message carries up to about `max_message_bytes` of commands, but at least one
     command. One `handle` applies at most `max_applied` commands. The last `retained_slots` slots that a snapshot covers
-    stay in memory.
+    stay in memory. A follower casts no votes more than `window` slots after the last one that it knows to be chosen.
     """
 
     def __init__(
@@ -72,6 +72,7 @@ class MultiPaxosCore:
         max_message_bytes: int = 2**20,
         max_applied: int = 4096,
         retained_slots: int = 1024,
+        window: int = 2**16,
     ) -> None:
         self.node_id = node_id
         self.peers = distinct_peers(node_id, peers)
@@ -84,11 +85,15 @@ class MultiPaxosCore:
         self._heartbeat_ticks = heartbeat_ticks
         self._max_message_bytes = max_message_bytes
         self._max_applied = max_applied
+        self._window = window
         self._ballots = Ballots([node_id, *peers])
         self._quorum = majority(len(peers) + 1)
         self._highest = self.log.promised
         self._ticks = 0
         self._patience = draw_timeout_ticks()
+        # The promises sent or received since a slot was last chosen, and the size of their largest set of votes.
+        self._elections = 0
+        self._promised_bytes = 0
         self._fetch_at = 0
         self._transfers = SnapshotTransfers[int](draw_timeout_ticks)
         # When a leader was last heard, and the candidates that this server has waited for since then.
@@ -112,6 +117,8 @@ class MultiPaxosCore:
         self._told = 0
         self._heard: set[str] = set()
         self._last_beat: dict[str, int] = {}
+        # For each peer that owes votes: how often they were resent, and the tick before which they are not sent again.
+        self._resent: dict[str, tuple[int, int]] = {}
         self._sent_at_beat = 0
         self._reads = Reads()
         self._contexts: dict[int, object] = {}
@@ -178,6 +185,8 @@ class MultiPaxosCore:
             assert vote is not None
             if vote.command is not None:
                 decided.append(Decided(slot, vote.command, self._contexts.pop(slot, None)))
+        if last > self.applied:
+            self._elections = self._promised_bytes = 0
         self.applied = last
         return tuple(decided)
 
@@ -221,7 +230,12 @@ class MultiPaxosCore:
 
     def _wait(self) -> None:
         """Restart the election timer, to give the current ballot time to make progress."""
-        self._patience = self._draw_timeout_ticks()
+        self._patience = self._draw_timeout_ticks() * backoff_factor(self._elections, self._promised_bytes)
+
+    def _allow_for(self, promise: Promise) -> None:
+        """Lengthen the next timeouts if `promise` is large, since it may take longer than one to arrive."""
+        self._elections += 1
+        self._promised_bytes = max(self._promised_bytes, _size(promise.votes.values()))
 
     # Messages --------------------------------------------------------------------------------------------------------
 
@@ -266,7 +280,9 @@ class MultiPaxosCore:
         elif request.ballot > self.log.promised and not self._has_other_leader(request.source):
             patience = self._patience
             self._promise(request.ballot)
-            self._outbox.append(self._report(request.source, request.ballot))
+            promise = self._report(request.source, request.ballot)
+            self._allow_for(promise)
+            self._outbox.append(promise)
             # Each candidate restarts the election timer only once. Otherwise one that never receives its promises
             # could keep the other servers from ever starting a ballot.
             if request.source in self._awaited:
@@ -327,7 +343,7 @@ class MultiPaxosCore:
         self._promise(ballot)
 
     def _on_accept(self, request: Accept) -> None:
-        if not self._obeys(request):
+        if not self._obeys(request) or self._is_far_ahead(request.first):
             return
         ballot = request.ballot
         for slot, command in enumerate(request.commands, request.first):
@@ -341,6 +357,10 @@ class MultiPaxosCore:
             self._held += 1
         self._outbox.append(Accepted(self.node_id, request.source, ballot, self._held))
         self._learn(ballot, request.chosen)
+
+    def _is_far_ahead(self, slot: int) -> bool:
+        """Return True if `slot` is beyond the window. A follower that cannot fetch would collect votes without end."""
+        return slot > self.log.chosen + self._window
 
     def _accept(self, slot: int, vote: Vote) -> None:
         self.log.accept(slot, vote)
@@ -444,6 +464,7 @@ class MultiPaxosCore:
         return answer.ballot == self.ballot
 
     def _on_promise(self, promise: Promise) -> None:
+        self._allow_for(promise)
         if self.role is Role.CANDIDATE and self._belongs(promise):
             self._promises[promise.source] = promise
             self._lead_if_promised()
@@ -460,7 +481,7 @@ class MultiPaxosCore:
         self.leader = self.node_id
         self.start = self._last = self._sent = self._told = latest.chosen
         self._peer_held = dict.fromkeys(self.peers, self.start)
-        self._last_beat = {}
+        self._last_beat, self._resent = {}, {}
         self._awaited.clear()
         self._heard = set()
         self._wait()
@@ -518,7 +539,13 @@ class MultiPaxosCore:
     def _resend(self) -> None:
         """Resend proposals to the peers that owe votes and have made no progress since the last heartbeat."""
         for peer, held in self._peer_held.items():
-            if self._last_beat.get(peer) == held and held < self._sent_at_beat:
+            if self._last_beat.get(peer) != held or max(held, self.log.chosen) >= self._sent_at_beat:
+                self._resent.pop(peer, None)
+                continue
+            count, due = self._resent.get(peer, (0, 0))
+            if self._ticks >= due:
+                factor = backoff_factor(count + 1, _size(self.log.open_votes().values()))
+                self._resent[peer] = count + 1, self._ticks + factor * self._heartbeat_ticks
                 self._send([peer], held + 1)
         self._last_beat = dict(self._peer_held)
         self._sent_at_beat = self._sent
@@ -567,3 +594,7 @@ class MultiPaxosCore:
         self.role = Role.FOLLOWER
         self.leader = None
         self._wait()
+
+
+def _size(votes: Iterable[Vote]) -> int:
+    return sum(len(vote.command or b"") for vote in votes)

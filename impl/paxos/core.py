@@ -19,6 +19,7 @@ from enum import Enum
 
 from ..ballots import Ballots
 from ..quorum import distinct_peers, majority
+from ..transfers import backoff_factor
 from .messages import (
     NO_VOTE,
     Accept,
@@ -104,6 +105,7 @@ class PaxosCore:
         # A server that has seen no proposal or message for this decision starts no ballots.
         self._is_involved = self._durable != DurableState()
         self._ballot = 0
+        self._ballots_started = 0
         self._highest = self._durable.promised
         self._promises: dict[str, Vote] = {}
         self._proposal: bytes | None = None
@@ -231,6 +233,7 @@ class PaxosCore:
         if ballot is None:
             return
         self._ballot = ballot
+        self._ballots_started += 1
         self._proposal = None
         self._votes = set()
         self._promise(ballot)
@@ -291,7 +294,8 @@ class PaxosCore:
 
     def _wait(self) -> None:
         """Restart the timer, to give the current ballot time to make progress."""
-        self._patience = self._draw_timeout_ticks()
+        size = max(len(self._wish or b""), len(self._durable.accepted.value))
+        self._patience = self._draw_timeout_ticks() * backoff_factor(self._ballots_started, size)
 
     def _rest(self) -> None:
         """Abandon this server's ballot, if it has one, and restart the timer."""

@@ -2,8 +2,9 @@
 
 "A server … executes a sequence of separate instances of the Paxos consensus algorithm, the value chosen by the i-th
 instance being the i-th state machine command" (Lamport 2001, section 3). Every server proposes its clients' commands in
-the first slot that it does not know to be decided. If another value wins, it tries the next slot. So a slot is used
-only once all earlier ones are decided, and the log has no gaps.
+the first slot that it does not know to be decided. If another value wins, it tries the next slot. A server that
+keeps losing, because it learns each decision too late, proposes some slots ahead. It then fills the gap with empty
+values.
 
 A value is a unique tag followed by the waiting commands. The tag lets a server recognise its own value when that is
 chosen. Reads also wait for such a value, which may have no commands.
@@ -25,15 +26,9 @@ from .core import DurableState, PaxosCore, Snapshot
 from .messages import Accept, Choices, Chosen, Installation, Message, Prepare, Query, is_well_formed
 
 LogMessage: TypeAlias = Message | Query | Choices | Installation
-MAX_VALUE_BYTES = 2**18
-"""No further command is added to a value of this size."""
-MAX_COMMANDS_A_STEP = 4096
-MAX_ANSWER_BYTES = 2**20
 MAX_ANSWER_VALUES = 1024
 WINDOW = 64
 """The number of slots after the first undecided one in which this server takes part."""
-KEPT_SLOTS = 1024
-"""The number of slots that stay in memory although a snapshot covers them, for servers that are slightly behind."""
 _TAG = struct.Struct(">HQQ")
 _LENGTH = struct.Struct(">I")
 
@@ -119,7 +114,12 @@ class _Attempt:
 
 
 class PaxosLog:
-    """The server `node_id` of a replicated log. See `PaxosCore` for the arguments."""
+    """The server `node_id` of a replicated log. See `PaxosCore` for the first arguments.
+
+    No command is added to a value, and no value to an answer, that has reached `max_message_bytes`. One `handle`
+    applies no further slot after `max_applied` commands. The last `retained_slots` slots that a snapshot covers
+    stay in memory.
+    """
 
     def __init__(
         self,
@@ -128,12 +128,19 @@ class PaxosLog:
         draw_timeout_ticks: Callable[[], int],
         durable: DurableLog | None = None,
         make_slot: SlotFactory = PaxosCore,
+        *,
+        max_message_bytes: int = 2**18,
+        max_applied: int = 4096,
+        retained_slots: int = 1024,
     ) -> None:
         durable = durable or DurableLog()
         self.node_id = node_id
         self.peers = tuple(peers)
         self._draw_timeout_ticks = draw_timeout_ticks
         self._make_slot = make_slot
+        self._max_message_bytes = max_message_bytes
+        self._max_applied = max_applied
+        self._retained_slots = retained_slots
         self._number = sorted([node_id, *peers]).index(node_id)
         self._starts, self._start = durable.starts, durable.starts + 1
         self._values_made = 0
@@ -269,17 +276,29 @@ class PaxosLog:
             self._undecided += 1
 
     def _propose(self) -> None:
-        while self._attempt is None and (self._proposals or self._reads):
+        while self._attempt is None:
+            # Later commands wait behind a gap, so that this server's commands stay in order.
+            has_gap = max(self._own, default=0) > self._undecided
+            if not (has_gap or self._proposals or self._reads):
+                return
             self._values_made += 1
             parts, size, taken = [_TAG.pack(self._number, self._start, self._values_made)], 0, list[Proposal]()
-            while self._proposals and size < MAX_VALUE_BYTES:
+            while self._proposals and size < self._max_message_bytes and not has_gap:
                 taken.append(self._proposals.popleft())
                 command = taken[-1].command
                 parts += _LENGTH.pack(len(command)), command
                 size += len(command)
             reads, self._reads = self._reads, []
-            attempt = self._attempt = _Attempt(self._undecided, b"".join(parts), taken, reads)
-            self._give(attempt.slot, lambda one, value=attempt.value: one.propose(value, self._defeats))
+            slot = self._undecided if has_gap else self._slot_to_try()
+            attempt = self._attempt = _Attempt(slot, b"".join(parts), taken, reads)
+            self._give(slot, lambda one, value=attempt.value: one.propose(value, self._defeats))
+
+    def _slot_to_try(self) -> int:
+        """Return the first undecided slot, or a later one if priority alone has not won this server its turn."""
+        slot = self._undecided + min(max(0, self._defeats - 2 * len(self.peers)), WINDOW // 2)
+        while slot in self._values:
+            slot += 1
+        return slot
 
     # Other servers ---------------------------------------------------------------------------------------------------
 
@@ -333,7 +352,9 @@ class PaxosLog:
                 self._outbox.append(Installation(self.node_id, peer, covered.slot, covered.commands, covered.state))
         else:
             values, size = list[bytes](), 0
-            while slot + len(values) in self._values and size < MAX_ANSWER_BYTES and len(values) < MAX_ANSWER_VALUES:
+            while size < self._max_message_bytes and len(values) < MAX_ANSWER_VALUES:
+                if slot + len(values) not in self._values:
+                    break
                 values.append(self._values[slot + len(values)])
                 size += len(values[-1])
             if values:
@@ -369,13 +390,13 @@ class PaxosLog:
             for slot in [slot for slot in known if slot <= snapshot.slot]:
                 del known[slot]
         self._confirmed = [slot for slot in self._confirmed if slot > snapshot.slot]
-        floor = min([snapshot.slot - KEPT_SLOTS, *self._transfers.positions(self._ticks)])
+        floor = min([snapshot.slot - self._retained_slots, *self._transfers.positions(self._ticks)])
         for slot in [slot for slot in self._values if slot <= floor]:
             del self._values[slot]
 
     def _apply(self) -> tuple[list[Decided], list[object]]:
         decided, reads = list[Decided](), list[object]()
-        while self._applied + 1 < self._undecided and len(decided) < MAX_COMMANDS_A_STEP:
+        while self._applied + 1 < self._undecided and len(decided) < self._max_applied:
             self._applied += 1
             attempt = self._own.pop(self._applied, None)
             for position, command in enumerate(commands_in(self._values[self._applied])):

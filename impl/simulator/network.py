@@ -4,8 +4,8 @@ from __future__ import annotations
 
 import random
 from collections.abc import Callable, Collection, Iterable
-from dataclasses import dataclass
-from typing import Generic, TypeVar
+from dataclasses import dataclass, fields, replace
+from typing import Any, Generic, TypeVar
 
 from .clock import Clock
 from .resources import message_bytes
@@ -43,7 +43,7 @@ class Network(Generic[Message]):
         self._clock = clock
         self._random = random
         self._deliver = deliver
-        self._tap = tap
+        self.tap = tap
         self._cut: set[tuple[str, str]] = set()
         # The addresses whose links keep their faults after `heal_except`, and the conditions of those links.
         self._outsiders: frozenset[str] = frozenset()
@@ -53,7 +53,7 @@ class Network(Generic[Message]):
     def send(self, envelope: Envelope[Message]) -> None:
         """Send `envelope`. It may arrive twice, or never."""
         self.sent += 1
-        self._tap(envelope)
+        self.tap(envelope)
         is_outside = envelope.source in self._outsiders or envelope.dest in self._outsiders
         conditions = self._outside if is_outside else self.conditions
         queued_ms = self._transmit(envelope, conditions.bytes_per_ms) if conditions.bytes_per_ms else 0
@@ -64,6 +64,13 @@ class Network(Generic[Message]):
         if self._random.random() < conditions.duplicated_share:
             self.duplicated += 1
             self._clock.after(queued_ms + self._delay_ms(conditions), lambda: self._arrive(envelope))
+        if conditions.garbled_share and self._random.random() < conditions.garbled_share:
+            garbled = replace(envelope, payload=_garble(envelope.payload, self._random))
+            self._clock.after(queued_ms + self._delay_ms(conditions), lambda: self._arrive(garbled))
+
+    def connects(self, one: str, other: str) -> bool:
+        """Return True unless the link between the two addresses is cut in either direction."""
+        return (one, other) not in self._cut and (other, one) not in self._cut
 
     def cut(self, links: Iterable[tuple[str, str]]) -> None:
         """Drop all messages on `links`, pairs of source and destination, until they heal."""
@@ -97,3 +104,16 @@ class Network(Generic[Message]):
             self.lost += 1
         else:
             self._deliver(envelope)
+
+
+def _garble(message: Any, random: random.Random) -> Any:
+    """Return something that no correct server sends: `message` misaddressed, or with a field of the wrong type."""
+    match random.randrange(8):
+        case 0:
+            return None
+        case 1:
+            return replace(message, dest=message.source)
+        case 2:
+            return replace(message, source=message.dest)
+        case _:
+            return replace(message, **{random.choice(fields(message)).name: 0.5})

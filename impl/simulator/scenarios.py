@@ -17,7 +17,7 @@ class LinkConditions:
     """The faults and the speed of each link. Shares are probabilities for a single message.
 
     A late message takes `late_delay_ms`, so that others overtake it. A link transmits `bytes_per_ms` in each direction,
-    one message after the other; 0 means no limit.
+    one message after the other; 0 means no limit. A garbled message arrives once more, malformed or misaddressed.
     """
 
     lost_share: float = 0.0
@@ -26,10 +26,11 @@ class LinkConditions:
     late_share: float = 0.0
     late_delay_ms: Range = (20, 250)
     bytes_per_ms: int = 0
+    garbled_share: float = 0.0
 
     def healed(self) -> LinkConditions:
         """Return the conditions of a link that is as fast as this one, and has no faults."""
-        return replace(self, lost_share=0.0, duplicated_share=0.0, late_share=0.0)
+        return replace(self, lost_share=0.0, duplicated_share=0.0, late_share=0.0, garbled_share=0.0)
 
 
 @dataclass(frozen=True, slots=True)

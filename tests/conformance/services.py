@@ -2,16 +2,17 @@
 
 from __future__ import annotations
 
+from collections.abc import Iterable
+
 from comitia.impl.protocols import CoreFactory, ReplicationProtocol
 from comitia.impl.simulator.replication import SCENARIOS, simulator_of
 
 from .campaign import assert_all_pass, first_failure, run_seeds
 
 
-def assert_campaign_passes(protocol: ReplicationProtocol, runs: int) -> None:
+def assert_campaign_passes(protocol: ReplicationProtocol, runs: int, scenarios: Iterable[str] = SCENARIOS) -> None:
     """Assert that the protocol serves its clients, passes the simulator's checks and conforms to its specification."""
-    simulator = simulator_of(protocol)
-    counts, _ = assert_all_pass(run_seeds(simulator, range(runs), simulator.scenario_names))
+    counts, _ = assert_all_pass(run_seeds(simulator_of(protocol), range(runs), scenarios))
     assert all(counts.values()), counts
 
 

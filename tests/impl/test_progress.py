@@ -6,7 +6,6 @@ from collections.abc import Callable
 from typing import Any
 
 import pytest
-from comitia.impl.paxos import log as paxos_log
 from comitia.impl.replication import Proposal, Read
 
 from .timed_cluster import CORES, TimedCluster, snapshot_bytes
@@ -50,9 +49,7 @@ def test_a_connected_majority_works_despite_a_lasting_fault(protocol: str, hits_
             cluster.give(name, Proposal(f"{name}{tick}".encode()))
         cluster.run(1)
     served = [name for name in leaders if f"{name}200".encode() in cluster.applied[bystander]]
-    # In Paxos a server that cannot hear one of its rivals learns each decision late, and may lose every slot.
-    expected = {bystander} if protocol == "paxos" else set(leaders) - {victim}
-    assert served and set(served) >= expected
+    assert served and set(served) >= set(leaders) - {victim}
 
 
 def cluster_with_straggler(protocol: str, size: int) -> tuple[TimedCluster, str, str]:
@@ -74,11 +71,6 @@ def propose_and_compact(cluster: TimedCluster, leader: str, straggler: str, pref
     cluster.run(12)
     for name in cluster.names.replace(straggler, ""):
         cluster.compact(name, size)
-
-
-@pytest.fixture(autouse=True)
-def _paxos_retains_no_slots(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(paxos_log, "KEPT_SLOTS", 0)
 
 
 @pytest.mark.parametrize("ticks_per_mib", [0, 10, 30])

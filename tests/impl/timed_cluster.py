@@ -5,6 +5,7 @@ from __future__ import annotations
 import random
 from collections import Counter, defaultdict
 from collections.abc import Callable, Sequence
+from functools import partial
 from typing import Any
 
 from comitia.impl import raft
@@ -60,7 +61,7 @@ CORES: dict[str, Any] = {
     "raft": RaftAdapter,
     "multipaxos": MultiPaxosCore,
     "zab": ZabCore,
-    "paxos": PaxosLog,
+    "paxos": partial(PaxosLog, retained_slots=0),
     "epaxos": EPaxosCore,
 }
 

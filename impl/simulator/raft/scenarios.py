@@ -1,15 +1,16 @@
-"""The Raft clusters that are simulated: the sizes, the timing and the fault mix of a run."""
+"""Scenarios for simulated Raft clusters: cluster size, timing, load and faults."""
 
 from __future__ import annotations
 
 from dataclasses import dataclass, replace
 
+from ..load import NO_LOAD, PART_BYTES, Workload, vary_load
 from ..scenarios import LinkConditions, Range, Scenario, parameters_of, vary_faults
 
 
 @dataclass(frozen=True, slots=True)
 class RaftScenario(Scenario):
-    """One kind of run, with what a Raft cluster and its client are configured with."""
+    """The parameters of a run of Raft as in the paper, with one client."""
 
     nodes: int = 3
     heartbeat_ticks: int = 4
@@ -25,11 +26,13 @@ class RaftScenario(Scenario):
 
 @dataclass(frozen=True, slots=True)
 class ServiceScenario(RaftScenario):
-    """A cluster as services run it: `Config.service`, several inputs with one write to the disk, snapshots, reads.
+    """The parameters of a run with the features of a service: pre-votes, pipelining, snapshots and reads.
 
-    `nodes` begin as voters, `spares` may join. Every `churn_interval_ms` the leader is asked to hand over or to change
-    the membership. Servers stop for `pause_ms` now and then, as processes do, and their clocks differ: a tick takes
-    between `tick_ms` and `slowest_tick_ms`. A snapshot is taken after `compaction_entries`.
+    `nodes` servers begin as voters, and `spares` may join. After each `churn_interval_ms` the leader is asked to hand
+    over or to change the membership. With `rejoins` it removes a member instead, which is wiped and added again; the
+    trace ends at the first wipe, which the specification lacks. Servers pause for `pause_ms` at random intervals, and a
+    tick takes between `tick_ms` and `slowest_tick_ms`. A snapshot is taken after every `compaction_entries` entries. At
+    the end of the load, no collection in a core may have more than `max_items` items.
     """
 
     spares: int = 0
@@ -42,10 +45,15 @@ class ServiceScenario(RaftScenario):
     compaction_entries: int = 12
     max_bytes_per_message: int = 100
     max_inflight_messages: int = 4
+    retained_entries: int = 4
+    defer_commit_index: bool = False
+    rejoins: bool = False
+    workload: Workload = NO_LOAD
+    max_items: int | None = None
 
     @property
     def all_ids(self) -> tuple[str, ...]:
-        """The servers that there ever are."""
+        """All servers, including the spares."""
         return tuple(f"n{number}" for number in range(1, self.nodes + self.spares + 1))
 
 
@@ -111,4 +119,39 @@ SCENARIOS: dict[str, RaftScenario] = {scenario.name: scenario for scenario in (*
 def draw_scenario(seed: int) -> RaftScenario:
     """Return a scenario whose parameters are drawn from `seed`."""
     random = parameters_of(seed)
-    return vary_faults(random.choice(list(SCENARIOS.values())), random)
+    nodes = random.choices((1, 2, 3, 4, 5), (1, 1, 12, 2, 4))[0]
+    kind = random.choices(("paper", "service", "membership", "leases", "rejoins"), (3, 5, 6, 4, 2))[0]
+    if kind == "paper":
+        # Without pre-votes, a server that cannot hear the leader deposes it again and again.
+        paper = replace(vary_faults(random.choice(_ALL), random), nodes=nodes, safety_phase_ms=1000)
+        return replace(paper, has_lasting_faults=False)
+    scenario = ServiceScenario(
+        name="random",
+        safety_phase_ms=random.choice((400, 800, 1400)),
+        nodes=nodes,
+        heartbeat_ticks=random.choice((2, 4)),
+        election_timeout_ticks=random.choice(((10, 20), (10, 13), (10, 30))),
+        max_entries_per_message=random.choice((1, 4, 64)),
+        read_interval_ms=(100, 300),
+        commands=random.choice((5, 20)),
+        pause_interval_ms=random.choice((None, (300, 900))),
+        churn_interval_ms=random.choice((None, (150, 400))) if nodes > 1 else None,
+        compaction_entries=random.choice((3, 8, 20)),
+        max_inflight_messages=random.choice((1, 4, 64)),
+        retained_entries=random.choice((0, 4, 20)),
+        defer_commit_index=random.random() < 0.5,
+    )
+    scenario = vary_faults(scenario, random)
+    if kind == "membership":
+        scenario = replace(scenario, spares=2, churn_interval_ms=random.choice(((20, 80), (80, 250))))
+    elif kind == "leases":
+        scenario = replace(scenario, lease_ticks=7, tick_ms=9, slowest_tick_ms=11, down_ms=(1, 20))
+    elif kind == "rejoins":
+        scenario = replace(scenario, nodes=max(3, nodes), rejoins=True, churn_interval_ms=(20, 60))
+    scenario, workload = vary_load(scenario, random, scenario.election_timeout_ticks[1] * scenario.slowest_tick_ms)
+    if workload.interval_ms[0] < 30 or workload.burst:
+        # A follower that gets one entry for each round trip is slower than such a load.
+        scenario = replace(scenario, max_entries_per_message=64)
+    if workload.is_padded:
+        scenario = replace(scenario, max_bytes_per_message=PART_BYTES)
+    return replace(scenario, workload=workload, max_items=None if workload.snapshot_bytes else 150)

@@ -1,4 +1,4 @@
-"""One simulated server of a Raft service: it hands its core whatever has arrived, and sends while its disk works."""
+"""One simulated server of a Raft service: it handles its inputs in batches, and sends while its disk writes."""
 
 from __future__ import annotations
 
@@ -20,7 +20,7 @@ from ...raft import (
     Refusal,
     Snapshot,
 )
-from ...raft.inputs import Change, Compaction, Input, Read, Tick, Transfer
+from ...raft.inputs import Compaction, Input, Tick
 from ...raft.tracing import Tracer
 from ...trace import Event
 from ..clock import Clock
@@ -31,7 +31,7 @@ from .scenarios import ServiceScenario
 
 
 class Machine:
-    """The state machine of the service: the commands that it was told, in their order."""
+    """The state machine of the service: the list of applied commands, without their padding."""
 
     def __init__(self, snapshot: MachineSnapshot | None = None) -> None:
         self.applied = 0
@@ -41,26 +41,27 @@ class Machine:
 
     def load(self, snapshot: MachineSnapshot) -> None:
         self.applied = snapshot.index
-        self.commands = snapshot.data.split(b"\n") if snapshot.data else []
+        self.commands = snapshot.data.rstrip().splitlines()
 
-    def save(self) -> bytes:
-        return b"\n".join(self.commands)
+    def save(self, size: int = 0) -> bytes:
+        return b"\n".join(self.commands).ljust(size)
 
     def apply(self, committed: CommittedEntry) -> None:
         assert committed.index == self.applied + 1
         self.applied = committed.index
         if isinstance(committed.entry.value, bytes):
-            self.commands.append(committed.entry.value)
+            self.commands.append(committed.entry.value.rstrip())
 
 
 class ServiceObserver(Observer[Input, Effects, Snapshot], Protocol):
-    """Whoever wants to know what the servers do."""
+    """The callbacks through which servers report to the run."""
 
     def traced(self, events: Iterable[Event]) -> None: ...
     def handled(self, node: ServiceNode, core: RaftCore) -> None: ...
     def restored(self, node: ServiceNode, snapshot: MachineSnapshot) -> None: ...
     def applied_entry(self, node: ServiceNode, committed: CommittedEntry) -> None: ...
     def read(self, node: ServiceNode, context: object) -> None: ...
+    def read_failed(self, context: object) -> None: ...
 
 
 class ServiceNode(BatchingServer[RaftCore, Input, Effects, Message, DurableState], RaftNode):
@@ -80,11 +81,11 @@ class ServiceNode(BatchingServer[RaftCore, Input, Effects, Message, DurableState
         self._service = scenario
         self._listener = observer
         self._tick_ms = stream(f"{node_id}/clock").randint(scenario.tick_ms, scenario.slowest_tick_ms)
+        self._voters = scenario.node_ids if node_id in scenario.node_ids else ()
         self.machine = Machine()
 
     def make_core(self, durable: DurableState) -> RaftCore:
         scenario = self._service
-        voters = scenario.node_ids if self.node_id in scenario.node_ids else ()
         least, most = scenario.election_timeout_ticks
         return self._make_core(
             self.node_id,
@@ -95,18 +96,19 @@ class ServiceNode(BatchingServer[RaftCore, Input, Effects, Message, DurableState
                 max_bytes_per_message=scenario.max_bytes_per_message,
                 max_inflight_messages=scenario.max_inflight_messages,
                 max_entries_per_apply=10,
-                retained_entries=4,
+                retained_entries=scenario.retained_entries,
                 conflict_hints=True,
                 pre_vote=True,
                 check_quorum=True,
                 election_ticks=least,
                 lease_ticks=scenario.lease_ticks,
                 overlap_persist=True,
+                defer_commit_index=scenario.defer_commit_index,
                 membership_changes=True,
             ),
             lambda: self._timeouts.randint(least, most),
             durable,
-            Membership(frozenset(voters)),
+            Membership(frozenset(self._voters)),
         )
 
     def _started(self, core: RaftCore) -> None:
@@ -114,22 +116,15 @@ class ServiceNode(BatchingServer[RaftCore, Input, Effects, Message, DurableState
         self._tracer = Tracer(core, is_restart=self._lives > 1)
         self._listener.traced(self._tracer.take())
 
-    def read(self, context: object) -> None:
-        """A client wants to read."""
-        self.take(Read(context))
-
-    def transfer(self, successor: str) -> None:
-        """Somebody wants another leader."""
-        self.take(Transfer(successor))
-
-    def change(self, membership: Membership) -> None:
-        """Somebody wants other members."""
-        self.take(Change(membership))
+    def wipe(self) -> None:
+        """Crash and lose the disk. The server restarts as a spare."""
+        self.crash()
+        self._disk.durable, self._voters = DurableState(), ()
 
     def _handle(self, core: RaftCore, ticks: int, tasks: list[Task[Input, Effects]]) -> None:
         inputs: list[Input] = [Tick()] * ticks + [task.cause for task in tasks]
         if core.last_applied - core.log.snapshot_index >= self._service.compaction_entries:
-            inputs.append(Compaction(self.machine.applied, self.machine.save()))
+            inputs.append(Compaction(self.machine.applied, self.machine.save(self._service.workload.snapshot_bytes)))
         effects = core.handle(inputs)
         outcomes = effects.outcomes[ticks:]
         self._listener.traced(self._tracer.take())
@@ -156,11 +151,13 @@ class ServiceNode(BatchingServer[RaftCore, Input, Effects, Message, DurableState
             self._listener.applied_entry(self, committed)
         for context in effects.reads:
             self._listener.read(self, context)
+        for context in effects.failed_reads:
+            self._listener.read_failed(context)
 
     def _finish(
         self, effects: Effects, tasks: list[Task[Input, Effects]], outcomes: tuple[Position | Refusal | None, ...]
     ) -> None:
-        """What had to wait for the disk."""
+        """Carry out the effects that had to wait for the disk."""
         if effects.persist is not None or effects.send:
             self._listener.traced(self._tracer.saved())
         for task, outcome in zip(tasks, outcomes, strict=False):
@@ -177,7 +174,7 @@ class ServiceNode(BatchingServer[RaftCore, Input, Effects, Message, DurableState
             self.crash()
 
     def _left_by_crash(self, durable: DurableState, persist: Persist) -> DurableState:
-        """It may be there wholly, in part, or not at all: see the order in DurableState.after."""
+        """Keep none, a prefix or all of the write. `DurableState.after` gives the order of its parts."""
         match self._crashes.randrange(4):
             case 0:
                 return durable

@@ -1,23 +1,28 @@
-"""One simulated run of a Raft service: clients write and read, members come and go, and every answer is judged.
+"""One simulated run of a Raft service: clients write and read, members come and go, and every answer is checked.
 
-election safety        at most one leader in a term
-state-machine safety   no two servers apply different entries at the same index; a snapshot is what they lead to
-linearizability        the log orders the writes; a read sees every write and every read that was answered before it
-                       was asked
-acknowledged writes    every member has them in the end
-liveness               once faults cease, the cluster converges and serves
+election safety        there is at most one leader in a term
+log matching           a leader counts no entry for a follower that the follower lacks
+state-machine safety   no two servers apply different entries at the same index, and snapshots match the entries
+linearizability        the log orders the writes, and a read sees every write and read that was answered before it
+acknowledged writes    the members of the healed quorum have them in the end
+progress               under load, the healed quorum reaches steady service and catches up
+liveness               after the load, its members apply the leader's whole log
+memory, traffic        see `comitia.impl.simulator.resources` and `comitia.impl.simulator.load`
 """
 
 from __future__ import annotations
 
 import random
-from collections.abc import Iterable
+from collections.abc import Collection, Iterable
+from dataclasses import dataclass
 
 from ...raft import CommittedEntry, Effects, Entry, MachineSnapshot, Membership, Message, RaftCore, Role, Snapshot
-from ...raft.inputs import Input
+from ...raft.inputs import Change, Input, Read, Transfer
 from ...raft.tracing import make_extended_header
 from ...trace import Event
 from ..faults import FaultInjector
+from ..load import Fate, OpenLoop, Ticket, TrafficMeter
+from ..resources import check_memory
 from ..simulation import Simulation
 from ..violations import Finding
 from .client import Client
@@ -25,6 +30,14 @@ from .node import CoreFactory
 from .outcome import LAST_COMMANDS, Run
 from .scenarios import ServiceScenario
 from .service_node import ServiceNode
+
+
+@dataclass(frozen=True, slots=True)
+class _Read:
+    """The context of a read: the last index that a client had seen when it was sent, and its ticket if it is load."""
+
+    needed: int
+    ticket: Ticket | None = None
 
 
 class ServiceSimulation(Simulation[Message]):
@@ -36,6 +49,7 @@ class ServiceSimulation(Simulation[Message]):
         super().__init__(seed, scenario, make_extended_header(scenario.all_ids, commands, first), judge)
         stream = self.randomness.stream
         self._scenario = scenario
+        self._commands = commands
         self._last_commands = commands[scenario.commands :]
         self._nodes = {
             node_id: ServiceNode(node_id, scenario, make_core, self.clock, self.network, self, stream)
@@ -49,10 +63,20 @@ class ServiceSimulation(Simulation[Message]):
         self._committed: dict[int, Entry] = {}
         # The last index that any client has been told of, by a write or by a read.
         self._answered = 0
-        self._reads = 0
+        self._load = OpenLoop(scenario.workload, self.clock, stream("load"), self._nodes, self._send_load)
+        # The term and the ticket of each open-loop write that a leader has taken, by index.
+        self._writes: dict[str, dict[int, tuple[int, Ticket]]] = {node_id: {} for node_id in self._nodes}
+        self._traffic = TrafficMeter(scenario.workload)
+        self.network.tap = self._traffic.sent
+        self._quorum: tuple[str, ...] = ()
+        # The last committed membership with its index, and the memberships that leaders have appended, by index.
+        self._first = first
+        self._settled = 0, first
+        self._appended: set[tuple[int, Membership]] = set()
+        self._is_traced = True
 
     def run(self) -> Run:
-        """The whole run. Raises OracleViolation."""
+        """Simulate both phases. Raises OracleViolation."""
         for node in self._nodes.values():
             node.start()
         scenario = self._scenario
@@ -60,10 +84,13 @@ class ServiceSimulation(Simulation[Message]):
         self.repeat(scenario.pause_interval_ms, self._pause, self.randomness.stream("pauses"))
         self.repeat(scenario.churn_interval_ms, self._churn, self.randomness.stream("churn"))
         self.clock.run_until(scenario.safety_phase_ms)
-        self._faults.stop()
+        self._quorum = self._faults.end_chaos(self._is_quorum)
         self._client.set_commands(self._last_commands)
+        if scenario.workload.steady_ms:
+            self._run_under_load()
         self.clock.run_until(self.clock.now_ms + scenario.liveness_phase_ms, self._has_converged)
         self.object(self._end())
+        self._name_commands()
         cores = [node.core for node in self._nodes.values() if node.core is not None]
         return Run(
             self.seed,
@@ -77,7 +104,55 @@ class ServiceSimulation(Simulation[Message]):
             findings=tuple(self.findings),
         )
 
-    # What happens to the cluster -------------------------------------------------------------------------------------
+    def object(self, finding: Finding | None) -> None:
+        if finding is not None:
+            self._name_commands()
+        super().object(finding)
+
+    def _name_commands(self) -> None:
+        """Put the commands that have been proposed into the header of the trace."""
+        self.recorder.header = make_extended_header(self._scenario.all_ids, self._commands, self._first)
+
+    def _is_quorum(self, members: Collection[str]) -> bool:
+        """Return True if `members` are a quorum of the committed membership, and of each one that may still follow."""
+        index, settled = self._settled
+        return settled.is_quorum(members) and all(one.is_quorum(members) for at, one in self._appended if at > index)
+
+    def _run_under_load(self) -> None:
+        """Check progress, memory and traffic while the open-loop load continues."""
+        scenario, committed = self._scenario, len(self._committed)
+        self._traffic.watch(self._quorum)
+        self._load.watch(self._quorum)
+
+        def has_progressed() -> bool:
+            members = self._members() if self._load.is_steady else None
+            return members is not None and all(core.last_applied >= committed for core in members)
+
+        self.clock.run_until(self.clock.now_ms + scenario.liveness_phase_ms, has_progressed)
+        if not has_progressed():
+            self.object(Finding("progress", f"{self._describe_stall()}; requests: {self._load.describe()}"))
+        self._load.stop()
+        for node_id, node in self._nodes.items():
+            if node.core is not None and scenario.max_items is not None:
+                self.object(check_memory(node_id, node.core, scenario.max_items))
+        self.object(self._traffic.check(sum(command.startswith(b"load") for command in self._commands)))
+
+    def _send_load(self, ticket: Ticket) -> None:
+        node = self._nodes[ticket.server]
+
+        def taken(effects: Effects) -> None:
+            if effects.refused is not None:
+                self._load.settle(ticket, Fate.FAILED)
+            elif effects.position is not None:
+                self._writes[ticket.server][effects.position.index] = effects.position.term, ticket
+
+        if ticket.is_read:
+            node.take(Read(_Read(self._answered, ticket)), taken)
+        else:
+            self._commands.append(f"load {ticket.number}".encode().ljust(self._scenario.workload.command_bytes))
+            node.propose(self._commands[-1], taken)
+
+    # Reads, pauses and changes of membership -------------------------------------------------------------------------
 
     @property
     def _is_calm(self) -> bool:
@@ -87,46 +162,82 @@ class ServiceSimulation(Simulation[Message]):
         node = random.choice(list(self._nodes.values()))
         if node.core is not None and node.core.leader in self._nodes:
             node = self._nodes[node.core.leader]
-        node.read(self._answered)
+        node.take(Read(_Read(self._answered)))
 
     def _pause(self, random: random.Random) -> None:
         if not self._is_calm:
             random.choice(list(self._nodes.values())).pause(random.randint(*self._scenario.pause_ms))
 
     def _churn(self, random: random.Random) -> None:
-        """Ask whoever leads to hand over, or for other members."""
+        """Ask a leader to hand over, or to change the membership."""
         leaders = [node for node in self._nodes.values() if node.core is not None and node.core.role is Role.LEADER]
         if self._is_calm or not leaders:
             return
         leader = random.choice(leaders)
         others = [node_id for node_id in self._nodes if node_id != leader.node_id]
+        if self._scenario.rejoins:
+            self._rejoin(leader, random.choice(others))
+            return
         if random.random() < 0.3 or not self._scenario.spares:
-            leader.transfer(random.choice(others))
+            leader.take(Transfer(random.choice(others)))
             return
         voters = random.sample(sorted(self._nodes), random.randint(1, len(self._nodes)))
         learners = [node_id for node_id in self._nodes if node_id not in voters and random.random() < 0.5]
-        leader.change(Membership(frozenset(voters), frozenset(learners)))
+        leader.take(Change(Membership(frozenset(voters), frozenset(learners))))
 
-    # What the servers report -----------------------------------------------------------------------------------------
+    def _rejoin(self, leader: ServiceNode, other: str) -> None:
+        """Remove `other`. If a server is already removed, wipe it and add it again as soon as that is safe.
+
+        It is safe when all other servers have committed the removal, so that no election can need the lost votes.
+        """
+        index, settled = self._settled
+        everybody = frozenset(self._nodes)
+        if any(at > index for at, _ in self._appended) or settled.is_joint:
+            return
+        if settled.members == everybody:
+            leader.take(Change(Membership(everybody - {other})))
+            return
+        (removed,) = (self._nodes[node_id] for node_id in everybody - settled.members)
+        cores = [self._nodes[node_id].core for node_id in settled.members]
+        if removed.core is not None and all(core is not None and core.commit_index >= index for core in cores):
+            self._is_traced = False
+            removed.wipe()
+            leader.take(Change(Membership(everybody)))
+
+    # Callbacks from the servers --------------------------------------------------------------------------------------
 
     def traced(self, events: Iterable[Event]) -> None:
-        self.recorder.record(events)
+        if self._is_traced:
+            self.recorder.record(events)
 
     def crashed(self, node: str) -> None:
         self._client.server_crashed(node)
+        self._load.crashed(node)
+        self._writes[node].clear()
         self._faults.restart_later(self._nodes[node])
 
     def handled(self, node: ServiceNode, core: RaftCore) -> None:
-        if core.role is Role.LEADER:
-            other = self._leaders.setdefault(core.current_term, node.node_id)
-            if other != node.node_id:
-                detail = f"{other} and {node.node_id} both lead term {core.current_term}"
-                self.object(Finding("election safety", detail))
+        if core.role is not Role.LEADER:
+            while self._writes[node.node_id]:
+                _, (_, ticket) = self._writes[node.node_id].popitem()
+                self._load.settle(ticket, Fate.FAILED)
+            return
+        other = self._leaders.setdefault(core.current_term, node.node_id)
+        if other != node.node_id:
+            self.object(Finding("election safety", f"{other} and {node.node_id} both lead term {core.current_term}"))
+        if core.log.membership_index > core.commit_index:
+            self._appended.add((core.log.membership_index, core.membership))
+        for peer, index in core.match_index.items():
+            follower = self._nodes[peer].core
+            if follower is not None and follower.current_term == core.current_term and follower.log.last_index < index:
+                detail = f"{node.node_id} counts {index} entries for {peer}, which has {follower.log.last_index}"
+                self.object(Finding("log matching", detail))
 
     def restored(self, node: ServiceNode, snapshot: MachineSnapshot) -> None:
         entries = [self._committed[index] for index in range(1, snapshot.index + 1)]
-        commands = [entry.value for entry in entries if isinstance(entry.value, bytes)]
-        if snapshot.data != b"\n".join(commands):
+        commands = [entry.value.rstrip() for entry in entries if isinstance(entry.value, bytes)]
+        self._traffic.restored(node.node_id)
+        if snapshot.data != b"\n".join(commands).ljust(self._scenario.workload.snapshot_bytes):
             detail = f"{node.node_id} gets a snapshot at {snapshot.index} that is not what the entries lead to"
             self.object(Finding("state-machine safety", detail))
 
@@ -137,14 +248,26 @@ class ServiceSimulation(Simulation[Message]):
             self.object(Finding("state-machine safety", detail))
         if self._client.server_applied(node.node_id, committed):
             self._answered = max(self._answered, committed.index)
+        if isinstance(known.value, Membership) and committed.index > self._settled[0]:
+            self._settled = committed.index, known.value
+        if committed.index in self._writes[node.node_id]:
+            term, ticket = self._writes[node.node_id].pop(committed.index)
+            self._load.settle(ticket, Fate.SERVED if term == known.term else Fate.FAILED)
+            self._answered = max(self._answered, committed.index)
 
     def read(self, node: ServiceNode, context: object) -> None:
-        assert isinstance(context, int)
-        if node.machine.applied < context:
-            detail = f"{node.node_id} answers a read at {node.machine.applied}, asked when {context} was known"
+        assert isinstance(context, _Read)
+        if node.machine.applied < context.needed:
+            detail = f"{node.node_id} answers a read at {node.machine.applied}, asked when {context.needed} was known"
             self.object(Finding("linearizability", detail))
         self._answered = max(self._answered, node.machine.applied)
-        self._reads += 1
+        if context.ticket is not None:
+            self._load.settle(context.ticket, Fate.SERVED)
+
+    def read_failed(self, context: object) -> None:
+        assert isinstance(context, _Read)
+        if context.ticket is not None:
+            self._load.settle(context.ticket, Fate.FAILED)
 
     def restarted(self, node: str, after: Snapshot) -> None:
         raise AssertionError("a service's servers tell their traces themselves")
@@ -158,32 +281,35 @@ class ServiceSimulation(Simulation[Message]):
     # The end ---------------------------------------------------------------------------------------------------------
 
     def _members(self) -> list[RaftCore] | None:
-        """The members' cores, the leader's first; None while nobody leads."""
+        """Return the cores of the leader and of the healed members that can hear it, or None if nobody leads."""
         cores = {node_id: node.core for node_id, node in self._nodes.items() if node.core is not None}
         leaders = [core for core in cores.values() if core.role is Role.LEADER]
         if not leaders:
             return None
         leader = max(leaders, key=lambda core: core.current_term)
-        return [leader, *(cores[peer] for peer in sorted(leader.membership.members - {leader.node_id}))]
+        peers = sorted(leader.membership.members.intersection(self._quorum) - {leader.node_id})
+        return [leader, *(cores[peer] for peer in peers if self.network.connects(peer, leader.node_id))]
 
     def _has_converged(self) -> bool:
-        """Somebody leads who has served a client since faults ceased, and all members have caught up."""
+        """Return True if a client has been served in the liveness phase, and the members have caught up."""
         served = any(command in self._last_commands for command in self._client.acknowledged[-LAST_COMMANDS:])
-        members = self._members() if served else None
+        members = self._members() if served or self._scenario.workload.steady_ms else None
         if members is None:
             return False
         leader = members[0]
         return all(core.last_applied == leader.log.last_index and core.leader == leader.node_id for core in members)
 
+    def _describe_stall(self) -> str:
+        states = ", ".join(
+            f"{node_id} {node.core.role.value} in term {node.core.current_term}, {node.core.commit_index} committed"
+            for node_id, node in self._nodes.items()
+            if node.core is not None
+        )
+        return f"{', '.join(self._quorum)} had no faults for {self._scenario.liveness_phase_ms} ms: {states}"
+
     def _end(self) -> Finding | None:
         if not self._has_converged():
-            states = ", ".join(
-                f"{node_id} {node.core.role.value} in term {node.core.current_term}, {node.core.commit_index} committed"
-                for node_id, node in self._nodes.items()
-                if node.core is not None
-            )
-            detail = f"not converged within {self._scenario.liveness_phase_ms} ms without faults: {states}"
-            return Finding("liveness", detail)
+            return Finding("liveness", f"not converged although {self._describe_stall()}")
         for core in self._members() or ():
             commands = set(self._nodes[core.node_id].machine.commands)
             lost = [command for command in self._client.acknowledged if command not in commands]

@@ -1,14 +1,21 @@
-"""The state machine of the simulated services: registers that are written and read, behind sessions of the clients."""
+"""The state machine of the simulated services: registers with a session for each client."""
 
 from __future__ import annotations
 
 import json
+from collections.abc import Collection
 from dataclasses import dataclass
+
+CLIENT_KEYS = ("x", "y")
+"""The registers of the clients that wait for their results."""
+ALL_KEYS = (*CLIENT_KEYS, "u", "v")
+EVERY_KEY = "*"
+"""The key of a command that touches all registers, and changes none."""
 
 
 @dataclass(frozen=True, slots=True)
 class Request:
-    """An attempt at operation `number` of a client: it reads `key`, or writes a value of its own there."""
+    """An attempt at operation `number` of a client: it reads `key`, or writes a unique value there."""
 
     client: str
     number: int
@@ -18,50 +25,67 @@ class Request:
 
     @property
     def value(self) -> str:
-        """What is written."""
+        """The value that a write stores."""
         return f"{self.client}.{self.number}"
 
-    def to_command(self) -> bytes:
-        """The command of a write. Each attempt has another, so that none is ever proposed twice."""
-        return f"{self.client}.{self.number}.{self.attempt}.{self.key}".encode()
+    def to_command(self, size: int = 0) -> bytes:
+        """Return the command of a write, padded to `size` bytes. Each attempt has a different command."""
+        return f"{self.client}.{self.number}.{self.attempt}.{self.key}".encode().ljust(size)
 
     @classmethod
     def of_command(cls, command: bytes) -> Request:
-        client, number, attempt, key = command.decode().split(".")
+        client, number, attempt, key = command.decode().rstrip().split(".")
         return cls(client, int(number), int(attempt), key)
 
 
-class Registers:
-    """The value of each key, and how many commands have led to it.
+def registers_of(command: bytes) -> tuple[str, ...]:
+    """Return the registers that a command touches."""
+    key = Request.of_command(command).key
+    return ALL_KEYS if key == EVERY_KEY else (key,)
 
-    A client has one operation under way at a time, so that its last result is all that must be kept of its session.
+
+def keys_of(command: bytes) -> Collection[bytes]:
+    """Return a command's keys for a core that takes `keys`. The empty key interferes with every command."""
+    key = Request.of_command(command).key
+    return (b"" if key == EVERY_KEY else key.encode(),)
+
+
+class Registers:
+    """The value of each register, and the number of commands applied in all and to each register.
+
+    A client has one operation at a time, so a session needs only its last result. There is a session for each client
+    and register, so that commands on different registers commute.
     """
 
     def __init__(self) -> None:
         self.applied = 0
+        self.versions = dict.fromkeys(ALL_KEYS, 0)
         self._values: dict[str, str] = {}
         self._results: dict[str, tuple[int, str | None]] = {}
 
     def apply(self, command: bytes) -> str | None:
-        """Write, unless another attempt has done so before. The result is the value that was replaced."""
+        """Write, unless another attempt has already done so. Return the value that the write replaced."""
         self.applied += 1
+        for key in registers_of(command):
+            self.versions[key] = self.versions.get(key, 0) + 1
         write = Request.of_command(command)
-        last, result = self._results.get(write.client, (0, None))
+        session = f"{write.client}.{write.key}"
+        last, result = self._results.get(session, (0, None))
         if write.number > last:
             result = self._values.get(write.key)
             self._values[write.key] = write.value
-            self._results[write.client] = (write.number, result)
+            self._results[session] = (write.number, result)
         return result
 
     def read(self, key: str) -> str | None:
-        """The present value."""
         return self._values.get(key)
 
-    def save(self) -> bytes:
-        """All of the state. The same commands give the same bytes."""
-        return json.dumps([self.applied, self._values, self._results], sort_keys=True).encode()
+    def save(self, size: int = 0) -> bytes:
+        """Return the whole state, padded to `size` bytes. The same commands give the same bytes."""
+        state = [self.applied, self.versions, self._values, self._results]
+        return json.dumps(state, sort_keys=True).encode().ljust(size)
 
     def load(self, state: bytes) -> None:
-        """Replace all of the state by what `save` returned."""
-        self.applied, self._values, results = json.loads(state)
-        self._results = {client: (number, result) for client, (number, result) in results.items()}
+        """Replace the whole state by a result of `save`."""
+        self.applied, self.versions, self._values, results = json.loads(state)
+        self._results = {session: (number, result) for session, (number, result) in results.items()}

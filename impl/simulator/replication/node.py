@@ -17,15 +17,16 @@ from .scenarios import ReplicationScenario
 
 
 class Listener(Protocol):
-    """Whoever wants to know what the servers do."""
+    """The callbacks through which servers report to the run."""
 
     def traced(self, events: Iterable[Event]) -> None: ...
     def crashed(self, node: str) -> None: ...
     def saved(self, data: bytes) -> None: ...
-    def restored(self, server: ReplicatedServer, data: bytes, applied_before: int) -> None: ...
+    def restored(self, server: ReplicatedServer, data: bytes) -> None: ...
+    def advanced(self, server: ReplicatedServer, before: dict[str, int]) -> None: ...
     def applied(self, server: ReplicatedServer, decided: Decided, result: str | None) -> None: ...
     def may_read(self, server: ReplicatedServer, context: object) -> None: ...
-    def turned_away(self, server: ReplicatedServer, context: object) -> None: ...
+    def turned_away(self, server: ReplicatedServer, context: object, is_covered: bool) -> None: ...
 
 
 class ReplicatedServer(BatchingServer[Core, Input, Effects, Any, Any]):
@@ -49,7 +50,7 @@ class ReplicatedServer(BatchingServer[Core, Input, Effects, Any, Any]):
         self._make_core = make_core
         self._listener = listener
         self._tick_ms = stream(f"{node_id}/clock").randint(scenario.tick_ms, scenario.slowest_tick_ms)
-        # How much the machine had applied when the core was last given its state.
+        # The number of commands in the core's last snapshot.
         self._compacted = 0
         self._steps: list[Event] = []
 
@@ -75,7 +76,7 @@ class ReplicatedServer(BatchingServer[Core, Input, Effects, Any, Any]):
         self._listener.crashed(self.node_id)
 
     def _left_by_crash(self, durable: Any, persist: Any) -> Any:
-        """All of it may be there although the server did not learn so: then the steps have been taken."""
+        """Keep or lose the whole write. If it is kept, its steps count as taken although the server never learnt so."""
         if self._crashes.random() < 0.5:
             return durable
         self._listener.traced(self._steps)
@@ -85,7 +86,7 @@ class ReplicatedServer(BatchingServer[Core, Input, Effects, Any, Any]):
         inputs: list[Input] = [Tick()] * ticks + [task.cause for task in tasks]
         compacts = self.machine.applied - self._compacted >= self._scenario.compaction_commands
         if compacts:
-            data = self.machine.save()
+            data = self.machine.save(self._scenario.workload.snapshot_bytes)
             self._compacted = self.machine.applied
             self._listener.saved(data)
             inputs.append(Compaction(data))
@@ -94,7 +95,7 @@ class ReplicatedServer(BatchingServer[Core, Input, Effects, Any, Any]):
 
         def durable() -> None:
             if compacts:
-                # A checkpoint, as drivers write that do not keep everything that was ever persisted.
+                # Write a checkpoint, as a driver does that discards its old log.
                 self._disk.durable = core.durable_state()
             self._carry_out(effects)
             self._work()
@@ -118,16 +119,23 @@ class ReplicatedServer(BatchingServer[Core, Input, Effects, Any, Any]):
             self._serve(effects)
 
     def _serve(self, effects: Effects) -> None:
-        """What concerns the state machine and the clients."""
+        """Carry out the effects on the state machine and the clients."""
+        before = self.machine.versions
         if effects.restore is not None:
-            applied_before = self.machine.applied
+            self._listener.restored(self, effects.restore)
             self.machine.load(effects.restore)
             self._compacted = self.machine.applied
-            self._listener.restored(self, effects.restore, applied_before)
+            # If commands commute, a snapshot may lack some that are then applied again.
+            if not self._scenario.commutes:
+                self._listener.advanced(self, before)
         for decided in effects.apply:
             result = self.machine.apply(decided.command)
             self._listener.applied(self, decided, result)
+        if effects.restore is not None:
+            self._listener.advanced(self, before)
         for context in effects.reads:
             self._listener.may_read(self, context)
-        for context in (*effects.refused, *effects.undecided):
-            self._listener.turned_away(self, context)
+        for context in effects.refused:
+            self._listener.turned_away(self, context, False)
+        for context in effects.undecided:
+            self._listener.turned_away(self, context, effects.restore is not None)

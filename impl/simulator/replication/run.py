@@ -1,12 +1,11 @@
-"""One simulated run of a service on any protocol: clients write and read while there are faults, and every step is
-judged.
+"""One simulated run of a service on any protocol: clients write and read during faults, and every step is checked.
 
-Besides what `oracles` says of the commands that are applied:
+Besides the checks in `oracles`:
 
-linearizability        what the clients were told of each register fits one order of their operations
-liveness               once faults cease, clients are served, and all servers apply all that any has applied
-
-So every server ends with the writes that were acknowledged, for a server had applied them.
+linearizability  the results that the closed-loop clients get for a register fit one order of their operations
+progress         under load, the healed quorum reaches steady service, finishes the clients' operations and catches up
+liveness         after the load, the members of that quorum apply every command that any server has applied
+memory, traffic  see `comitia.impl.simulator.resources` and `comitia.impl.simulator.load`
 """
 
 from __future__ import annotations
@@ -18,15 +17,18 @@ from random import Random
 from typing import Any
 
 from ...protocols import CoreFactory, ReplicationProtocol, find_protocol
-from ...replication import Decided
+from ...quorum import majority
+from ...replication import Decided, Proposal, Read
 from ...trace import Event
 from .. import simulation
 from ..entry import Simulator
 from ..faults import FaultInjector
+from ..load import Fate, OpenLoop, Ticket, TrafficMeter
+from ..resources import check_memory
 from ..simulation import Simulation
 from ..violations import Finding
 from .clients import Client, History
-from .machine import Request
+from .machine import EVERY_KEY, Request, keys_of
 from .node import ReplicatedServer
 from .oracles import Oracles
 from .scenarios import SCENARIOS, ReplicationScenario, draw_scenario
@@ -34,8 +36,7 @@ from .scenarios import SCENARIOS, ReplicationScenario, draw_scenario
 
 @dataclass(frozen=True)
 class Run(simulation.Run):
-    """What a run left behind: the commands that were applied, the operations that clients know the result of, and the
-    snapshots that replaced the state of a server."""
+    """A finished run, with the numbers of applied commands, answered operations and restored snapshots."""
 
     applied: int
     answered: int
@@ -56,11 +57,11 @@ def simulate(
     make_core: CoreFactory | None = None,
     judge: bool = True,
 ) -> Run:
-    """Run a service on `protocol` (or the registered one of that name) through `scenario` (or the one of that name),
-    all chance coming from `seed`. `make_core` makes a variant of its core.
+    """Simulate a service on `protocol` in `scenario`, each given as an object or by name.
 
-    Raises OracleViolation as soon as a guarantee is broken, unless `judge` is false: then the run goes on to its end,
-    for the sake of its trace. Raises KeyError if there is no protocol or scenario of the name.
+    `seed` determines all random choices, and `make_core` replaces the core by a variant. Raises OracleViolation at the
+    first violation, unless `judge` is false: then the run continues to its end, so that its trace is complete. Raises
+    KeyError if there is no protocol or scenario of that name.
     """
     if isinstance(protocol, str):
         protocol = find_protocol(protocol)
@@ -71,7 +72,16 @@ def simulate(
 
 def simulator_of(protocol: ReplicationProtocol) -> Simulator:
     """Return the simulator of a service on `protocol`."""
-    return Simulator(protocol.name, partial(simulate, protocol), SCENARIOS, "service", draw_scenario)
+    return Simulator(protocol.name, partial(simulate, protocol), SCENARIOS, "service", partial(draw_scenario, protocol))
+
+
+@dataclass(frozen=True, slots=True)
+class _Load:
+    """The context of an open-loop request, with the version of `key` that clients had seen when it was sent."""
+
+    ticket: Ticket
+    key: str
+    needed: int
 
 
 class _ServiceSimulation(Simulation[Any]):
@@ -88,7 +98,9 @@ class _ServiceSimulation(Simulation[Any]):
         self._protocol = protocol
         self._scenario = scenario
         self._history = History()
-        self._oracles = Oracles(self._history.proposed)
+        self._oracles = Oracles(self._history.proposed, scenario.commutes)
+        options: dict[str, Any] = {**dict(scenario.settings), **({"keys": keys_of} if scenario.commutes else {})}
+        make_core = partial(make_core, **options)
         self._restored = 0
         self._servers = {
             node_id: ReplicatedServer(node_id, scenario, protocol, make_core, self.clock, self.network, self, stream)
@@ -100,17 +112,24 @@ class _ServiceSimulation(Simulation[Any]):
             for name in (f"c{number}" for number in range(1, scenario.clients + 1))
         }
         self._faults = FaultInjector(scenario, self.clock, list(self._servers.values()), self.network, stream("faults"))
+        self._keys = stream("keys")
+        self._load = OpenLoop(scenario.workload, self.clock, stream("load"), self._servers, self._send_load)
+        self._traffic = TrafficMeter(scenario.workload)
+        self.network.tap = self._traffic.sent
+        self._quorum: tuple[str, ...] = ()
 
     def run(self) -> Run:
-        """The whole run. Raises OracleViolation."""
+        """Simulate both phases. Raises OracleViolation."""
         scenario = self._scenario
         for server in self._servers.values():
             server.start()
         self.repeat(scenario.pause_interval_ms, self._pause, self.randomness.stream("pauses"))
         self.clock.run_until(scenario.safety_phase_ms)
-        self._faults.stop()
+        self._quorum = self._faults.end_chaos(lambda members: len(members) >= majority(scenario.nodes))
         for client in self._clients.values():
             client.finish(scenario.last_operations)
+        if scenario.workload.steady_ms:
+            self._run_under_load()
         self.clock.run_until(self.clock.now_ms + scenario.liveness_phase_ms, self._has_converged)
         for client in self._clients.values():
             client.end()
@@ -134,61 +153,112 @@ class _ServiceSimulation(Simulation[Any]):
         super().object(finding)
 
     def _name_commands(self) -> None:
-        """Which commands there are is known when the clients have sent them."""
+        """Put the commands that have been proposed into the header of the trace."""
         self.recorder.header = self._protocol.make_header(self._scenario.node_ids, self._history.proposed)
+
+    def _run_under_load(self) -> None:
+        """Check progress, memory and traffic while the open-loop load continues."""
+        scenario, applied = self._scenario, self._oracles.applied
+        self._traffic.watch(self._quorum)
+        self._load.watch(self._quorum)
+
+        def has_progressed() -> bool:
+            return self._load.is_steady and self._has_applied(applied)
+
+        self.clock.run_until(self.clock.now_ms + scenario.liveness_phase_ms, has_progressed)
+        if not has_progressed():
+            self.object(Finding("progress", f"{self._describe_stall()}; requests: {self._load.describe()}"))
+        self._load.stop()
+        for name, server in self._servers.items():
+            if server.core is not None and scenario.max_items is not None:
+                self.object(check_memory(name, server.core, scenario.max_items))
+        self.object(self._traffic.check(len(self._history.proposed)))
+
+    def _send_load(self, ticket: Ticket) -> None:
+        server = self._servers[ticket.server]
+        key = self._keys.choice("uuuvv")
+        context = _Load(ticket, key, self._oracles.seen[key])
+        if ticket.is_read:
+            server.take(Read(context))
+        else:
+            request = Request("load", ticket.number, 0, EVERY_KEY if ticket.number % 16 == 0 else key)
+            command = request.to_command(self._scenario.workload.command_bytes)
+            self._history.proposed.add(command)
+            server.take(Proposal(command, context))
 
     def _pause(self, random: Random) -> None:
         if self.clock.now_ms < self._scenario.safety_phase_ms:
             random.choice(list(self._servers.values())).pause(random.randint(*self._scenario.pause_ms))
 
-    # What the servers report -----------------------------------------------------------------------------------------
+    # Callbacks from the servers --------------------------------------------------------------------------------------
 
     def traced(self, events: Iterable[Event]) -> None:
         self.recorder.record(events)
 
     def crashed(self, node: str) -> None:
+        self._load.crashed(node)
         self._faults.restart_later(self._servers[node])
 
     def saved(self, data: bytes) -> None:
         self._oracles.saved(data)
 
-    def restored(self, server: ReplicatedServer, data: bytes, applied_before: int) -> None:
+    def restored(self, server: ReplicatedServer, data: bytes) -> None:
         self._restored += 1
-        self.object(self._oracles.restores(server.node_id, data, applied_before, server.machine.applied))
+        self._traffic.restored(server.node_id)
+        self.object(self._oracles.restores(server.node_id, data))
+
+    def advanced(self, server: ReplicatedServer, before: dict[str, int]) -> None:
+        self.object(self._oracles.advances(server.node_id, before, server.machine))
 
     def applied(self, server: ReplicatedServer, decided: Decided, result: str | None) -> None:
-        self.object(self._oracles.applies(server.node_id, server.machine.applied - 1, decided))
-        if decided.context is not None:
-            self._answer(decided.context, result)
+        self.object(self._oracles.applies(server.node_id, server.machine, decided))
+        if isinstance(decided.context, _Load):
+            self._load.settle(decided.context.ticket, Fate.SERVED)
+            self._oracles.acknowledges(server.machine, decided.command)
+        elif isinstance(decided.context, Request):
+            self._clients[decided.context.client].answer(decided.context, result)
 
     def may_read(self, server: ReplicatedServer, context: object) -> None:
-        assert isinstance(context, Request)
-        self._answer(context, server.machine.read(context.key))
+        if isinstance(context, _Load):
+            self._load.settle(context.ticket, Fate.SERVED)
+            self.object(self._oracles.reads(server.node_id, server.machine, context.key, context.needed))
+        else:
+            assert isinstance(context, Request)
+            self._clients[context.client].answer(context, server.machine.read(context.key))
 
-    def turned_away(self, server: ReplicatedServer, context: object) -> None:
-        assert isinstance(context, Request) and server.core is not None
-        self._clients[context.client].turn_away(context, server.core.leader)
+    def turned_away(self, server: ReplicatedServer, context: object, is_covered: bool) -> None:
+        if isinstance(context, _Load):
+            # A server that skips its own proposal by a snapshot cannot tell the result, but it has made progress.
+            self._load.settle(context.ticket, Fate.SERVED if is_covered else Fate.FAILED)
+        else:
+            assert isinstance(context, Request) and server.core is not None
+            self._clients[context.client].turn_away(context, server.core.leader)
 
-    def _answer(self, context: object, result: str | None) -> None:
-        assert isinstance(context, Request)
-        self._clients[context.client].answer(context, result)
+    # The end of the run ----------------------------------------------------------------------------------------------
 
-    # The end ---------------------------------------------------------------------------------------------------------
+    def _informed(self) -> list[ReplicatedServer]:
+        """Return the members of the quorum that must catch up: all but those cut off from a leader outside it."""
+        servers = [self._servers[name] for name in self._quorum]
+        leaders = {server.core.leader for server in servers if server.core is not None} & self._servers.keys()
+        return [one for one in servers if all(self.network.connects(one.node_id, leader) for leader in leaders)]
+
+    def _has_applied(self, commands: int) -> bool:
+        """Return True if the clients are done, and the quorum has applied at least this many commands."""
+        if not all(client.is_done for client in self._clients.values()):
+            return False
+        return min((server.machine.applied for server in self._informed()), default=-1) >= commands
 
     def _has_converged(self) -> bool:
-        return all(client.is_done for client in self._clients.values()) and all(
-            server.machine.applied == self._oracles.applied for server in self._servers.values()
-        )
+        return self._has_applied(self._oracles.applied)
+
+    def _describe_stall(self) -> str:
+        states = "; ".join(f"{name} {server.core.status()}" for name, server in self._servers.items() if server.core)
+        return f"{', '.join(self._quorum)} had no faults for {self._scenario.liveness_phase_ms} ms: {states}"
 
     def _end(self) -> Finding | None:
-        servers = self._servers.values()
         if not self._has_converged():
-            states = "; ".join(
-                f"{server.node_id} {server.core.status()}" for server in servers if server.core is not None
-            )
-            detail = f"not converged within {self._scenario.liveness_phase_ms} ms without faults: {states}"
-            return Finding("liveness", detail)
-        if len({server.machine.save() for server in servers}) > 1:
+            return Finding("liveness", f"not converged although {self._describe_stall()}")
+        if len({server.machine.save() for server in self._informed()}) > 1:
             return Finding("agreement", "the servers end with different states")
         key = self._history.find_contradiction()
         return None if key is None else Finding("linearizability", f"no order explains what clients were told of {key}")

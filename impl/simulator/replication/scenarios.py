@@ -1,20 +1,25 @@
-"""The services that are simulated: the sizes, the timing and the fault mix of a run."""
+"""Scenarios for simulated services: cluster size, timing, load and faults."""
 
 from __future__ import annotations
 
 from dataclasses import dataclass, replace
 
+from ...protocols import ReplicationProtocol
+from ..load import NO_LOAD, PART_BYTES, Workload, vary_load
 from ..scenarios import LinkConditions, Range, Scenario, parameters_of, vary_faults
 
 
 @dataclass(frozen=True, slots=True)
 class ReplicationScenario(Scenario):
-    """One kind of run, with the servers and their clients.
+    """The parameters of a run of a service.
 
-    A server waits `timeout_ticks` before it takes action. Servers stop for `pause_ms` now and then, as processes do,
-    and their clocks differ: a tick takes between `tick_ms` and `slowest_tick_ms`. A snapshot is taken after
-    `compaction_commands`. Each client has one operation after the other carried out, a share of them reads, and turns
-    to another server after `patience_ms`; when faults have ceased, it has `last_operations` more.
+    A server's timeouts are drawn from `timeout_ticks`. Servers pause for `pause_ms` at random intervals, and their
+    clocks differ: a tick takes between `tick_ms` and `slowest_tick_ms`. A snapshot is taken after every
+    `compaction_commands` commands. Each client runs one operation at a time and retries at another server after
+    `patience_ms`. In the liveness phase it runs `last_operations` more.
+
+    `settings` are keyword arguments for the core. With `commutes`, the core also gets `keys`. At the end of the load,
+    no collection in a core may have more than `max_items` items.
     """
 
     nodes: int = 3
@@ -29,6 +34,10 @@ class ReplicationScenario(Scenario):
     operation_interval_ms: Range = (5, 60)
     patience_ms: Range = (100, 300)
     read_share: float = 0.3
+    workload: Workload = NO_LOAD
+    settings: tuple[tuple[str, int], ...] = ()
+    commutes: bool = False
+    max_items: int | None = None
 
     @property
     def node_ids(self) -> tuple[str, ...]:
@@ -59,7 +68,7 @@ SCENARIOS: dict[str, ReplicationScenario] = {
             safety_phase_ms=1500,
             link=LinkConditions(lost_share=0.1, duplicated_share=0.15, late_share=0.25),
         ),
-        # Servers hardly ever stay up or in touch long enough to finish what they began.
+        # Servers rarely stay up or connected long enough to finish what they began.
         replace(
             _SERVICE,
             name="unrest",
@@ -74,7 +83,26 @@ SCENARIOS: dict[str, ReplicationScenario] = {
 }
 
 
-def draw_scenario(seed: int) -> ReplicationScenario:
-    """Return a scenario whose parameters are drawn from `seed`."""
+def draw_scenario(protocol: ReplicationProtocol, seed: int) -> ReplicationScenario:
+    """Return a scenario whose cluster, timing, load, faults and core settings are drawn from `seed`."""
     random = parameters_of(seed)
-    return vary_faults(random.choice(list(SCENARIOS.values())), random)
+    scenario = ReplicationScenario(
+        name="random",
+        safety_phase_ms=random.choice((400, 800, 1400)),
+        nodes=random.choices((1, 2, 3, 4, 5, 7), (1, 1, 22, 3, 10, 1))[0],
+        timeout_ticks=random.choice(((10, 20), (6, 12), (5, 30))),
+        slowest_tick_ms=random.choice((10, 13)),
+        pause_interval_ms=random.choice((None, (300, 900))),
+        compaction_commands=random.choice((3, 8, 20)),
+        operations=random.choice((3, 10)),
+        commutes=protocol.takes_keys and random.random() < 0.6,
+    )
+    timeout_ms = scenario.timeout_ticks[1] * scenario.slowest_tick_ms
+    leaders = 1 if protocol.has_leader else scenario.nodes
+    scenario, workload = vary_load(vary_faults(scenario, random), random, timeout_ms, leaders)
+    settings = {name: random.choice(values) for name, values in protocol.settings.items()}
+    if workload.is_padded and "max_message_bytes" in settings:
+        settings["max_message_bytes"] = PART_BYTES
+    # A core keeps its log for as long as the transfer of a large snapshot may take.
+    max_items = None if workload.snapshot_bytes else 120 + 30 * leaders
+    return replace(scenario, workload=workload, settings=tuple(settings.items()), max_items=max_items)

@@ -5,6 +5,7 @@ from __future__ import annotations
 from dataclasses import replace
 
 from comitia.impl.replication import Read
+from comitia.impl.simulator.replication.machine import Registers
 
 from .fixed_leader import DurableState, FixedLeaderCore
 
@@ -58,7 +59,9 @@ class RestoresAgain(FixedLeaderCore):
 
 
 def loses_its_snapshot(node_id, peers, draw, durable=None) -> FixedLeaderCore:
-    state = durable and DurableState(durable.snapshot and replace(durable.snapshot, data=b"[0, {}, {}]"), durable.log)
+    state = durable and DurableState(
+        durable.snapshot and replace(durable.snapshot, data=Registers().save()), durable.log
+    )
     return FixedLeaderCore(node_id, peers, draw, state)
 
 

@@ -1,0 +1,244 @@
+"""Open-loop load on a replicated service, and the checks of progress and traffic that build on it."""
+
+from __future__ import annotations
+
+from collections import Counter
+from collections.abc import Callable, Collection, Mapping
+from dataclasses import dataclass, replace
+from enum import Enum, auto
+from random import Random
+from typing import Any
+
+from .clock import Clock
+from .network import Envelope
+from .resources import message_bytes
+from .scenarios import AnyScenario, Range
+from .violations import Finding
+
+MAX_WAITING = 40
+"""A server gets no more load while it has this many unanswered requests. The real runtime has such a limit too."""
+PART_BYTES = 2**14
+"""The limit on the size of messages that cores are given when commands or snapshots are padded."""
+BULK_BYTES = 2048
+"""`TrafficMeter` counts the messages of at least this size."""
+MAX_COPIES = 10
+"""The most bytes that a server may send to another for each byte of state that the other needs."""
+PROGRESS_TIMEOUTS = 40
+"""The time that a quorum has to reach steady service, in longest timeouts."""
+
+
+@dataclass(frozen=True, slots=True)
+class Workload:
+    """The open-loop load of a run, and the sizes to which commands and snapshots are padded.
+
+    Every server that believes that it leads gets a request after each `chaos_interval_ms` in the safety phase, and
+    after each `interval_ms` in the liveness phase, which begins with `burst` writes at once. The load continues until
+    the cluster has served all of it for `steady_ms`. There is no load if that is 0.
+    """
+
+    steady_ms: int = 0
+    interval_ms: Range = (40, 80)
+    read_share: float = 0.5
+    chaos_interval_ms: Range = (40, 80)
+    chaos_read_share: float = 0.8
+    burst: int = 0
+    command_bytes: int = 0
+    snapshot_bytes: int = 0
+
+    @property
+    def is_padded(self) -> bool:
+        return bool(self.command_bytes or self.snapshot_bytes)
+
+
+NO_LOAD = Workload()
+
+
+def vary_load(scenario: AnyScenario, random: Random, timeout_ms: int, leaders: int = 1) -> tuple[AnyScenario, Workload]:
+    """Draw a workload for `leaders` servers that take requests and whose longest timeout is `timeout_ms`.
+
+    Return it with `scenario` adjusted to it: the bandwidth, and the time allowed for progress.
+    """
+    workload = Workload(
+        steady_ms=2 * timeout_ms,
+        interval_ms=(30 + 10 * leaders, 60 + 20 * leaders),
+        read_share=random.choice((0.2, 0.5, 0.9)),
+        chaos_interval_ms=random.choice(((10 + 5 * leaders, 30 + 10 * leaders), (60, 150))),
+        chaos_read_share=random.choice((0.6, 0.9)),
+    )
+    bytes_per_ms = 0
+    match random.choices(("light", "heavy", "long", "large snapshots", "large commands"), (20, 7, 1, 8, 4))[0]:
+        case "heavy":
+            workload = replace(workload, interval_ms=(4, 14))
+        case "long":
+            workload = replace(workload, interval_ms=(5 * leaders, 10 * leaders), read_share=0.1, steady_ms=2500)
+        case "large snapshots":
+            snapshot_bytes = random.choice((2**16, 2**18, 2**19))
+            workload = replace(workload, snapshot_bytes=snapshot_bytes, interval_ms=random.choice(((10, 30), (40, 80))))
+            bytes_per_ms = random.choice((1000, 4000, 50_000))
+        case "large commands":
+            workload = replace(workload, command_bytes=2**12, burst=random.choice((0, 30)), chaos_read_share=0.9)
+            workload = replace(workload, interval_ms=(30 * leaders, 60 * leaders), chaos_interval_ms=(60, 150))
+            bytes_per_ms = random.choice((1000, 4000))
+    state_bytes = workload.snapshot_bytes + workload.burst * workload.command_bytes
+    transfer_ms = MAX_COPIES * state_bytes // bytes_per_ms if bytes_per_ms else 0
+    scenario = replace(
+        scenario,
+        link=replace(scenario.link, bytes_per_ms=bytes_per_ms, garbled_share=random.choice((0.0, 0.02))),
+        liveness_phase_ms=PROGRESS_TIMEOUTS * timeout_ms + workload.steady_ms + transfer_ms,
+    )
+    return scenario, workload
+
+
+class Fate(Enum):
+    """The state of an open-loop request."""
+
+    WAITING = auto()
+    SERVED = auto()
+    FAILED = auto()
+
+
+@dataclass(eq=False, slots=True)
+class Ticket:
+    """One open-loop request to `server`."""
+
+    number: int
+    server: str
+    is_read: bool
+    fate: Fate = Fate.WAITING
+
+
+class OpenLoop:
+    """Sends requests through `send` without waiting for answers, and detects when the service is steady.
+
+    The service is steady once it has served every request for a period of `steady_ms`. Only requests to the leaders
+    that the healed quorum knows count, and it must know one throughout. In a leaderless protocol these are all its
+    members, so none of them may starve.
+    """
+
+    def __init__(
+        self,
+        workload: Workload,
+        clock: Clock,
+        random: Random,
+        servers: Mapping[str, Any],
+        send: Callable[[Ticket], None],
+    ) -> None:
+        self.is_steady = workload.steady_ms == 0
+        self._workload = workload
+        self._clock = clock
+        self._random = random
+        self._servers = servers
+        self._send = send
+        self._sent = 0
+        self._is_stopped = self.is_steady
+        self._quorum: Collection[str] = ()
+        self._waiting: dict[str, set[Ticket]] = {name: set() for name in servers}
+        self._watched: list[tuple[int, Ticket]] = []
+        self._schedule()
+
+    def watch(self, quorum: Collection[str]) -> None:
+        """Begin the liveness phase, in which `quorum` must reach steady service."""
+        self._quorum = quorum
+        for server in self._leaders(self._servers)[:1]:
+            for _ in range(self._workload.burst):
+                self._request(server, 0.0)
+
+    def stop(self) -> None:
+        self._is_stopped = True
+
+    def settle(self, ticket: Ticket, fate: Fate) -> None:
+        """Record that a request was served, or that it was refused or abandoned."""
+        ticket.fate = fate
+        self._waiting[ticket.server].discard(ticket)
+
+    def crashed(self, server: str) -> None:
+        """Fail the requests that a crash has lost."""
+        for ticket in list(self._waiting[server]):
+            self.settle(ticket, Fate.FAILED)
+
+    def describe(self) -> str:
+        """Count the fates of the watched requests, for an error message."""
+        fates = Counter(f"{ticket.fate.name.lower()} at {ticket.server}" for _, ticket in self._watched)
+        return ", ".join(f"{count} {fate}" for fate, count in sorted(fates.items()))
+
+    def _schedule(self) -> None:
+        if not self._is_stopped:
+            interval_ms = self._workload.interval_ms if self._quorum else self._workload.chaos_interval_ms
+            self._clock.after(self._random.randint(*interval_ms), self._tick)
+
+    def _leaders(self, names: Collection[str]) -> list[str]:
+        return [name for name in names if (core := self._servers[name].core) is not None and core.leader == name]
+
+    def _tick(self) -> None:
+        if self._is_stopped:
+            return
+        known = {self._servers[name].core.leader for name in self._quorum}
+        leaders = self._leaders(self._servers)
+        if self._quorum and known.isdisjoint(leaders):
+            self._watched.append((self._clock.now_ms, Ticket(0, "no leader", False, Fate.FAILED)))
+        read_share = self._workload.read_share if self._quorum else self._workload.chaos_read_share
+        for server in leaders:
+            if len(self._waiting[server]) < MAX_WAITING:
+                ticket = self._request(server, read_share)
+            else:
+                # No request is sent. The server counts as serving if it answers the last one that it got.
+                ticket = max(self._waiting[server], key=lambda ticket: ticket.number)
+            if server in known:
+                self._watched.append((self._clock.now_ms, ticket))
+        self.is_steady = self.is_steady or self._has_steady_period()
+        self._schedule()
+
+    def _request(self, server: str, read_share: float) -> Ticket:
+        self._sent += 1
+        ticket = Ticket(self._sent, server, self._random.random() < read_share)
+        self._waiting[server].add(ticket)
+        self._send(ticket)
+        return ticket
+
+    def _has_steady_period(self) -> bool:
+        start_ms = None
+        for sent_ms, ticket in self._watched:
+            if ticket.fate is not Fate.SERVED:
+                start_ms = None
+            elif start_ms is None:
+                start_ms = sent_ms
+            elif sent_ms - start_ms >= self._workload.steady_ms:
+                return True
+        return False
+
+
+class TrafficMeter:
+    """Counts the bytes of large messages on each link within the healed quorum."""
+
+    def __init__(self, workload: Workload) -> None:
+        self._workload = workload
+        self._quorum: Collection[str] = ()
+        self._bytes: Counter[tuple[str, str]] = Counter()
+        self._restores: Counter[str] = Counter()
+
+    def watch(self, quorum: Collection[str]) -> None:
+        """Begin to count. Nothing is counted unless commands or snapshots are padded."""
+        if self._workload.is_padded:
+            self._quorum = quorum
+
+    def sent(self, envelope: Envelope[Any]) -> None:
+        if envelope.source in self._quorum and envelope.dest in self._quorum:
+            size = message_bytes(envelope.payload)
+            if size >= BULK_BYTES:
+                self._bytes[envelope.source, envelope.dest] += size
+
+    def restored(self, server: str) -> None:
+        if server in self._quorum:
+            self._restores[server] += 1
+
+    def check(self, commands: int) -> Finding | None:
+        """Return a finding if a link has carried more than `MAX_COPIES` of what its receiver needed.
+
+        That is at most `commands` commands, and the snapshots that the receiver has restored, or else one snapshot.
+        """
+        workload = self._workload
+        for (source, dest), size in self._bytes.items():
+            needed = commands * workload.command_bytes + max(1, self._restores[dest]) * workload.snapshot_bytes
+            if size > MAX_COPIES * needed:
+                return Finding("traffic", f"{source} has sent {dest} {size} bytes for {needed} bytes of state")
+        return None
