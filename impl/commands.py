@@ -6,16 +6,21 @@ import time
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from contextlib import contextmanager
 from dataclasses import dataclass
+from functools import partial
 from pathlib import Path
+from types import ModuleType
+from typing import BinaryIO
 
 import click
 from rich.box import SIMPLE_HEAD
 from rich.console import Console
 from rich.table import Table
+from rich.text import Text
 
 from ..model.writing import open_output, require_writable, write_text
 from .simulator import OracleViolation
 from .simulator.campaign import run_attacks
+from .simulator.latency import Latencies, MatrixError, measure_latencies, read_matrix
 from .simulator.measure import Measurement, measure_all
 from .simulator.registry import SIMULATORS
 from .simulator.simulation import Run
@@ -166,46 +171,102 @@ def attack(ctx: click.Context, protocol: str, runs: int, seed: int, kind: str | 
     ctx.exit(SAFETY_VIOLATION if campaign.violations else 0)
 
 
-@click.command(short_help="Count the messages and delays of a decision.")
+@click.command(short_help="Measure the messages, delays and latency of a decision.")
 @click.option("--faults", type=click.IntRange(1, 8), default=3, show_default=True, help="Maximum number of faults.")
+@click.option(
+    "--latency",
+    type=click.Path(path_type=Path, dir_okay=False),
+    metavar="FILE",
+    help="Measure commit latency instead. FILE is a CSV matrix of round-trip times between sites, in milliseconds.",
+)
+@click.option("--leader", metavar="SITE", help="With --latency: the site of the leader.  [default: the first]")
 @click.option(
     "--plot",
     type=click.Path(path_type=Path, dir_okay=False),
     metavar="FILE",
-    help="Plot messages by servers and by faults, as .svg or .png. Needs comitia[plot].",
+    help="Plot the results, as .svg, .png or .pdf. Needs comitia[plot].",
 )
 @click.pass_context
-def measure(ctx: click.Context, faults: int, plot: Path | None) -> None:
+def measure(ctx: click.Context, faults: int, latency: Path | None, leader: str | None, plot: Path | None) -> None:
     """Count what a decision costs, without faults, in simulated clusters that tolerate 1, 2, … faults.
 
     Every figure is compared with its closed form; one that differs is marked, and the exit code is 1.
+
+    With --latency, run every protocol with a member at each site, and print how long a client at each site waits.
     """
-    draw = None if plot is None else _drawing(plot)
+    if latency is not None:
+        if ctx.get_parameter_source("faults") is not click.core.ParameterSource.DEFAULT:
+            raise click.UsageError("--faults does not apply to --latency, where the sites determine the cluster")
+        _measure_latency(latency, leader, plot)
+        return
+    if leader is not None:
+        raise click.UsageError("--leader needs --latency")
+    plots = None if plot is None else _load_plots(plot)
     measured = measure_all(faults)
     console = Console()
     console.print(measurement_table(measured))
     console.print(bars(measured))
-    if draw is not None:
-        draw(measured)
+    if plot is not None and plots is not None:
+        _write_plot(plot, partial(plots.draw, measured))
     ctx.exit(0 if all(one.cost == one.expected for one in measured) else 1)
 
 
-def _drawing(file: Path) -> Callable[[Sequence[Measurement]], None]:
-    """What draws to the file. Raises click.ClickException where that cannot be, before anything is measured."""
-    kind = file.suffix.removeprefix(".")
-    if kind not in PICTURES:
+def _measure_latency(file: Path, leader: str | None, plot: Path | None) -> None:
+    try:
+        matrix = read_matrix(file)
+    except MatrixError as error:
+        raise click.UsageError(str(error)) from error
+    except OSError as error:
+        raise click.UsageError(f"{file}: {error.strerror}") from error
+    site = 0 if leader is None else matrix.find(leader)
+    if site is None:
+        raise click.BadParameter(f"{leader!r} is not one of {', '.join(matrix.sites)}.", param_hint="--leader")
+    if plot is not None and plot.exists() and plot.samefile(file):
+        raise click.UsageError(f"--plot would overwrite {file}")
+    plots = None if plot is None else _load_plots(plot)
+    measured = measure_latencies(matrix, site)
+    table = latency_table(matrix.sites, measured, site)
+    # The table keeps its width on a narrow terminal, where Rich would otherwise cut off digits.
+    Console(width=_UNLIMITED_COLUMNS).print(table)
+    if plot is not None and plots is not None:
+        _write_plot(plot, partial(plots.draw_latencies, matrix.sites, measured, site))
+
+
+def _load_plots(file: Path) -> ModuleType:
+    """Return the plotting module. Raises click.ClickException if `file` cannot be drawn, before the work begins."""
+    if file.suffix.removeprefix(".") not in PICTURES:
         raise click.UsageError(f"--plot draws files that end in {', '.join(f'.{one}' for one in PICTURES)}, not {file}")
     try:
-        from .simulator.plots import draw
+        from .simulator import plots
     except ImportError as error:
         raise click.UsageError("drawing needs matplotlib: pip install 'comitia[plot]'") from error
     _require_writable(file)
+    return plots
 
-    def write(measured: Sequence[Measurement]) -> None:
-        with _told(file), open_output(file) as stream:
-            draw(measured, stream, kind)
 
-    return write
+def _write_plot(file: Path, draw: Callable[[BinaryIO, str], None]) -> None:
+    with _told(file), open_output(file) as stream:
+        draw(stream, file.suffix.removeprefix("."))
+
+
+def latency_table(sites: Sequence[str], measured: Sequence[Latencies], leader: int) -> Table:
+    """Return a table with a column for each protocol and a row for each site."""
+    table = Table(
+        title=Text(f"Commit latency in ms, with the leader in {sites[leader]}"),
+        caption="Tendermint and HotStuff: mean over all first proposers.",
+        box=SIMPLE_HEAD,
+        collapse_padding=True,
+        pad_edge=False,
+        show_edge=False,
+    )
+    table.add_column("client in")
+    for one in measured:
+        table.add_column(one.protocol, justify="right")
+    for number, site in enumerate(sites):
+        cells = [f"{one.means_ms[number]:.1f}" for one in measured]
+        table.add_row(Text(site), *cells, end_section=number == len(sites) - 1)
+    table.add_row("faults tolerated", *[str(one.faults) for one in measured])
+    return table
 
 
 def measurement_table(measured: Sequence[Measurement]) -> Table:
@@ -233,6 +294,7 @@ def bars(measured: Sequence[Measurement]) -> Table:
 
 
 _BAR_CHARACTERS = 36
+_UNLIMITED_COLUMNS = 1000
 _COLUMNS = {
     "messages": "sent",
     "client_messages": "client's",

@@ -1,4 +1,4 @@
-"""What a decision costs, and what counts it."""
+"""The records of `comitia measure`, and a keyring that counts signatures and MACs."""
 
 from __future__ import annotations
 
@@ -12,7 +12,7 @@ AUTHENTICATORS = ("signatures made", "signatures checked", "codes made", "codes 
 
 @dataclass(frozen=True, slots=True)
 class Cost:
-    """What one decision costs. Signatures and codes are those that servers make, and those that they check."""
+    """The cost of one decision. Only the signatures and MACs (`codes`) of servers are counted, not those of clients."""
 
     messages: float
     client_messages: float
@@ -25,7 +25,7 @@ class Cost:
 
 @dataclass(frozen=True, slots=True)
 class Measurement:
-    """One cluster: `servers` of them, of which `faults` may fail; `kinds` has the messages of each kind by itself."""
+    """The result for a cluster of `servers` that tolerates `faults`. `kinds` counts the messages by type."""
 
     protocol: str
     servers: int
@@ -36,7 +36,7 @@ class Measurement:
 
 
 class CountingKeyring(SymmetricKeyring):
-    """Counts what it makes and what it checks, under the names in AUTHENTICATORS."""
+    """A keyring that counts its operations in `counts`, under the names in `AUTHENTICATORS`."""
 
     def __init__(self, member: str, secrets: dict[str, bytes], counts: Counter[str]) -> None:
         super().__init__(member, secrets)

@@ -1,9 +1,8 @@
-"""What a decision costs without faults, counted in simulated clusters: messages, authenticators, one-way delays.
+"""Counts the messages, authenticators and one-way delays of a decision in simulated clusters without faults.
 
-One client has one command decided after the other, every message takes the same time, and nothing else is under way:
-no heartbeats, no status, no checkpoints. What there is to expect is known in closed form (`expected`), after the
-papers: messages between servers, the client's own apart, and delays from the client's request until it knows the
-result.
+One client submits one command at a time, and every message takes the same time. There are no heartbeats, status
+messages or checkpoints. The `expected_*` functions give each cost in closed form. Messages between servers are counted
+apart from the client's, and delays run from the client's request until it knows the result.
 """
 
 from __future__ import annotations
@@ -39,27 +38,34 @@ _LINK = LinkConditions(delay_ms=(DELAY_MS, DELAY_MS))
 
 
 def expected_raft(servers: int) -> Cost:
-    """Raft: 2(n - 1) messages replicate, n - 1 tell of the commitment, and their answers, which nobody needs, are n
-    - 1; 2 delays until the leader commits, 2 more to and from the client, with 2 messages."""
+    """Return the expected cost of a Raft decision.
+
+    Replication takes 2(n - 1) messages. The commit notifications and their answers take n - 1 each. The leader commits
+    after 2 delays, and the client adds 2 messages and 2 delays.
+    """
     others = servers - 1
     return Cost(2 * others + others + others, 2, 0, 0, 0, 0, 4)
 
 
 def expected_service(protocol: ReplicationProtocol, servers: int) -> Cost:
-    """What the protocol says of itself; 2 more delays to and from the client, with 2 messages."""
+    """Return the cost that the protocol declares, plus 2 messages and 2 delays for the client."""
     return Cost(protocol.messages(servers), 2, 0, 0, 0, 0, protocol.delays + 2)
 
 
 def expected_conflict(protocol: ReplicationProtocol, servers: int) -> Cost:
-    """The same for two commands at the same time."""
+    """Return the expected cost of each of two concurrent commands."""
     assert protocol.conflict_messages is not None
     return Cost(protocol.conflict_messages(servers), 2, 0, 0, 0, 0, protocol.conflict_delays + 2)
 
 
 def expected_pbft(servers: int, scheme: Scheme) -> Cost:
-    """PBFT: n - 1 pre-prepares, (n - 1)^2 prepares and n(n - 1) commits are 2n(n - 1) messages; 1 + n of the client; 5
-    delays. Signed are, of servers, a pre-prepare, n - 1 prepares, n commits and n replies; with authenticators commits
-    and replies carry codes instead, one a receiver. Each server checks every message it receives, and the request."""
+    """Return the expected cost of a PBFT decision.
+
+    n - 1 pre-prepares, (n - 1)^2 prepares and n(n - 1) commits are 2n(n - 1) messages. The client adds a request and n
+    replies, and waits 5 delays. Servers sign a pre-prepare, n - 1 prepares, n commits and n replies. With
+    authenticators, commits and replies carry a MAC per receiver instead. Each server verifies the request and every
+    message that it receives.
+    """
     n = servers
     messages = 2 * n * (n - 1)
     if scheme is Scheme.SIGNATURES:
@@ -69,29 +75,29 @@ def expected_pbft(servers: int, scheme: Scheme) -> Cost:
 
 
 def measure_raft(servers: int) -> Measurement:
-    """The cost of a decision of Raft among `servers`."""
+    """Measure the cost of a Raft decision among `servers`."""
     return _RaftMeter(servers).measure()
 
 
 def measure_service(protocol: ReplicationProtocol, servers: int) -> Measurement:
-    """The cost of a command of a service on any protocol that describes itself, among `servers`."""
+    """Measure the cost of a command with any `ReplicationProtocol` among `servers`."""
     meter = _ServiceMeter(protocol, servers)
     return meter.measure(1, protocol.title, expected_service(protocol, servers))
 
 
 def measure_conflict(protocol: ReplicationProtocol, servers: int) -> Measurement:
-    """The cost of each of two commands that two servers get at the same time."""
+    """Measure the cost of each of two commands that two servers get at the same time."""
     meter = _ServiceMeter(protocol, servers)
     return meter.measure(2, f"{protocol.title} conflict", expected_conflict(protocol, servers))
 
 
 def measure_pbft(servers: int, scheme: Scheme) -> Measurement:
-    """The cost of a decision of PBFT among `servers`."""
+    """Measure the cost of a PBFT decision among `servers`."""
     return _PbftMeter(servers, scheme).measure()
 
 
 class _Silent:
-    """Nobody watches; what is applied may be asked for."""
+    """An observer that ignores everything except the effects that a node applies."""
 
     def __init__(self, applied: Callable[[str, Any], None] = lambda node, effects: None) -> None:
         self._applied = applied
@@ -105,8 +111,7 @@ class _Silent:
 
 
 class _ServiceMeter:
-    """Time passes for the servers until one leads, if the protocol has leaders, and stands still from then on: so
-    nothing is under way but what a command causes."""
+    """A cluster whose servers get ticks only until one accepts commands. Every later message is due to a command."""
 
     def __init__(self, protocol: ReplicationProtocol, servers: int) -> None:
         self._protocol = protocol
@@ -152,7 +157,7 @@ class _ServiceMeter:
         return [name for name, core in self._cores.items() if core.leader == name]
 
     def _settle(self) -> None:
-        """Let time pass until a first command is applied."""
+        """Tick the servers until a first command is applied."""
         while not self._answered_ms:
             for name in self._cores:
                 self._give(name, Tick())
@@ -176,7 +181,7 @@ class _ServiceMeter:
 
 
 class _RaftMeter:
-    """The client is a link of its own to the leader: its message and the answer take a delay each."""
+    """A Raft cluster. The client's request and the leader's answer are modelled as one delay each."""
 
     def __init__(self, servers: int) -> None:
         scenario = RaftScenario(
@@ -203,7 +208,7 @@ class _RaftMeter:
     def measure(self) -> Measurement:
         for node in self._nodes.values():
             node.start()
-        # The first server's timeout is short: it leads from then on.
+        # Only the first server has a short election timeout, so it becomes the leader.
         self._clock.run_until(30 * DELAY_MS)
         leader = self._nodes["n1"]
         assert leader.core is not None and leader.core.leader == "n1"
@@ -328,8 +333,7 @@ _NAMES = {Scheme.SIGNATURES: "PBFT", Scheme.AUTHENTICATORS: "PBFT with MACs"}
 
 
 def measure_all(max_faults: int) -> list[Measurement]:
-    """All protocols, at the sizes that tolerate 1, 2, … faults: 3f + 1 servers where they may
-    do anything at all, else 2f + 1."""
+    """Measure all protocols for f = 1 to `max_faults`: with 3f + 1 servers if Byzantine, otherwise with 2f + 1."""
     services = [find_protocol(name) for name in REGISTERED]
     measured: list[Measurement] = []
     for faults in range(1, max_faults + 1):

@@ -1,4 +1,4 @@
-"""The picture of what a decision costs: messages against servers, and against the faults tolerated.
+"""Plots the results of `comitia measure`: messages by cluster size, and commit latency by site.
 
 Needs matplotlib: `pip install comitia[plot]`.
 """
@@ -6,23 +6,34 @@ Needs matplotlib: `pip install comitia[plot]`.
 from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
+from contextlib import contextmanager
 from pathlib import Path
+from textwrap import fill
 from typing import BinaryIO
 
 import matplotlib
 from matplotlib.figure import Figure
 from matplotlib.ticker import MaxNLocator
 
+from .latency import Latencies
 from .measure import Measurement
 
 
-def draw(measured: Sequence[Measurement], target: Path | BinaryIO, kind: str | None = None) -> None:
-    """Write the picture to a file or a stream; `kind` is `svg`, `png` or `pdf`, by default the suffix of the path."""
+@contextmanager
+def _figure(inches: tuple[float, float], target: Path | BinaryIO, kind: str | None) -> Iterator[Figure]:
+    """Yield a new figure, and save it afterwards."""
     if kind is None and isinstance(target, Path):
         kind = target.suffix.removeprefix(".")
-    # Text of an SVG stays text, and the same figures give the same file.
-    with matplotlib.rc_context({"svg.fonttype": "none", "svg.hashsalt": "comitia"}):
-        figure = Figure(figsize=(9, 4), layout="constrained")
+    # Keep the text of an SVG searchable and its ids reproducible, and do not read `$` in a site's name as a formula.
+    with matplotlib.rc_context({"svg.fonttype": "none", "svg.hashsalt": "comitia", "text.parse_math": False}):
+        figure = Figure(figsize=inches, layout="constrained")
+        yield figure
+        figure.savefig(target, format=kind, metadata={"Date": None} if kind == "svg" else None)
+
+
+def draw(measured: Sequence[Measurement], target: Path | BinaryIO, kind: str | None = None) -> None:
+    """Plot messages against servers and faults. `kind` is `svg`, `png` or `pdf`, by default the suffix of the path."""
+    with _figure((9, 4), target, kind) as figure:
         by_servers, by_faults = figure.subplots(1, 2)
         for protocols, points in _curves(measured):
             servers, faults, messages = zip(*points, strict=True)
@@ -33,11 +44,30 @@ def draw(measured: Sequence[Measurement], target: Path | BinaryIO, kind: str | N
             axes.xaxis.set_major_locator(MaxNLocator(integer=True))
             axes.set_ylabel("messages for a decision")
             axes.legend()
-        figure.savefig(target, format=kind, metadata={"Date": None} if kind == "svg" else None)
+
+
+def draw_latencies(
+    sites: Sequence[str], measured: Sequence[Latencies], leader: int, target: Path | BinaryIO, kind: str | None = None
+) -> None:
+    """Plot a group of bars for each site, with a bar for each protocol. A whisker spans the first proposers."""
+    with _figure((max(9, 3 + 1.3 * len(sites)), 4.5), target, kind) as figure:
+        axes = figure.subplots()
+        width = 1 / (len(measured) + 1.5)
+        for number, one in enumerate(measured):
+            places = [site + (number - (len(measured) - 1) / 2) * width for site in range(len(sites))]
+            axes.bar(places, one.means_ms, width, label=f"{one.protocol}, f = {one.faults}")
+            axes.vlines(places, list(map(min, one.samples_ms)), list(map(max, one.samples_ms)), "black", linewidth=1)
+        axes.set_xticks(range(len(sites)), [fill(site, 14) for site in sites])
+        axes.set_xlabel("site of the client (whiskers: range over the first proposers)")
+        axes.set_ylabel("commit latency in ms")
+        axes.set_title(f"One command in an idle cluster, with the leader in {sites[leader]}")
+        axes.set_axisbelow(True)
+        axes.grid(axis="y", alpha=0.4)
+        figure.legend(loc="outside right upper")
 
 
 def _curves(measured: Sequence[Measurement]) -> Iterator[tuple[str, list[tuple[int, int, float]]]]:
-    """Servers, faults and messages of each protocol; those with the same figures share a curve."""
+    """Yield the label and the points (servers, faults, messages) of each curve. Equal protocols share a curve."""
     rows: dict[str, list[tuple[int, int, float]]] = {}
     for one in measured:
         rows.setdefault(one.protocol, []).append((one.servers, one.faults, one.cost.messages))

@@ -1,0 +1,198 @@
+"""Reads a matrix of round-trip times from a CSV file, in the forms in which spreadsheets save it.
+
+The header row and one column name the sites, in any order. Titles, notes and columns of remarks are ignored.
+An empty cell takes the value of the opposite direction, so one triangle is enough.
+"""
+
+from __future__ import annotations
+
+import codecs
+import csv
+import io
+import re
+import unicodedata
+from collections.abc import Sequence
+from dataclasses import dataclass
+from pathlib import Path
+
+MAX_SITES = 16
+MAX_ROUND_TRIP_MS = 10_000
+MAX_FILE_BYTES = 2**18
+
+_DELIMITERS = ",;\t|"
+_EMPTY = ("", "-", "–", "—", "n/a", "na", "#n/a")
+_NUMBER = re.compile(r"\+?([0-9]+[.,]?[0-9]*|[.,][0-9]+)(e[+-]?[0-9]+)?")
+_GROUPED = re.compile(r"[1-9][0-9]{0,2}(?P<separator>[., '’])[0-9]{3}(?P<fraction>(?!(?P=separator))[.,][0-9]+)?")
+
+
+class MatrixError(ValueError):
+    """The file is not a matrix of round-trip times. The message names the file and, if possible, the line."""
+
+
+@dataclass(frozen=True, slots=True)
+class Matrix:
+    """The round-trip times between sites. `round_trips_ms[a][b]` is measured from site number a."""
+
+    sites: tuple[str, ...]
+    round_trips_ms: tuple[tuple[float, ...], ...]
+
+    def find(self, site: str) -> int | None:
+        """Return the number of the site with that name, ignoring case, or None."""
+        return _find(self.sites, _clean(site))
+
+
+@dataclass(frozen=True, slots=True)
+class _Row:
+    line: int
+    cells: list[str]
+
+
+def read_matrix(path: Path) -> Matrix:
+    """Read round-trip times in milliseconds. Raises OSError and MatrixError."""
+    with path.open("rb") as stream:
+        data = stream.read(MAX_FILE_BYTES + 1)
+    if len(data) > MAX_FILE_BYTES:
+        raise MatrixError(f"{path}: the file is larger than {MAX_FILE_BYTES // 1024} KiB")
+    text = _decode(data)
+    if "\0" in text:
+        raise MatrixError(f"{path}: this is not a text file; save the table as CSV")
+    for delimiter in _DELIMITERS:
+        table = _find_table(path, text, delimiter)
+        if table:
+            return _Parser(path, table, delimiter).parse()
+    raise MatrixError(f"{path}: no table found: a header row and the first column must name the same sites, in words")
+
+
+def _decode(data: bytes) -> str:
+    if data.startswith((codecs.BOM_UTF16_LE, codecs.BOM_UTF16_BE)):
+        return data.decode("utf-16", "replace")
+    try:
+        return data.decode("utf-8-sig")
+    except UnicodeDecodeError:
+        return data.decode("cp1252", "replace")
+
+
+def _clean(cell: str) -> str:
+    """Normalise a cell's Unicode and white space, and remove control characters."""
+    return "".join(filter(str.isprintable, " ".join(unicodedata.normalize("NFC", cell).split())))
+
+
+def _find(sites: Sequence[str], name: str) -> int | None:
+    return next((number for number, site in enumerate(sites) if site.casefold() == name.casefold()), None)
+
+
+def _find_table(path: Path, text: str, delimiter: str) -> list[_Row]:
+    """Return the non-empty rows from the header on, each with its name first. Return none if there is no header.
+
+    The header is the first row without numbers that has two or more sites, one of which names one of the next two rows.
+    Numbers cannot be names, because a symmetric matrix without names would pass for a smaller one with names.
+    """
+    reader = csv.reader(io.StringIO(text, newline=""), delimiter=delimiter, skipinitialspace=True)
+    try:
+        rows = [_Row(reader.line_num, [_clean(cell) for cell in cells]) for cells in reader]
+    except csv.Error as error:
+        raise MatrixError(f"{path}:{reader.line_num}: {error}") from error
+    rows = [row for row in rows if any(row.cells)]
+    for index, header in enumerate(rows):
+        if any(map(_is_number, header.cells)):
+            continue
+        sites = {cell.casefold() for cell in header.cells if cell}
+        for row in rows[index + 1 : index + 3]:
+            for column, name in enumerate(row.cells):
+                others = sites - {cell.casefold() for cell in header.cells[column : column + 1]}
+                if len(others) >= 2 and name.casefold() in others:
+                    return [_Row(one.line, _move_to_front(one.cells, column)) for one in rows[index:]]
+    return []
+
+
+def _move_to_front(cells: list[str], column: int) -> list[str]:
+    return [cells[column] if column < len(cells) else "", *cells[:column], *cells[column + 1 :]]
+
+
+class _Parser:
+    """Turns the rows of a table into a `Matrix`."""
+
+    def __init__(self, path: Path, table: list[_Row], delimiter: str) -> None:
+        self._path = path
+        self._header, *self._rows = table
+        names = [row.cells[0] for row in self._rows]
+        self._columns = [
+            column
+            for column, cell in enumerate(self._header.cells)
+            if column and _find(names, cell) is not None and cell
+        ]
+        self._sites = [self._header.cells[column] for column in self._columns]
+        # The decimal marks of the numbers that cannot be read in two ways.
+        numbers = [_without_unit(cell) for row in self._rows for cell in row.cells[1:]]
+        plain = [number for number in numbers if _NUMBER.fullmatch(number) and not _GROUPED.fullmatch(number)]
+        self._marks = {mark for number in plain for mark in ".," if mark in number}
+        if not self._marks and delimiter != ";":
+            self._marks = {"."} if not any("," in number for number in numbers) else set()
+
+    def parse(self) -> Matrix:
+        sites = self._sites
+        if len(sites) > MAX_SITES:
+            raise self._error(self._header, f"there are {len(sites)} sites; the limit is {MAX_SITES}")
+        for number, site in enumerate(sites):
+            if _find(sites, site) != number:
+                raise self._error(self._header, f"the site {site!r} has two columns")
+        rows = self._rows_by_site()
+        if len(sites) < 2:
+            raise self._error(self._header, "at least two sites need both a column and a row")
+        times = [[self._time(row, column) for column in self._columns] for row in rows]
+
+        def filled(source: int, dest: int) -> float:
+            time = times[dest][source] if times[source][dest] is None else times[source][dest]
+            if time is None and source != dest:
+                raise self._error(rows[source], f"the time between {sites[source]!r} and {sites[dest]!r} is missing")
+            return time or 0.0
+
+        numbers = range(len(sites))
+        return Matrix(tuple(sites), tuple(tuple(filled(source, dest) for dest in numbers) for source in numbers))
+
+    def _rows_by_site(self) -> list[_Row]:
+        found: dict[int, _Row] = {}
+        for row in self._rows:
+            if _find(self._sites, row.cells[0]) is None and any(map(_is_number, row.cells[1:])):
+                raise self._error(row, f"{row.cells[0]!r} is not one of the sites in line {self._header.line}")
+        for row in self._rows:
+            name, number = row.cells[0], _find(self._sites, row.cells[0])
+            if number is None:
+                continue
+            if number in found:
+                raise self._error(row, f"the site {name!r} already has a row, in line {found[number].line}")
+            for column, cell in enumerate(row.cells):
+                if column and column not in self._columns and _is_number(cell):
+                    heading = "".join(self._header.cells[column : column + 1])
+                    raise self._error(row, f"{cell!r} is in the column {heading!r}, but no row has that name")
+            found[number] = row
+        return [found[number] for number in range(len(self._sites))]
+
+    def _time(self, row: _Row, column: int) -> float | None:
+        """Return the time in a cell, or None if the cell is empty."""
+        cell = row.cells[column] if column < len(row.cells) else ""
+        if cell.casefold() in _EMPTY:
+            return None
+        where = f"{cell!r} in the column {self._header.cells[column]!r}"
+        number = _without_unit(cell)
+        if grouped := _GROUPED.fullmatch(number):
+            separator = grouped["separator"]
+            is_ambiguous = separator in ".," and not grouped["fraction"]
+            if is_ambiguous and len(self._marks) != 1:
+                raise self._error(row, f"{where} is ambiguous: remove the thousands separator, or add a final 0")
+            if not is_ambiguous or separator not in self._marks:
+                number = number.replace(separator, "")
+        if not _NUMBER.fullmatch(number) or float(number.replace(",", ".")) > MAX_ROUND_TRIP_MS:
+            raise self._error(row, f"{where} is not a number of milliseconds from 0 to {MAX_ROUND_TRIP_MS}")
+        return float(number.replace(",", "."))
+
+    def _error(self, row: _Row, reason: str) -> MatrixError:
+        return MatrixError(f"{self._path}:{row.line}: {reason}")
+
+
+def _without_unit(cell: str) -> str:
+    return cell.casefold().removesuffix("ms").strip()
+
+
+def _is_number(cell: str) -> bool:
+    return _NUMBER.fullmatch(_without_unit(cell)) is not None
