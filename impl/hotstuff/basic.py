@@ -64,14 +64,6 @@ class BasicHotStuffCore(HotStuffCore):
             return False
         return vote.view == self.position.view > self.position.given_up and last.content.place < vote.place
 
-    def _enter_view(self, certificate: ViewCertificate) -> None:
-        """Enter the next view, and forward a commit certificate to the next leader, which may have missed it."""
-        view = self.position.view
-        super()._enter_view(certificate)
-        leader = self.config.leader(self.position.view)
-        if self.position.view > view and isinstance(certificate.vote, Vote) and leader != self.replica_id:
-            self._send(certificate, leader)
-
     def _announce(self, certificate: QuorumCertificate) -> None:
         if self._may_propose(self.replica_id, certificate.vote.view):
             self._send(certificate, *self.others)

@@ -234,8 +234,8 @@ class HotStuffCore(Pacemaker):
             return Refusal.BAD_CERTIFICATE
         if not self._proves_entry(view, proposal.justify, proposal.entry):
             return Refusal.BAD_PROOF
-        self._follow(view, proposal.justify, proposal.entry)
         self._heard_from(header.sender, view)
+        self._follow(view, proposal.justify, proposal.entry)
         self._proposal, self._is_proposal_checked = proposal, False
         return None
 
@@ -302,13 +302,20 @@ class HotStuffCore(Pacemaker):
         return (self._wanted or self.position.high).vote.place
 
     def _enter_view(self, certificate: ViewCertificate) -> None:
-        """Send this replica's vote to all if the others time out of the view before it does.
+        """Enter the next view, and pass on what the others may lack.
 
-        The collector may be faulty, and no `NewView` of this replica has carried the vote.
+        The new leader gets the certificate, unless it is known to be in the view. A faulty replica could otherwise
+        start this replica's timer long before the leader's. If the others have timed out before this replica, all get
+        its vote: the collector may be faulty, and no `NewView` has carried the vote.
         """
         before = self.position
         super()._enter_view(certificate)
-        has_timed_out = self.position.view > before.view and isinstance(certificate.vote, Timeout)
+        if self.position.view == before.view:
+            return
+        leader = self.config.leader(self.position.view)
+        if leader != self.replica_id and self._active[leader] < self.position.view:
+            self._send(certificate, leader)
+        has_timed_out = isinstance(certificate.vote, Timeout)
         if has_timed_out and before.vote is not None and before.given_up < before.vote.content.view == before.view:
             self._send(before.vote, *self.others)
 

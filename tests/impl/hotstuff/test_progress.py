@@ -74,7 +74,7 @@ def test_a_vote_counts_although_the_voter_has_voted_in_the_next_view() -> None:
 def test_a_replica_that_is_pulled_out_of_a_view_sends_its_vote_to_all() -> None:
     core = alone()
     core.step(propose(ONE))
-    (send,) = core.step(certified(Timeout(1))).send
+    _, send = core.step(certified(Timeout(1))).send
     assert (send.message, send.dests) == (keys("a").sign(vote_for(ONE)), ("b", "c", "d"))
 
 
@@ -155,3 +155,9 @@ def test_replicas_that_are_wrong_about_who_is_down_still_decide(suspects: str) -
     for core, suspect in zip(cluster.cores.values(), suspects, strict=True):
         core._active[suspect], core._heard_from = -1, lambda replica, view: None
     assert heights_gained(cluster, 150) >= 6
+
+
+@pytest.mark.parametrize("statement", [vote_for(ONE), Timeout(1)])
+def test_the_next_leader_is_told_of_the_certificate_that_begins_its_view(statement: Any) -> None:
+    certificate = certified(statement)
+    assert [(send.message, send.dests) for send in alone().step(certificate).send] == [(certificate, ("c",))]
