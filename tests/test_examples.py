@@ -3,16 +3,31 @@
 from __future__ import annotations
 
 import os
+import re
+import shutil
 import signal
 import subprocess
 import sys
 from collections import defaultdict
 from pathlib import Path
 
+import pytest
 from comitia.impl.runtime.processes import free_addresses
 
 EXAMPLES = Path(__file__).parent.parent / "docs" / "examples"
 HONEST = ("ada", "ben", "cyd")
+SEEDED_BUG = """
+import pytest
+from pysyncobj import SyncObj
+
+
+@pytest.fixture(autouse=True, params=["good", "bug"])
+def version(request, monkeypatch):
+    if request.param == "bug":
+        handle = SyncObj._SyncObj__onMessageReceived
+        careless = lambda self, node, message: handle(self, node, {**message, "last_log_term": 10**9})
+        monkeypatch.setattr(SyncObj, "_SyncObj__onMessageReceived", careless)
+"""
 
 
 def is_over(acts: list[str]) -> bool:
@@ -58,3 +73,16 @@ def test_agents_act_on_the_same_plan_although_one_lies(tmp_path: Path) -> None:
     assert running.returncode == 0 and "Traceback" not in rest
     assert acts["ada"] == acts["ben"] == acts["cyd"]
     assert len(heard) == 8 and not any("money" in answer for answer in heard)
+
+
+@pytest.mark.slow
+def test_the_recipe_for_pysyncobj(tmp_path: Path) -> None:
+    """The recipe passes with leader changes, and fails if PySyncObj votes without comparing logs."""
+    shutil.copytree(EXAMPLES / "pysyncobj", tmp_path, dirs_exist_ok=True)
+    (tmp_path / "conftest.py").write_text(SEEDED_BUG)
+    command = [sys.executable, "-m", "pytest", "-q", "-k", "1", "--basetemp", "runs", "--tb=short"]
+    output = subprocess.run(command, cwd=tmp_path, capture_output=True, text=True, check=False).stdout
+    assert "1 failed, 1 passed" in output and "FAILED test_raft.py::test_leader_changes[bug-1]" in output, output
+    assert re.search(r"does not conform: event \d+, vote_requested", output) and "votedFor[" in output, output
+    run = (tmp_path / "runs" / "test_leader_changes_good_1_0" / "run.ndjson").read_text()
+    assert run.count('"event": "elected"') >= 4

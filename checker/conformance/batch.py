@@ -44,7 +44,7 @@ if TYPE_CHECKING:
 
 STOP_SECONDS = 5.0
 """How long an interrupted `--follow` waits for the summaries of its processes."""
-TRACE_EXTENSIONS = (".ndjson", ".jsonl", ".ndjson.gz", ".jsonl.gz")
+TRACE_EXTENSIONS = (".ndjson", ".jsonl", ".ndjson.gz", ".jsonl.gz", ".itf.json")
 """File extensions that identify the traces in a folder."""
 
 

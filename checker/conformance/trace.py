@@ -53,7 +53,8 @@ class Header:
 class Event:
     """One event of a trace. The values that it records are still JSON data.
 
-    `actions` lists the actions that the event may stand for. It is None if any step of the specification matches.
+    `actions` lists the actions that the event may stand for. It is None if any step of the specification matches,
+    and empty if the event stands for no step.
 
     The events of a run may come from several files and be only partially ordered. `after` holds the indices in
     `Trace.events` of this event's direct predecessors. It is None if this event follows all earlier events.
@@ -87,7 +88,7 @@ class Event:
 
     @property
     def title(self) -> str:
-        name = " or ".join(self.actions) if self.actions is not None else "any step"
+        name = (" or ".join(self.actions) or "no step") if self.actions is not None else "any step"
         return f"{name} by {self.node}" if self.node is not None else name
 
     def place(self, path: Path = (), *, key: bool = False) -> Span:
@@ -147,15 +148,16 @@ def read_trace(path: FilePath) -> Trace:
         InputError: the file cannot be read.
         TraceError: the file is not a trace, or has no events.
     """
-    return _parse(read_recording(path))
+    return parse_recording(read_recording(path))
 
 
 def parse_trace(source: Source) -> Trace:
     """Parse a trace from text. Raises TraceError."""
-    return _parse(Recording(source))
+    return parse_recording(Recording(source))
 
 
-def _parse(recording: Recording) -> Trace:
+def parse_recording(recording: Recording) -> Trace:
+    """Parse a trace from the text of a file. Raises TraceError."""
     reader = TraceReader()
     trace = reader.read(recording)
     reader.finish()

@@ -24,7 +24,7 @@ from ..interpreted.failures import checked_program, reproduced
 from ..interpreted.program import State
 from ..interpreted.runtime import EVALUATION_FAILURES
 from .history import History, Operation
-from .mapping import RELAXED, HistoryMapping, fields_read, members, reads_output
+from .mapping import RELAXED, HistoryMapping, fields_read, reads_output
 
 NO_VALUE = "NoValue"
 """The model value that nil stands for in an opaque mapping."""
@@ -77,7 +77,7 @@ class Effects:
         if name not in events:
             if operation.outcome == "fail":
                 return None
-            if any(reads_output(member.condition) for member in members(events[function])):
+            if any(reads_output(member.condition) for member in events[function].members):
                 hint = f'add an event "{name}" to the mapping'
                 raise TraceError("`where` reads the output, but this operation has none", place, hint=hint)
             name = function + RELAXED
@@ -141,7 +141,7 @@ class Effects:
         values: dict[str, dict[str, Any]] = {}
         for event in self._events:
             assert event.actions is not None
-            for member in members(self._rules.mapping.events[event.actions[0]]):
+            for member in self._rules.mapping.events[event.actions[0]].members:
                 for parameter, origin in member.args.items():
                     if origin != OPEN:
                         value = field_at(event.fields, origin)

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Iterator
 from dataclasses import dataclass, replace
 from pathlib import Path
 from typing import Any
@@ -65,6 +64,7 @@ def read_history_mapping(path: Path, module: ResolvedModule) -> HistoryMapping:
     unsupported = {
         "log": mapping.log is not None,
         "invariants": bool(mapping.invariants),
+        "properties": bool(mapping.properties),
         "node_is": mapping.node_is is not None,
         "total": any(budget.total is not None for budget in mapping.silent.values()),
     }
@@ -77,7 +77,7 @@ def read_history_mapping(path: Path, module: ResolvedModule) -> HistoryMapping:
     for key in (key for key in ("opaque", "independent") if not isinstance(mapping.history.get(key, False), bool)):
         raise MappingError(f"`{key}` is malformed", mapping.place(key), expected="true or false")
     events = {name: _explicit(mapping, rule, module) for name, rule in mapping.events.items()}
-    parameters = sorted({name for rule in events.values() for member in members(rule) for name in member.args})
+    parameters = sorted({name for rule in events.values() for member in rule.members for name in member.args})
     if not isinstance(collected, dict):
         raise MappingError("[history.constants] is not a table", mapping.place("history"))
     for name, listed in collected.items():
@@ -89,14 +89,9 @@ def read_history_mapping(path: Path, module: ResolvedModule) -> HistoryMapping:
     return HistoryMapping(mapping, events, nil, is_opaque, is_independent, collected)
 
 
-def members(rule: Rule) -> Iterator[Member]:
-    """Yield all steps of all alternatives of a rule."""
-    return (member for alternative in rule.alternatives for member in alternative)
-
-
 def fields_read(rule: Rule) -> set[str]:
     """Return the fields of an operation that the rule reads, in whole or in part."""
-    texts = [text for member in members(rule) for text in (*member.args.values(), member.condition or "")]
+    texts = [text for member in rule.members for text in (*member.args.values(), member.condition or "")]
     texts += [text for table in (rule.observe, rule.before) for pair in table.items() for text in pair]
     return {name for text in texts for name in FIELD.findall(text)}
 

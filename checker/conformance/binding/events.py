@@ -309,6 +309,9 @@ class Binder:
                 raise TraceError("arguments without an action", event.place(("args",)))
             yield (self._step(None, (), (), is_optional=False),)
             return
+        if not event.actions:
+            yield ()
+            return
         rules = [self._rule(event, index, name) for index, name in enumerate(event.actions)]
         args = {
             name: self._intern(self.subject.reading.value(data, self._value_locator(event, "args", name)))

@@ -412,7 +412,8 @@ class Subject:
 
 def _check_spec(module: ResolvedModule, trace: Trace) -> None:
     """Raise TraceError unless the trace is for this module, or for one that it extends or instantiates."""
-    if trace.header.spec != module.name and trace.header.spec not in module.module_names:
+    has_header = trace.header.line > 0
+    if has_header and trace.header.spec != module.name and trace.header.spec not in module.module_names:
         raise TraceError(
             "the trace is for a different specification",
             trace.place(("spec",)),

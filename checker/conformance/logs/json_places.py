@@ -36,6 +36,17 @@ def _range(text: str, at: int, path: Path, key: bool) -> tuple[int, int]:
     return found
 
 
+def element_offsets(text: str, key: str) -> list[int]:
+    """Return the offset of each element of the array under `key` in the JSON object `text`."""
+    offsets: list[int] = []
+    at = _skip_space(text, _child(text, _skip_space(text, 0), key)[1] + 1)
+    while text[at] != "]":
+        offsets.append(at)
+        at = _skip_space(text, _end_of(text, at))
+        at = _skip_space(text, at + 1) if text[at] == "," else at
+    return offsets
+
+
 def _child(text: str, at: int, step: str | int) -> tuple[int, int]:
     """Return the offsets in the JSON text of one member's key and of its value.
 

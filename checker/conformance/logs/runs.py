@@ -12,10 +12,11 @@ from ....model.diagnostics import InputError, TraceError, did_you_mean
 from ....model.files import is_folder
 from ....model.source import Source
 from ..mapping import Mapping
-from ..trace import Event, Header, Trace, read_trace
+from ..trace import Event, Header, Trace, parse_recording, read_trace
 from .files import STANDARD_INPUT, Recording, cut_line, read_recording, uncoloured
 from .formats import ABSENT, SECOND, Lines, field_at, groups, nanoseconds
 from .ignored import EXCLUDED, NO_EVENT, IgnoredLines, line_place
+from .itf import is_itf, parse_itf
 from .json_lines import DuplicateKey, check_characters
 from .merging import Line, ordered
 from .rotation import current_of, rotations
@@ -63,7 +64,8 @@ def read_run(path: Path, mapping: Mapping, spec: str, actions: Iterable[str] = (
     """
     log = mapping.log
     if log is None:
-        return read_trace(path)
+        recording = read_recording(path)
+        return parse_itf(recording) if is_itf(recording) else parse_recording(recording)
     run = _logs_in(path, log) if _is_folder(path) else [path]
     if log.format == "trace":
         return _reordered([read_trace(one) for one in run], log)

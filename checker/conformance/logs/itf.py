@@ -1,0 +1,111 @@
+"""Reads a trace of states in the Informal Trace Format (Apalache ADR-015). Each state becomes one event.
+
+The event of a state observes all of its variables, and stands for any step. The first state, and a state that equals
+its predecessor, stand for no step.
+"""
+
+from __future__ import annotations
+
+import json
+import re
+from typing import Any, NoReturn
+
+from ....model.diagnostics import TraceError
+from ....model.source import Source
+from ....model.values import from_itf
+from ..trace import Event, Header, Trace
+from .files import Recording
+from .json_places import element_offsets
+
+START = re.compile(r'\s*\{\s*"(#meta|vars|params|states|loop)"\s*:')
+KEYS = ("#meta", "vars", "params", "states", "loop")
+METADATA = ("#meta", "mbt::")
+"""Prefixes of the keys of a state that are not variables. Quint records its choices under `mbt::`."""
+
+
+def is_itf(recording: Recording) -> bool:
+    return START.match(recording.source.text) is not None
+
+
+def parse_itf(recording: Recording) -> Trace:
+    """Convert an ITF document to a trace that names no module. Raises TraceError."""
+    source = recording.source
+    document = _document(source)
+    names, parameters = _names(source, document, "vars"), _names(source, document, "params")
+    states = document.get("states")
+    if not isinstance(states, list) or not states or not names:
+        _refuse(source, 0, "the trace has no `states` or no `vars`")
+    offsets = element_offsets(source.text, "states")
+    rows = [_row(source, at, index, states[index], {*names, *parameters}) for index, at in enumerate(offsets)]
+    if "loop" in document:
+        loop = document["loop"]
+        if type(loop) is not int or not 0 <= loop < len(rows):
+            _refuse(source, 0, "`loop` is not the index of a state")
+        rows.append(rows[loop])
+        offsets.append(offsets[-1])
+    events: list[Event] = []
+    line, counted, before = 1, 0, {}
+    for seq, (row, at) in enumerate(zip(rows, offsets, strict=True), 1):
+        line, counted = line + source.text.count("\n", counted, at), at
+        values = _values(source, at, row)
+        if before and any(values[name] != before[name] for name in parameters):
+            _refuse(source, at, "a parameter changes its value")
+        actions = () if not before or values == before else None
+        observed = {name: row[name] for name in names}
+        events.append(Event(source, line, seq, None, actions, {}, {}, observed, None, root=None))
+        before = values
+    header = Header(0, "", {name: rows[0][name] for name in parameters}, None, None)
+    return Trace(source, header, events, warnings=tuple(recording.warnings), is_mapped=True)
+
+
+def _document(source: Source) -> dict[str, Any]:
+    def unique(pairs: list[tuple[str, Any]]) -> dict[str, Any]:
+        if len(dict(pairs)) < len(pairs):
+            raise ValueError("a key occurs twice in one object")
+        return dict(pairs)
+
+    if source.undecoded:
+        _refuse(source, source.undecoded[0], "this is not UTF-8, which JSON requires")
+    try:
+        document = json.loads(source.text, object_pairs_hook=unique)
+    except json.JSONDecodeError as error:
+        _refuse(source, min(error.pos, len(source.text.rstrip()) - 1), f"invalid JSON: {error.msg}")
+    except (ValueError, RecursionError) as error:
+        _refuse(source, 0, f"invalid JSON: {error}")
+    for key in (key for key in document if key not in KEYS):
+        _refuse(source, 0, f"the trace has an unknown key {json.dumps(key)}", ", ".join(KEYS))
+    return document
+
+
+def _names(source: Source, document: dict[str, Any], key: str) -> list[str]:
+    names = document.get(key, [])
+    if not isinstance(names, list) or not all(isinstance(name, str) for name in names):
+        _refuse(source, 0, f"`{key}` is not a list of names")
+    return [name for name in names if not name.startswith(METADATA)]
+
+
+def _row(source: Source, at: int, index: int, state: Any, names: set[str]) -> dict[str, Any]:
+    """Return the variables and parameters of the state at offset `at`."""
+    if not isinstance(state, dict):
+        _refuse(source, at, "a state must be a JSON object")
+    meta = state.get("#meta")
+    if isinstance(meta, dict) and meta.get("index", index) != index:
+        _refuse(source, at, "states are missing or out of order", f"the index {index}")
+    row = {name: value for name, value in state.items() if not name.startswith(METADATA)}
+    for name in sorted(names ^ row.keys()):
+        fault = "lacks" if name in names else "has the undeclared variable"
+        _refuse(source, at, f"state {index} {fault} {json.dumps(name)}")
+    return row
+
+
+def _values(source: Source, at: int, row: dict[str, Any]) -> dict[str, Any]:
+    try:
+        return {name: from_itf(data) for name, data in row.items()}
+    except TraceError as error:
+        raise error.located(source.place(at)) from None
+    except RecursionError:
+        _refuse(source, at, "a value is nested too deeply")
+
+
+def _refuse(source: Source, at: int, message: str, expected: str | None = None) -> NoReturn:
+    raise TraceError(message, source.place(at), expected=expected)
