@@ -304,15 +304,15 @@ class NormalCase(Guards):
         state = self._checkpoints.state
         if state is None or state.sequence < content.sequence:
             return Refusal.NOT_WANTED
-        if not self._may_answer(f"{sender} state"):
+        if not self._may_send_state(sender, content.sequence):
             return Refusal.TOO_OFTEN
         self._send(StateBody(self._checkpoints.stable, state), sender)
         return None
 
     def _on_state_body(self, message: StateBody) -> Refusal | None:
         certificate, state = message.certificate, message.state
-        wanted = self._checkpoints.wanted
-        if wanted is None or certificate.sequence < wanted.sequence or certificate.sequence <= self.executed:
+        # A state below the wanted one is progress too. On a slow link, every state may be overtaken in transit.
+        if self._checkpoints.wanted is None or certificate.sequence < self.low or certificate.sequence <= self.executed:
             return Refusal.NOT_WANTED
         if not self._is_certified(state, certificate):
             return Refusal.WRONG_STATE

@@ -25,6 +25,11 @@ class Clients:
         """The cached replies, sorted by client so that replicas with the same history have the same tuple."""
         return tuple(self._last[client] for client in sorted(self._last))
 
+    @property
+    def oldest(self) -> Signed[Request] | None:
+        """The pending request that has waited longest."""
+        return next(iter(self.pending.values()), None)
+
     def last(self, client: str) -> ClientRecord | None:
         return self._last.get(client)
 

@@ -77,7 +77,7 @@ class PbftCore(NormalCase):
         # The values last persisted, which `_effects` compares with the current ones.
         self._persisted = self._durable_fields()
         self._vote_again()
-        self._is_recovering = self.executed < self._last_checkpoint
+        self._is_recovering = self.executed < self._last_checkpoint or any(slot.is_committed for slot in self.log)
 
     # Inputs ----------------------------------------------------------------------------------------------------------
 
@@ -128,13 +128,13 @@ class PbftCore(NormalCase):
         assert execution is not None and len(outcome.results) == len(execution.requests)
         self._executing = None
         self.executed = execution.sequence
+        oldest = self.clients.oldest
         for request, result in zip(execution.requests, outcome.results, strict=True):
             assert len(result) <= self.config.max_operation_bytes
             self.clients.executed(request, result)
             self._reply(request.client, request.timestamp, result)
-        # "the replica ... restarts it if at that point it is waiting to execute some other request" (section 4.4).
-        self._elapsed_ticks = 0
-        self._attempts = 0
+        if self._restarts_timer(oldest):
+            self._elapsed_ticks = self._attempts = 0
         if execution.is_checkpoint:
             assert outcome.state is not None
             self._take_checkpoint(ReplicaState(self.executed, outcome.state, self.clients.records))
@@ -322,9 +322,10 @@ class PbftCore(NormalCase):
             for request in self.clients.pending.values():
                 self._send(request, self.primary)
 
-    def _on_status(self, sender: str, status: Status) -> Refusal | None:
+    def _on_status(self, sender: str, received: Status) -> Refusal | None:
         """Resend what the sender of a status lacks, at a limited rate."""
-        if not self._may_answer(sender):
+        status = self._status_to_answer(sender, received)
+        if status is None:
             return Refusal.TOO_OFTEN
         if status.stable < self.low:
             self._send(StableCheckpoint(self._checkpoints.stable), sender)
@@ -385,6 +386,8 @@ class PbftCore(NormalCase):
                 slot.is_prepared = certificate is not None and certificate.view == self.view and self.is_active
                 if slot.is_prepared:
                     slot.commits[self.replica_id] = Ballot(slot.digest, b"")
+                    # In a cluster of one, no further vote will arrive to complete the quorum.
+                    slot.is_committed = self.config.quorum == 1
         if not self.is_active:
             self._view_changes.add(self._own_view_change())
         self._outbox.clear()

@@ -27,6 +27,7 @@ from .messages import (
     Reply,
     Request,
     Signed,
+    Status,
     ViewChange,
 )
 from .state import DurableState
@@ -72,6 +73,11 @@ class Guards:
         self._elapsed_ticks = 0
         self._answered: dict[str, int] = {}
         self._attempts = 0
+        # For each peer: the status to answer once the rate limit allows it, the highest sequence number that it has
+        # reported as executed, and the tick at which it was last sent a state with the doublings of the wait since.
+        self._deferred: dict[str, Status] = {}
+        self._reported: dict[str, int] = {}
+        self._state_sent: dict[str, tuple[int, int]] = {}
         # The effects collected so far for the current input.
         self._outbox: list[Send] = []
         self._restore: bytes | None = None
@@ -116,6 +122,39 @@ class Guards:
             return False
         self._answered[question] = self._ticks
         return True
+
+    def _may_send_state(self, peer: str, sequence: int) -> bool:
+        """Return True, and note the time, if the state that `peer` asks for may be sent now.
+
+        A peer keeps asking until the state arrives. The wait doubles with each copy, so that copies do not pile up on a
+        slow link, and starts again after a quiet period. A request for a state that the peer has reported to have is
+        probably a replay, and gets the longest wait.
+        """
+        doublings = 0
+        if peer in self._state_sent:
+            sent_at, doublings = self._state_sent[peer]
+            if sequence <= self._reported.get(peer, 0):
+                doublings = self.config.max_timeout_doublings
+            wait = self.config.backoff_ticks(self.config.status_ticks, doublings)
+            if self._ticks < sent_at + wait:
+                return False
+            doublings = doublings + 1 if self._ticks < sent_at + 3 * wait else 0
+        self._state_sent[peer] = self._ticks, doublings
+        return True
+
+    def _status_to_answer(self, peer: str, status: Status) -> Status | None:
+        """Return the most recent of the peer's unanswered statuses, or None if the rate limit allows no answer now.
+
+        A faulty replica can replay old statuses to use up the answers, but the answers still serve the peer. A restart
+        can lower `executed`, so the lower value counts.
+        """
+        self._reported[peer] = max(self._reported.get(peer, 0), status.executed)
+        statuses = (status, self._deferred.pop(peer, status))
+        status = max(statuses, key=lambda one: (one.view, one.is_active, one.stable, -one.executed))
+        if self._may_answer(peer):
+            return status
+        self._deferred[peer] = status
+        return None
 
     # Authentication --------------------------------------------------------------------------------------------------
 
@@ -200,6 +239,14 @@ class Guards:
 
     def _view_changes_to_join(self) -> int:
         return self.config.witness
+
+    def _restarts_timer(self, oldest: Signed[Request] | None) -> bool:
+        """Return True if an execution restarts the view-change timer. `oldest` was first in the queue before it.
+
+        The timer belongs to the request that has waited longest. If any execution restarted it, as in section 4.4, a
+        faulty primary could ignore one client for ever by serving the others.
+        """
+        return oldest is None or self.clients.oldest is not oldest
 
     def _doublings(self, attempts: int) -> int:
         """Return how often the timeout doubles after `attempts` consecutive view changes. The first does not count."""

@@ -4,7 +4,17 @@ from __future__ import annotations
 
 import pytest
 from comitia.impl.pbft import Refusal
-from comitia.impl.pbft.messages import GENESIS, Checkpoint, StableCheckpoint, ViewChange
+from comitia.impl.pbft.messages import (
+    GENESIS,
+    Checkpoint,
+    FetchState,
+    Proposal,
+    Request,
+    StableCheckpoint,
+    StateBody,
+    Status,
+    ViewChange,
+)
 
 from .harness import Cluster, make_config
 from .test_paper_agreement import content_type
@@ -86,3 +96,65 @@ def test_a_checkpoint_survives_although_its_voters_restart_before_they_see_it_st
     cluster.invoke("c2", b"y")
     cluster.tick(4 * cluster.config.request_timeout_ticks)
     assert cluster.results["c2"] == [b"x" * interval + b"y"]
+
+
+def test_a_primary_that_ignores_one_client_is_replaced_although_it_serves_another() -> None:
+    cluster = Cluster()
+    cluster.passes = lambda source, dest, message: (
+        not (dest == "r1" and content_type(message) is Request and message.sender == "c1")
+    )
+    cluster.invoke("c1", b"x")
+    for _ in range(cluster.config.request_timeout_ticks):
+        cluster.invoke("c2", b"y")
+        cluster.tick(3)
+    assert len(cluster.results["c1"]) == 1
+
+
+def test_a_replayed_status_does_not_use_up_the_answer_to_a_new_one() -> None:
+    cluster = Cluster()
+    cluster.passes = lambda source, dest, message: dest == "r1"
+    cluster.invoke("c1", b"x")
+    cluster.deliver()
+    core, stale = cluster.cores["r1"], sign("r4", Status(0, True, 0, 1))
+    assert not core.step(stale).send
+    assert core.step(sign("r4", Status(0, True, 0, 0))).refused is Refusal.TOO_OFTEN
+    for _ in range(cluster.config.status_ticks):
+        core.tick()
+    assert [type(send.message) for send in core.step(stale).send] == [Proposal]
+
+
+def with_a_lagging_replica(checkpoints: int) -> tuple[Cluster, list[StateBody]]:
+    """Return a cluster in which r4 has missed these checkpoints, and the state of each."""
+    cluster, states = Cluster(make_config(checkpoint_interval=1, window=2)), []
+    cluster.passes = lambda source, dest, message: dest != "r4"
+    for _ in range(checkpoints):
+        cluster.invoke("c1", b"x")
+        cluster.deliver()
+        states.append(StateBody(cluster.cores["r1"].stable, cluster.cores["r1"].state))
+    return cluster, states
+
+
+@pytest.mark.parametrize(("reported", "ticks"), [(0, [0, 5, 15, 35, 75]), (1, [0])])
+def test_copies_of_a_state_become_rarer_and_replayed_requests_get_the_longest_wait(reported: int, ticks: list) -> None:
+    core, sent = with_a_lagging_replica(1)[0].cores["r1"], []
+    core.step(sign("r4", Status(0, True, 0, reported)))
+    for tick in range(100):
+        sent += [tick] * len(core.step(sign("r4", FetchState(1))).send)
+        core.tick()
+    assert sent == ticks
+
+
+def test_a_state_is_installed_although_a_later_checkpoint_has_become_stable() -> None:
+    cluster, states = with_a_lagging_replica(2)
+    core = cluster.cores["r4"]
+    core.step(StableCheckpoint(states[1].certificate))
+    assert [core.step(state).restore for state in states] == [state.state.service for state in states]
+
+
+def test_a_single_replica_that_restarts_executes_its_log_without_a_view_change() -> None:
+    cluster = Cluster(make_config(replicas=1))
+    cluster.invoke("c1", b"x")
+    cluster.deliver()
+    cluster.restart("r1")
+    cluster.tick()
+    assert (cluster.cores["r1"].view, cluster.cores["r1"].executed) == (0, 1)
