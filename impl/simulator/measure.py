@@ -19,10 +19,10 @@ from ..raft import Message as RaftMessage
 from ..replication import Input, Receipt, Tick
 from ..replication import Proposal as Command
 from .agreement.measure import measure_basic_hotstuff, measure_hotstuff, measure_pipeline, measure_tendermint
+from .byzantine.clients import Client
 from .clock import Clock
 from .costs import AUTHENTICATORS, Cost, CountingKeyring, Measurement
 from .network import Envelope, Network
-from .pbft.clients import Client
 from .pbft.node import PbftNode
 from .pbft.scenarios import PbftScenario
 from .raft.node import RaftNode

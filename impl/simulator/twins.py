@@ -1,7 +1,8 @@
-"""Twins (Bano et al. 2021): two copies of a replica share its key; the network decides, view by view, who hears whom.
+"""Twins (Bano et al. 2021): two copies of a replica share its key, and the network is partitioned anew in each view.
 
-A scenario is a number: it says which replica has a twin (and so in which views the twins lead, as replicas take turns),
-and for each of the first views on which of two sides each copy is. Whoever counts through the numbers has tried all.
+A scenario is a number. It determines which replicas have twins, and on which of two sides each copy is in each of the
+first views. Replicas lead in turn, so it also determines the views in which twins lead. Consecutive numbers enumerate
+all scenarios.
 """
 
 from __future__ import annotations
@@ -9,44 +10,44 @@ from __future__ import annotations
 from collections.abc import Sequence
 from dataclasses import dataclass
 
-# After this many views everybody hears everybody.
+# The number of views with a partition.
 VIEWS = 3
 TWIN_MARK = "*"
-# A prime: multiples of it walk through all scenarios, neighbours being far apart.
+# A prime multiplier, so that consecutive numbers give very different scenarios and still reach all of them.
 _STRIDE = 7919
 
 
 def twin_of(replica: str) -> str:
-    """The address of the second copy."""
+    """Return the address of the replica's second copy."""
     return replica + TWIN_MARK
 
 
 @dataclass(frozen=True, slots=True)
 class Sides:
-    """`faulty` have twins; `sides` holds, for each view, those on one side, the others being on the other."""
+    """The partitions of a run. `faulty` have twins, and `sides` has the copies on one side in each view."""
 
     faulty: tuple[str, ...]
     sides: tuple[frozenset[str], ...]
 
     def are_together(self, one: str, other: str, view: int | None) -> bool:
-        """Whether these copies hear each other in that view, or in none."""
+        """Return True if these copies hear each other in `view`. A message without a view always gets through."""
         if view is None or view >= len(self.sides):
             return True
         side = self.sides[view]
         return (one in side) == (other in side)
 
     def has_twin(self, address: str) -> bool:
-        """Whether the copy there is one of two."""
+        """Return True if the copy at `address` is one of two."""
         return address.removesuffix(TWIN_MARK) in self.faulty
 
 
 def count_scenarios(replicas: int, faulty: int) -> int:
-    """How many there are: which replica comes first among the faulty, and the sides, one copy being always on one."""
+    """Return the number of scenarios: the choices of the first faulty replica times the partitions of all views."""
     return replicas * (1 << (replicas + faulty - 1)) ** VIEWS
 
 
 def sides_of(number: int, replicas: Sequence[str], faulty: int) -> Sides:
-    """The scenario of that number, from 0; numbers beyond the last begin anew."""
+    """Return the scenario with that number, counted from 0. Numbers beyond the last wrap around."""
     rest = number * _STRIDE % count_scenarios(len(replicas), faulty)
     rest, first = divmod(rest, len(replicas))
     doubled = tuple(replicas[(first + offset) % len(replicas)] for offset in range(faulty))

@@ -68,5 +68,8 @@ def changed(value: Any) -> Any:
     if type(value) is bool:
         return not value
     if type(value) is list:
-        return [changed(value[0]), *value[1:]]
+        return [changed(value[0]), *value[1:]] if value else [0]
+    if type(value) is dict:
+        key = next(iter(value))
+        return {**value, key: changed(value[key])}
     return value + 1 if type(value) is int else value + "x"

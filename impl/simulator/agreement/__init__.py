@@ -3,9 +3,10 @@
 Each protocol supplies its core, oracles, attacks and trace events by subclassing `AgreementSimulation`.
 """
 
-from .behaviours import Mutation, Withholding, behaviours
+from .behaviours import Withholding, behaviours
 from .entry import simulator_of
-from .node import INVALID, CoreFactory
+from .ledger import INVALID
+from .node import CoreFactory
 from .oracles import Oracles
 from .run import CLUSTER, AgreementSimulation, Run
 from .scenarios import AgreementScenario, Attack, attack_scenario, attacks_of, calm_scenario
@@ -17,7 +18,6 @@ __all__ = [
     "AgreementSimulation",
     "Attack",
     "CoreFactory",
-    "Mutation",
     "Oracles",
     "Run",
     "Withholding",

@@ -4,8 +4,9 @@ from __future__ import annotations
 
 from collections.abc import Callable, Mapping
 
+from ..byzantine import vary_attack
 from ..entry import Simulator
-from ..scenarios import parameters_of, vary_faults
+from ..scenarios import parameters_of
 from .run import Run
 from .scenarios import AgreementScenario
 
@@ -16,7 +17,7 @@ def simulator_of(name: str, simulate: Callable[..., Run], scenarios: Mapping[str
 
     def draw(seed: int) -> AgreementScenario:
         random = parameters_of(seed)
-        return vary_faults(random.choice(list(attacks.values())), random)
+        return vary_attack(list(attacks.values()), random).vary(random)
 
     totals = "{decided} values decided, {rounds} rounds given up, {accused} replicas convicted"
     return Simulator(name, simulate, scenarios, "mixed", draw, attacks, totals)

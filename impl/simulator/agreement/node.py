@@ -8,20 +8,19 @@ from dataclasses import dataclass
 from typing import Any, Protocol, TypeAlias
 
 from ...agreement import Application, DurableState, Effects, Replica
+from ...pbft.messages import Request, fault_of
 from ...replication import Receipt, Tick
-from ...signing import Authentication
+from ...signing import Authentication, Signed
 from ..byzantine import Tampering, Unicast
 from ..clock import Clock
 from ..network import Envelope, Network
 from ..node import Node, Observer
+from .ledger import Ledger
 from .scenarios import AgreementScenario
 
 AnyCore: TypeAlias = Replica[Any, Any, Any]
 AnyEffects: TypeAlias = Effects[Any, Any, Any]
 AnyState: TypeAlias = DurableState[Any, Any]
-
-INVALID = b"invalid"
-"""A value that every simulated application refuses."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -45,27 +44,6 @@ class CoreFactory(Protocol):
     ) -> AnyCore: ...
 
 
-class Ledger:
-    """An application that records the decided values and always has a value of its own to propose."""
-
-    def __init__(self, owner: str, decided: Iterable[bytes] = ()) -> None:
-        self.owner = owner
-        self.decided = list(decided)
-
-    def has_work(self) -> bool:
-        return True
-
-    def propose(self, height: int) -> bytes:
-        return f"{self.owner}.{height}".encode()
-
-    def validate(self, height: int, value: bytes) -> bool:
-        return value != INVALID
-
-    def decide(self, height: int, value: bytes) -> None:
-        assert height == len(self.decided) + 1
-        self.decided.append(value)
-
-
 class AgreementNode(Node[AnyCore, Input, AnyEffects, Any, Any, AnyState]):
     """A correct replica that runs the core from `make_core`."""
 
@@ -83,12 +61,19 @@ class AgreementNode(Node[AnyCore, Input, AnyEffects, Any, Any, AnyState]):
     ) -> None:
         super().__init__(node_id, scenario, clock, network, observer, stream, durable)
         self.authentication = authentication
-        self.ledger = Ledger(node_id)
+        self._scenario = scenario
+        self._client_config = scenario.client_config
+        self.ledger = Ledger(node_id, scenario)
         self.config = scenario.config
         self._make_core = make_core
 
     def make_core(self, durable: AnyState) -> AnyCore:
-        self.ledger = Ledger(self.node_id, (decision.value for decision in durable.decisions))
+        self.ledger = Ledger(self.node_id, self._scenario)
+        if durable.snapshot is not None:
+            self.ledger.load(durable.snapshot.state)
+        for decision in durable.decisions[self.ledger.height - durable.pruned :]:
+            self.ledger.decide(decision.height, decision.value)
+        self.ledger.replies.clear()
         replica = self.authentication.keyring.member
         return self._make_core(replica, self.config, self.authentication, self.ledger, durable)
 
@@ -100,10 +85,22 @@ class AgreementNode(Node[AnyCore, Input, AnyEffects, Any, Any, AnyState]):
         match cause:
             case Tick():
                 return core.tick()
+            case Receipt(Signed(_, Request()) as message):
+                if self._is_genuine(message):
+                    self.ledger.request(message)
+                return core.got_work()
             case Receipt(message):
                 return core.step(message)
             case Applied():
                 return core.applied_decision()
+
+    def _is_genuine(self, message: Signed[Request]) -> bool:
+        return (
+            fault_of(message, self._client_config) is None
+            and message.sender == message.content.client
+            and message.sender in self._client_config.clients
+            and self.authentication.is_authentic(message)
+        )
 
     def snapshot(self, core: AnyCore) -> Any:
         return core.position
@@ -115,12 +112,17 @@ class AgreementNode(Node[AnyCore, Input, AnyEffects, Any, Any, AnyState]):
         return Receipt(envelope.payload)
 
     def is_idle(self, cause: Input, effects: AnyEffects) -> bool:
-        return effects.persist is None and not effects.send and not effects.evidence
+        return effects.persist is None and not effects.send and not effects.evidence and not self.ledger.replies
 
     def outgoing(self, effects: AnyEffects) -> Iterable[Unicast]:
-        return ((dest, send.message) for send in effects.send for dest in send.dests)
+        replies, self.ledger.replies = self.ledger.replies, []
+        messages = [(dest, send.message) for send in effects.send for dest in send.dests]
+        return messages + [(reply.client, self.authentication.sign(reply)) for reply in replies]
 
     def apply(self, effects: AnyEffects) -> Input | None:
+        if effects.restore is not None:
+            self.ledger.load(effects.restore.state)
+            return Applied()
         if effects.decided is None:
             return None
         self.ledger.decide(effects.decided.height, effects.decided.value)

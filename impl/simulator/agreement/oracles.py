@@ -1,12 +1,13 @@
 """Checks these properties after every step of a correct replica in a simulated cluster.
 
-agreement     no two correct replicas decide differently at one height
+agreement     no two correct replicas decide differently at one height, or have different states there
 validity      every decided value is one that the application accepts
 certificates  a quorum has signed every decision
 innocence     no correct replica signs two contradictory statements, even across crashes
 evidence      only faulty replicas are accused, and others can verify the evidence
-bounds        a replica stores a bounded amount of data from others
-progress      once the network has healed, correct replicas keep deciding (checked at the end of the run)
+bounds        a replica stores a bounded amount of data from others, and of history below its checkpoint
+
+The checks that all Byzantine protocols share are in `comitia.impl.simulator.byzantine`.
 """
 
 from __future__ import annotations
@@ -17,9 +18,11 @@ from typing import Any
 
 from ...agreement import Effects
 from ...evidence import Statement, contradict, is_convincing
-from ...signing import Authentication
+from ...signing import Authentication, Signed
+from ...snapshots import DECISION_OVERHEAD_BYTES, Checkpoint, Snapshot, split_state
 from ..violations import Finding
-from .node import INVALID, AnyCore
+from .ledger import INVALID
+from .node import AnyCore
 
 
 class Oracles(ABC):
@@ -31,6 +34,7 @@ class Oracles(ABC):
         self._faulty = frozenset(faulty)
         self._decisions: dict[int, tuple[str, bytes, Any]] = {}
         self._signed: dict[tuple[str, type, tuple[int, ...]], Statement] = {}
+        self._checkpoints: dict[int, Checkpoint] = {}
         self.accused: set[str] = set()
         self.forks: list[tuple[Any, Any]] = []
 
@@ -69,6 +73,8 @@ class Oracles(ABC):
             self._check_signatures(node, effects)
             or self._check_evidence(node, effects)
             or self._check_bounds(node, core)
+            or self._check_checkpoints(node, effects)
+            or (None if effects.restore is None else self._check_snapshot(node, effects.restore))
             or (None if effects.decided is None else self._check_decision(node, core, effects.decided))
         )
 
@@ -83,6 +89,28 @@ class Oracles(ABC):
         if not self.is_proven(core, decided):
             return Finding("certificates", f"{node} decides {value} at {height} without a quorum")
         return None
+
+    def _check_checkpoints(self, node: str, effects: Effects[Any, Any, Any]) -> Finding | None:
+        for send in effects.send:
+            if isinstance(send.message, Signed) and isinstance(checkpoint := send.message.content, Checkpoint):
+                known = self._checkpoints.setdefault(checkpoint.height, checkpoint)
+                if known != checkpoint:
+                    return Finding("agreement", f"{node} signs {checkpoint}, another replica {known}")
+        return None
+
+    def _check_snapshot(self, node: str, snapshot: Snapshot) -> Finding | None:
+        known = self._checkpoints.get(snapshot.height)
+        if known is None or known.digest != split_state(snapshot.state, self.config.checkpoints.part_bytes)[0].digest:
+            return Finding("agreement", f"{node} loads a state that no correct replica had at {snapshot.height}")
+        return None
+
+    def max_history(self, core: AnyCore) -> int:
+        """Return the most decisions that the core may keep up to its stable checkpoint; see `CheckpointPolicy`."""
+        policy = self.config.checkpoints
+        if policy is None:
+            return core.height
+        size = 0 if core.snapshot is None else core.snapshot.offer.checkpoint.size
+        return policy.interval + max(policy.history_bytes, 2 * size) // DECISION_OVERHEAD_BYTES
 
     def _check_signatures(self, node: str, effects: Effects[Any, Any, Any]) -> Finding | None:
         for send in effects.send:
@@ -102,5 +130,6 @@ class Oracles(ABC):
         return None
 
     def _check_bounds(self, node: str, core: AnyCore) -> Finding | None:
-        excess = self.excess(core)
+        history = 0 if core.snapshot is None else core.snapshot.height - core.pruned
+        excess = f"{history} old decisions" if history > self.max_history(core) else self.excess(core)
         return None if excess is None else Finding("bounds", f"{node} stores {excess}")

@@ -1,33 +1,32 @@
-"""Simulates one run under attack: a safety phase with crashes and network faults, then a liveness phase without.
-
-The faulty replicas attack in both phases. Only correct replicas are traced and checked.
-"""
+"""The part of a run under attack that Tendermint and HotStuff share."""
 
 from __future__ import annotations
 
-from abc import ABC, abstractmethod
+from abc import abstractmethod
 from collections import Counter
-from collections.abc import Iterable, Mapping, Sequence
+from collections.abc import Callable, Mapping
 from dataclasses import dataclass
 from typing import Any, ClassVar
 
+from ... import pbft
 from ...agreement import Refusal
 from ...signing import Authentication, Scheme, SymmetricKeyring
-from ...trace import Event, Header
+from ...snapshots import Part, is_checkpoint_message, is_well_formed
+from ...trace import Event
 from .. import simulation
-from ..byzantine import Behaviour, Collusion
-from ..faults import FaultInjector
-from ..network import Envelope
+from ..byzantine import AttackSimulation
 from ..rounds import RoundFaults
-from ..scenarios import LinkConditions
-from ..simulation import Simulation
-from ..twins import VIEWS, sides_of, twin_of
-from ..violations import Finding
-from .node import INVALID, AgreementNode, AnyEffects, AnyState, CoreFactory, FaultyNode, Input
+from ..twins import VIEWS
+from .node import AgreementNode, AnyEffects, AnyState, CoreFactory, FaultyNode, Input
 from .oracles import Oracles
-from .scenarios import AgreementScenario, Attack
+from .scenarios import AgreementScenario
 
 CLUSTER = "simulation"
+
+_RECORDS_BYTES = 1000
+"""The most bytes that the clients' records add to a snapshot."""
+_MAX_ITEMS = 48
+"""The most items in any collection of a core, beyond one for each undecided round or each old decision."""
 
 
 @dataclass(frozen=True)
@@ -55,57 +54,48 @@ class Run(simulation.Run):
         )
 
 
-class _Unobserved:
-    """An observer that does nothing, for faulty replicas, which are neither traced nor checked."""
-
-    def crashed(self, node: str) -> None: ...
-    def restarted(self, node: str, after: Any) -> None: ...
-    def stepped(self, node: str, cause: Input, before: Any, effects: AnyEffects, after: Any) -> None: ...
-    def applied(self, node: str, effects: AnyEffects, after: Any) -> None: ...
-
-
-class AgreementSimulation(ABC, Simulation[Any]):
+class AgreementSimulation(AttackSimulation):
     """One simulated run. A subclass supplies the protocol through the class attributes and abstract methods."""
 
     core: ClassVar[CoreFactory]
     durable: ClassVar[AnyState]
     """The durable state of a replica that has never run."""
     oracles: ClassVar[type[Oracles]]
-    collusion: ClassVar[type[Collusion]]
-    behaviours: ClassVar[Mapping[Attack, Sequence[type[Behaviour]]]]
-    """The behaviours of each attack. A faulty replica picks one of them at random intervals."""
     deaf_shares: ClassVar[Mapping[type, float]]
     """The probability of a round fault for each message class; see `comitia.impl.simulator.rounds`."""
 
     def __init__(self, seed: int, scenario: AgreementScenario, make_core: CoreFactory, judge: bool) -> None:
-        self._config = scenario.config
-        super().__init__(seed, scenario, self.make_header(self._config, (), ()), judge)
-        self._scenario = scenario
-        self._sides = sides_of(seed, self._config.replicas, scenario.faulty)
-        self._has_twins = scenario.attack is Attack.TWINS
-        chosen = self.randomness.stream("faulty").sample(self._config.replicas, scenario.faulty)
-        self.faulty = self._sides.faulty if self._has_twins else tuple(sorted(chosen))
-        self.recorder.header = self.make_header(self._config, self.faulty, [INVALID])
-        self._secrets = {name: name.encode() * 4 for name in self._config.replicas}
-        self._oracles = self.oracles(self._config, self._keys(self._config.replicas[0]), self.faulty)
-        self._is_safety_phase = True
-        self._round_faults = RoundFaults(self.randomness.stream("rounds"), self.deaf_shares, lambda vote: vote.place)
-        self._rounds = 0
-        self._correct: dict[str, AgreementNode] = {}
-        self._copies: dict[str, list[AgreementNode]] = {}
-        self._make_replicas(make_core)
-        for replica in self.faulty:
-            for node in self._copies[replica]:
-                node.crash_before_sending_share = 0.0
-        self._faults = FaultInjector(
-            scenario, self.clock, list(self._correct.values()), self.network, self.randomness.stream("faults")
+        self._scenario, self.config = scenario, scenario.config
+        self._make_core = make_core
+        super().__init__(seed, scenario, judge)
+        self._oracles = self.oracles(self.config, self.make_keys(self.config.replicas[0]), self.faulty)
+        self._rounds = self._target_height = 0
+
+    def run(self) -> Run:
+        self.run_phases()
+        return Run(
+            self.seed,
+            self._scenario,
+            self.recorder,
+            self.clock.now_ms,
+            self.network.sent,
+            self.faulty,
+            accused=frozenset(self._oracles.accused),
+            rounds=self._rounds,
+            decided=self._oracles.decided,
+            refusals=self.refusals,
+            forks=tuple(self._oracles.forks),
+            culprits=self._culprits(),
+            findings=tuple(self.findings),
         )
 
-    # Methods that each protocol implements ---------------------------------------------------------------------------
+    def _culprits(self) -> frozenset[str]:
+        if self.config.is_quorum(self.correct) or self.config.is_quorum(self.faulty):
+            return frozenset()
+        cores = [node.inspect() for node in self.correct.values()]
+        return frozenset(name for fork in self._oracles.forks for name in self._oracles.culprits(*fork, cores))
 
-    @abstractmethod
-    def make_header(self, config: Any, faulty: Iterable[str], invalid: Iterable[bytes]) -> Header:
-        """Return the header of the trace."""
+    # Methods that each protocol implements ---------------------------------------------------------------------------
 
     @abstractmethod
     def derive_events(self, node: str, before: Any, effects: AnyEffects, after: Any) -> list[Event]:
@@ -120,121 +110,82 @@ class AgreementSimulation(ABC, Simulation[Any]):
         """Return True if the replica has left a round or view because it timed out."""
 
     @abstractmethod
-    def place_of(self, position: Any) -> str:
-        """Describe a replica's position for an error message."""
+    def undecided_rounds(self, core: Any) -> int:
+        """Return the number of rounds or views since the replica's last decision."""
+
+    @abstractmethod
+    def fault_of(self, message: Any) -> str | None:
+        """Return the defect in the shape or size of one of the protocol's own messages, or None."""
+
+    @abstractmethod
+    def values_in(self, message: Any) -> tuple[int, int] | None:
+        """Like `state_in`, for a message that brings decided values to a lagging replica."""
 
     @abstractmethod
     def round_of(self, message: Any) -> int | None:
         """Return a number for the round or view of a message, or None if it has none."""
 
-    # Running ---------------------------------------------------------------------------------------------------------
+    # Members and messages --------------------------------------------------------------------------------------------
 
-    def run(self) -> Run:
-        for copies in self._copies.values():
-            for node in copies:
-                node.start()
-        self.clock.run_until(self._scenario.safety_phase_ms)
-        self._is_safety_phase = False
-        self._faults.stop()
-        self.network.conditions = LinkConditions()
-        target = max(len(node.ledger.decided) for node in self._correct.values()) + self._scenario.last_heights
+    def make_keys(self, member: str) -> Authentication:
+        return Authentication(SymmetricKeyring(member, self.secrets), Scheme.SIGNATURES, CLUSTER)
 
-        def has_converged() -> bool:
-            return all(len(node.ledger.decided) >= target for node in self._correct.values())
+    def make_node(self, address: str, keys: Authentication, observer: Any, **attack: Any) -> AgreementNode:
+        kind, make_core = (FaultyNode, type(self).core) if attack else (AgreementNode, self._make_core)
+        rest = (self.durable, self.clock, self.network, observer, self.randomness.stream)
+        return kind(address, self._scenario, keys, make_core, *rest, **attack)
 
-        self.clock.run_until(self.clock.now_ms + self._scenario.liveness_phase_ms, has_converged)
-        self.object(None if has_converged() else self._stuck(target))
-        refusals: Counter[Refusal] = Counter()
-        for node in self._correct.values():
-            if node.core is not None:
-                refusals.update({reason: count for reason, count in node.core.refusals.items() if count})
-        return Run(
-            self.seed,
-            self._scenario,
-            self.recorder,
-            self.clock.now_ms,
-            self.network.sent,
-            self.faulty,
-            accused=frozenset(self._oracles.accused),
-            rounds=self._rounds,
-            decided=self._oracles.decided,
-            refusals=refusals,
-            forks=tuple(self._oracles.forks),
-            culprits=self._culprits(),
-            findings=tuple(self.findings),
-        )
+    def make_client(self, client: str) -> pbft.ClientCore:
+        keys = pbft.Authentication(SymmetricKeyring(client, self.secrets), Scheme.SIGNATURES, CLUSTER)
+        return pbft.ClientCore(client, self._scenario.client_config, keys, asks_all=True)
 
-    def _culprits(self) -> frozenset[str]:
-        if self._config.is_quorum(self._correct) or self._config.is_quorum(self.faulty):
-            return frozenset()
-        cores = [node.inspect() for node in self._correct.values()]
-        return frozenset(name for fork in self._oracles.forks for name in self._oracles.culprits(*fork, cores))
+    def make_round_faults(self) -> RoundFaults | None:
+        if not self._scenario.has_round_faults:
+            return None
+        return RoundFaults(self.randomness.stream("rounds"), self.deaf_shares, lambda vote: vote.place)
 
-    def _stuck(self, target: int) -> Finding:
-        places = ", ".join(
-            f"{name} at {self.place_of(node.core.position)}"
-            for name, node in self._correct.items()
-            if node.core is not None
-        )
-        limit = self._scenario.liveness_phase_ms
-        return Finding("progress", f"not all have decided {target} heights within {limit} ms: {places}")
+    def is_well_formed(self, message: Any) -> bool:
+        if is_checkpoint_message(message):
+            return is_well_formed(message, self.config)
+        return self.fault_of(message) is None
 
-    # Callbacks from the nodes ----------------------------------------------------------------------------------------
+    def twins_pass(self, source: str, dest: str, message: Any) -> bool:
+        place = self.round_of(message)
+        return self.sides.are_together(source, dest, None if place is None else place % VIEWS)
 
-    def stepped(self, node: str, cause: Input, before: Any, effects: AnyEffects, after: Any) -> None:
-        core = self._correct[node].core
-        assert core is not None
+    # Tracing and checking --------------------------------------------------------------------------------------------
+
+    def check_step(self, node: str, cause: Input, before: Any, effects: AnyEffects, after: Any) -> None:
         self._rounds += self.has_given_up(before, after)
         self.recorder.record(self.derive_events(node, before, effects, after))
-        self.object(self._oracles.stepped(node, core, effects))
+        self.object(self._oracles.stepped(node, self.correct[node].core, effects))
+        for reply in self.correct[node].ledger.replies:
+            self.history.computed(reply.client, reply.timestamp, reply.result)
+        if effects.decided is not None and self.quorum:
+            self.transfers.installed(node, len(effects.decided.value))
+        if effects.restore is not None and self.quorum:
+            self.transfers.installed(node, effects.restore.offer.checkpoint.size)
 
-    def applied(self, node: str, effects: AnyEffects, after: Any) -> None:
-        """Do nothing: `stepped` has already checked the decision."""
-
-    def crashed(self, node: str) -> None:
-        self._faults.restart_later(self._correct[node])
+    def state_in(self, message: Any) -> tuple[int, int] | None:
+        if isinstance(message, Part):
+            return len(message.data), self._scenario.state_bytes + _RECORDS_BYTES
+        return self.values_in(message)
 
     def restarted(self, node: str, after: Any) -> None:
         self.recorder.record([self.restart_event(node, after)])
 
-    # Creating replicas and delivering messages -----------------------------------------------------------------------
+    def max_items(self, core: Any) -> int:
+        return _MAX_ITEMS + max(self.undecided_rounds(core), self._oracles.max_history(core))
 
-    def _keys(self, replica: str) -> Authentication:
-        return Authentication(SymmetricKeyring(replica, self._secrets), Scheme.SIGNATURES, CLUSTER)
+    def begin_liveness_phase(self) -> None:
+        super().begin_liveness_phase()
+        if self._scenario.is_busy:
+            highest = max(node.ledger.height for node in self.correct.values())
+            self._target_height = highest + self._scenario.last_heights
 
-    def _make_replicas(self, make_core: CoreFactory) -> None:
-        collusion = self.collusion(self.faulty)
-        kinds = self.behaviours[self._scenario.attack]
-        stream = self.randomness.stream
-        for replica in self._config.replicas:
-            common = (self.durable, self.clock, self.network)
-            if replica not in self.faulty:
-                node = AgreementNode(replica, self._scenario, self._keys(replica), make_core, *common, self, stream)
-                self._correct[replica] = node
-                self._copies[replica] = [node]
-                continue
-            self._copies[replica] = [
-                FaultyNode(
-                    *(address, self._scenario, self._keys(replica), type(self).core, *common, _Unobserved(), stream),
-                    collusion=collusion,
-                    kinds=kinds,
-                    chance=stream(f"{address}/attack"),
-                )
-                for address in ([replica, twin_of(replica)] if self._has_twins else [replica])
-            ]
-
-    def _deliver(self, envelope: Envelope[Any]) -> None:
-        message = envelope.payload
-        has_round_faults = self._scenario.has_round_faults and self._is_safety_phase
-        if has_round_faults and not self._round_faults.passes(envelope.dest, message):
-            return
-        for node in self._copies[envelope.dest]:
-            if not (self._has_twins and self._is_safety_phase) or self._sides.are_together(
-                envelope.source, node.node_id, self._view_of(message)
-            ):
-                node.receive(envelope)
-
-    def _view_of(self, message: Any) -> int | None:
-        """Return the index of the twins' partition for the message's round, or None if it has no round."""
-        place = self.round_of(message)
-        return None if place is None else place % VIEWS
+    def goal(self) -> Callable[[AgreementNode], bool]:
+        """Require every command of the clients to be executed and, in a busy cluster, `last_heights` more decisions."""
+        last = [(name, client.core.timestamp) for name, client in self.clients.items()]
+        return lambda node: (
+            node.ledger.height >= self._target_height and all(node.ledger.has_executed(*one) for one in last)
+        )

@@ -2,11 +2,15 @@
 
 from __future__ import annotations
 
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from enum import Enum
-from typing import Any, TypeVar
+from random import Random
+from typing import Any, Self, TypeVar
 
-from ..scenarios import LinkConditions, Scenario
+from ... import pbft
+from ...snapshots import CheckpointPolicy
+from ..byzantine import AttackScenario
+from ..scenarios import LinkConditions
 
 
 class Attack(Enum):
@@ -24,32 +28,59 @@ class Attack(Enum):
     TWINS = "twins"
     MIXED = "mixed"
     EARLY_TIMEOUTS = "early-timeouts"
+    OLD_PROOFS = "old-proofs"
+    GARBLING = "garbling"
+    FLOODING = "flooding"
+    NAGGING = "nagging"
+    CENSORSHIP = "censorship"
 
 
 @dataclass(frozen=True, slots=True)
-class AgreementScenario(Scenario):
-    """The parameters of a run in which `faulty` of the `replicas` mount `attack`, and correct ones crash and restart.
+class AgreementScenario(AttackScenario):
+    """The parameters of a Tendermint or HotStuff run; see `AttackScenario`.
 
-    For `has_round_faults` see `comitia.impl.simulator.rounds`. In the liveness phase, every correct replica must reach
-    `last_heights` more decisions than any replica had before that phase.
+    With `is_busy` every replica always has a value to propose, and in the liveness phase the quorum must reach
+    `last_heights` more decisions than any correct replica had before. Values are padded to `value_bytes`. For
+    `has_round_faults` see `comitia.impl.simulator.rounds`.
     """
 
     attack: Attack = Attack.NONE
-    replicas: int = 4
-    faulty: int = 0
+    clients: int = 0
+    is_busy: bool = True
     last_heights: int = 2
     pause_ticks: int = 3
+    value_bytes: int = 0
     has_round_faults: bool = False
-
-    @property
-    def names(self) -> tuple[str, ...]:
-        """The names of the replicas."""
-        return tuple(f"r{number}" for number in range(1, self.replicas + 1))
+    checkpoints: CheckpointPolicy | None = None
 
     @property
     def config(self) -> Any:
         """The configuration that all replicas share."""
         raise NotImplementedError
+
+    @property
+    def client_config(self) -> pbft.Config:
+        """The configuration of the clients, which work like those of PBFT."""
+        return pbft.Config(self.replica_ids, self.all_client_ids)
+
+    def vary(self, random: Random) -> Self:
+        """Return this scenario with a random configuration. Subclasses vary their own parameters too."""
+        is_busy = random.random() < 0.3
+        value_bytes = random.choice((0, 0, 500, 5000))
+        # A state that is much larger than the values would postpone checkpoints beyond the end of the run.
+        state_bytes = random.choice((0, 1500, 8 * value_bytes))
+        part_bytes = (state_bytes + 400) // random.choice((1, 3, 6))
+        policy = CheckpointPolicy(random.choice((1, 1, 2, 4)), part_bytes, random.choice((0, 0, 4000)))
+        return replace(
+            self,
+            is_busy=is_busy,
+            # Without a pause, a busy replica that is a quorum by itself would decide without end in zero time.
+            pause_ticks=random.choice((1, 3) if is_busy else (0, 1, 3)),
+            value_bytes=value_bytes,
+            state_bytes=state_bytes,
+            checkpoints=policy if random.random() < 0.7 else None,
+            has_round_faults=random.random() < 0.4,
+        )
 
 
 AnyScenario = TypeVar("AnyScenario", bound=AgreementScenario)
@@ -75,6 +106,7 @@ def attack_scenario(
         attack=attack,
         replicas=replicas,
         faulty=faulty,
+        clients=2 if attack is Attack.CENSORSHIP else 0,
     )
 
 

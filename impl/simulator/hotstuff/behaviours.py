@@ -6,7 +6,7 @@ from collections import defaultdict, deque
 from collections.abc import Iterable
 from dataclasses import dataclass, field, replace
 from itertools import product
-from typing import Any, ClassVar
+from typing import Any
 
 from ...certificates import Certificate
 from ...encoding import Digest, digest_of
@@ -26,7 +26,7 @@ from ...hotstuff.messages import (
 )
 from ...signing import Signature, make_votes
 from .. import agreement, byzantine
-from ..agreement import INVALID, behaviours
+from ..agreement import INVALID, Attack, behaviours
 from ..byzantine import Arsenal, Behaviour, Unicast
 
 
@@ -178,16 +178,6 @@ class Forgery(Equivocation):
         return Certificate(claim.content, votes)
 
 
-class Mutation(agreement.Mutation):
-    """Changes one field in some of its messages, for some receivers."""
-
-    signed_parts: ClassVar = {Proposal: "header", NewView: "timeout"}
-
-    def any_digest(self) -> Digest:
-        blocks = self.arsenal.collusion.blocks
-        return self.arsenal.random.choice(blocks).digest if blocks else digest_of(b"")
-
-
 class EarlyTimeouts(Behaviour):
     """Times out of every view at once and never votes, so views end before all correct replicas have timed out.
 
@@ -222,4 +212,54 @@ class EarlyTimeouts(Behaviour):
         return Proposal(header, b"", highs[0], Certificate(timeout, make_votes(arsenal.config, signatures)))
 
 
-BEHAVIOURS = behaviours(Withholding, Equivocation, Forgery, BadProofs, Mutation, EarlyTimeouts)
+class OldProofs(Behaviour):
+    """As leader, extends an old block, and passes on the certificate that it has collected only as proof of entry.
+
+    It sends nothing else, so the votes of the previous view are lost unless the others learn from that proof.
+    """
+
+    def transform(self, dest: str, message: Any) -> Iterable[Unicast]:
+        if not isinstance(message, Proposal):
+            return []
+        position, header = self.arsenal.core().position, message.header.content
+        older = position.locked
+        fork = replace(header, parent=older.vote.block, height=max(1, header.height - 1))
+        return [(dest, Proposal(self.arsenal.sign(fork), message.value, older, message.entry or message.justify))]
+
+
+class Staggering(Behaviour):
+    """As leader, brings the replicas into views at different times, so that their timers expire out of step.
+
+    It shows its block to one replica, and to a second when the first has timed out. Only the second gets the block's
+    certificate. The next leader hears of its view too late.
+    """
+
+    def __init__(self, arsenal: Arsenal) -> None:
+        super().__init__(arsenal)
+        self._proposal: Proposal | None = None
+
+    def transform(self, dest: str, message: Any) -> Iterable[Unicast]:
+        if not isinstance(message, Proposal):
+            return []
+        self._proposal = message
+        return [(dest, message)] if dest == self._backups(message)[-1] else []
+
+    def spontaneous(self) -> Iterable[Unicast]:
+        arsenal, proposal = self.arsenal, self._proposal
+        if proposal is None:
+            return
+        vote = Vote(proposal.header.content.view, PREPARE, proposal.block.digest)
+        if any(isinstance(one, NewView) and one.timeout.content.view == vote.view for one in arsenal.collusion.seen):
+            second = self._backups(proposal)[-2]
+            signatures = {**arsenal.collusion.votes[vote], arsenal.me: arsenal.sign(vote).proof.value}
+            is_certified = arsenal.config.is_quorum(signatures)
+            yield second, Certificate(vote, make_votes(arsenal.config, signatures)) if is_certified else proposal
+
+    def _backups(self, proposal: Proposal) -> list[str]:
+        """Return the other replicas in the order in which they will lead."""
+        config, view = self.arsenal.config, proposal.header.content.view
+        return [config.leader(view + turn) for turn in range(1, len(config.replicas))]
+
+
+BEHAVIOURS = behaviours(Withholding, Equivocation, Forgery, BadProofs, EarlyTimeouts, OldProofs)
+BEHAVIOURS[Attack.EARLY_TIMEOUTS] += (Staggering,)

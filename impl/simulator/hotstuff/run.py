@@ -2,11 +2,11 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable
+from collections.abc import Sequence
 from typing import Any, ClassVar
 
-from ...hotstuff import BasicHotStuffCore, Config, DurableState, Effects, HotStuffCore, Position
-from ...hotstuff.messages import NewView, Proposal, Timeout, Vote
+from ...hotstuff import BasicHotStuffCore, DurableState, Effects, HotStuffCore, Position
+from ...hotstuff.messages import Chain, NewView, Proposal, Timeout, Vote, fault_of
 from ...hotstuff.tracing import derive_events, make_header, restart_event
 from ...signing import Signed
 from ...trace import Event, Header
@@ -45,8 +45,16 @@ class _HotStuffSimulation(AgreementSimulation):
     behaviours = BEHAVIOURS
     deaf_shares: ClassVar = {Vote: 0.3, Proposal: 0.3}
 
-    def make_header(self, config: Config, faulty: Iterable[str], invalid: Iterable[bytes]) -> Header:
-        return make_header(config, faulty, self.phases)
+    def make_header(self, faulty: Sequence[str]) -> Header:
+        return make_header(self.config, faulty, self.phases)
+
+    def fault_of(self, message: Any) -> str | None:
+        return fault_of(message, self.config)
+
+    def values_in(self, message: Any) -> tuple[int, int] | None:
+        if not isinstance(message, Chain):
+            return None
+        return sum(len(block.value) for block in message.blocks), 2 * self.config.max_value_bytes
 
     def derive_events(self, node: str, before: Position, effects: Effects, after: Position) -> list[Event]:
         return derive_events(node, effects)
@@ -57,8 +65,11 @@ class _HotStuffSimulation(AgreementSimulation):
     def has_given_up(self, before: Position, after: Position) -> bool:
         return after.view > before.view and isinstance(after.entry.vote, Timeout)
 
-    def place_of(self, position: Position) -> str:
-        return f"view {position.view}, height {position.committed_height}"
+    def undecided_rounds(self, core: HotStuffCore) -> int:
+        return core.position.view - core.last_view
+
+    def describe(self, core: HotStuffCore) -> str:
+        return f"in view {core.position.view}, at height {core.position.committed_height}"
 
     def round_of(self, message: Any) -> int | None:
         signed = message.header if isinstance(message, Proposal) else message

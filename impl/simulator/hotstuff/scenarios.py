@@ -3,6 +3,8 @@
 from __future__ import annotations
 
 from dataclasses import dataclass, replace
+from random import Random
+from typing import Self
 
 from ...hotstuff import Config
 from .. import agreement
@@ -11,19 +13,32 @@ from ..agreement import AgreementScenario, Attack, attacks_of, calm_scenario
 
 @dataclass(frozen=True, slots=True)
 class HotStuffScenario(AgreementScenario):
-    """The parameters of a HotStuff run. With `is_basic` it runs basic HotStuff, with a longer view timeout."""
+    """The parameters of a HotStuff run; see `AgreementScenario` and `comitia.impl.hotstuff.Config`.
+
+    A view lasts `pause_ticks`, and `phase_ticks` for each voting phase: one, or three with `is_basic`.
+    """
 
     is_basic: bool = False
+    phase_ticks: int = 4
+    status_ticks: int = 2
 
     @property
     def config(self) -> Config:
         return Config(
-            self.names,
-            view_ticks=self.pause_ticks + (12 if self.is_basic else 4),
+            self.replica_ids,
+            view_ticks=self.pause_ticks + self.phase_ticks * (3 if self.is_basic else 1),
             growth_ticks=1,
             pause_ticks=self.pause_ticks,
-            status_ticks=2,
-            max_value_bytes=1000,
+            status_ticks=self.status_ticks,
+            max_value_bytes=max(1000, self.value_bytes),
+            checkpoints=self.checkpoints,
+        )
+
+    def vary(self, random: Random) -> Self:
+        return replace(
+            AgreementScenario.vary(self, random),
+            phase_ticks=random.choice((2, 4, 6)),
+            status_ticks=random.choice((1, 2, 4)),
         )
 
 

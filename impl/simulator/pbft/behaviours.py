@@ -29,7 +29,19 @@ from ...pbft.messages import (
     ViewChange,
 )
 from ...pbft.view_change import make_plan
-from ..byzantine import Arsenal, Behaviour, Delay, Replay, Silence, Unicast, mutated
+from ..byzantine import (
+    Arsenal,
+    Behaviour,
+    Censorship,
+    Delay,
+    Flooding,
+    Garbling,
+    Mutation,
+    Nagging,
+    Replay,
+    Silence,
+    Unicast,
+)
 from .scenarios import Attack
 
 
@@ -263,26 +275,6 @@ class BadNewViews(BadViewChanges):
         return replace(content, pre_prepares=tuple(proposals[:-1]))
 
 
-class Mutation(Behaviour):
-    """Changes one field in some of its messages, for some receivers and views, as the ByzzFuzz fuzzer does."""
-
-    def __init__(self, arsenal: Arsenal) -> None:
-        super().__init__(arsenal)
-        self._share = arsenal.random.choice((0.1, 0.3, 0.8))
-
-    def transform(self, dest: str, message: Message) -> Iterable[Unicast]:
-        if self.arsenal.random.random() > self._share:
-            return [(dest, message)]
-        if isinstance(message, Proposal) and message.pre_prepare.sender == self.arsenal.me:
-            return [(dest, Proposal(self.arsenal.sign(self._mutated(message.pre_prepare.content)), message.batch))]
-        if isinstance(message, Signed) and message.sender == self.arsenal.me:
-            return [(dest, self.arsenal.seal(self._mutated(message.content), dest))]
-        return [(dest, message)]
-
-    def _mutated(self, content: Any) -> Any:
-        return mutated(self.arsenal.random, content, lambda: _other_digest(self.arsenal))
-
-
 def _any_batch(arsenal: Arsenal) -> Batch:
     known = list(arsenal.collusion.requests.values())
     return tuple(arsenal.random.sample(known, min(len(known), arsenal.random.randint(1, 2))))
@@ -335,6 +327,10 @@ BEHAVIOURS: dict[Attack, list[type[Behaviour]]] = {
     Attack.BAD_NEW_VIEWS: [BadNewViews],
     Attack.MUTATION: [Mutation],
     Attack.WITHHOLDING: [Withholding],
+    Attack.GARBLING: [Garbling],
+    Attack.FLOODING: [Flooding],
+    Attack.NAGGING: [Nagging],
+    Attack.CENSORSHIP: [Censorship],
     Attack.MIXED: [
         Behaviour,
         Silence,

@@ -8,11 +8,11 @@ from typing import Protocol
 
 from ...pbft import Authentication, Config, DurableState, Effects, Execution, Message, Outcome, PbftCore, Snapshot
 from ...pbft.inputs import Executed, Input, Receipt, Tick, give
+from ..byzantine.service import ChainService
 from ..clock import Clock
 from ..network import Envelope, Network
 from ..node import Node, Observer
 from .scenarios import PbftScenario
-from .service import ChainService
 
 
 class CoreFactory(Protocol):
@@ -38,13 +38,14 @@ class PbftNode(Node[PbftCore, Input, Effects, Snapshot, Message, DurableState]):
         stream: Callable[[str], random.Random],
     ) -> None:
         super().__init__(node_id, scenario, clock, network, observer, stream, DurableState())
-        self.service = ChainService()
+        self._state_bytes = scenario.state_bytes
+        self.service = ChainService(state_bytes=self._state_bytes)
         self.authentication = authentication
         self.config = scenario.config
         self._make_core = make_core
 
     def make_core(self, durable: DurableState) -> PbftCore:
-        self.service = ChainService() if durable.state is None else ChainService(durable.state.service)
+        self.service = ChainService(b"0:" if durable.state is None else durable.state.service, self._state_bytes)
         return self._make_core(self.authentication.keyring.member, self.config, self.authentication, durable)
 
     def give(self, core: PbftCore, cause: Input) -> Effects:
@@ -67,12 +68,12 @@ class PbftNode(Node[PbftCore, Input, Effects, Snapshot, Message, DurableState]):
 
     def apply(self, effects: Effects) -> Input | None:
         if effects.restore is not None:
-            self.service = ChainService(effects.restore)
+            self.service = ChainService(effects.restore, self._state_bytes)
         return None if effects.apply is None else Executed(self._execute(effects.apply))
 
     def _execute(self, execution: Execution) -> Outcome:
         results = tuple(self.service.execute(request.operation) for request in execution.requests)
-        return Outcome(results, self.service.state if execution.is_checkpoint else None)
+        return Outcome(results, self.service.save() if execution.is_checkpoint else None)
 
 
 _NOTHING = Effects()

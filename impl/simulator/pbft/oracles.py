@@ -4,10 +4,9 @@ agreement     correct replicas execute the same batch at each sequence number, a
 validity      every executed request was sent by the client that it names
 exactly once  no replica executes a request twice, or a client's requests out of order
 order         sequence numbers are executed consecutively, except after a state transfer
-replies       a client accepts only the result that correct replicas computed for its request
 bounds        a replica stores data only for sequence numbers between its water marks
-progress      once the network has healed, correct clients are served and correct replicas catch up (checked at the
-              end of the run)
+
+The checks that all Byzantine protocols share are in `comitia.impl.simulator.byzantine`.
 """
 
 from __future__ import annotations
@@ -16,17 +15,18 @@ from ...pbft import Effects, PbftCore, Request, Snapshot
 from ...pbft.encoding import Digest
 from ...pbft.inputs import Executed, Input
 from ...pbft.log import MAX_BODIES
+from ..byzantine.oracles import History
 from ..violations import Finding
 
 
 class Oracles:
     """Checks one run. Each method takes an event of the run and returns the first violation, if any."""
 
-    def __init__(self) -> None:
+    def __init__(self, history: History) -> None:
+        self._history = history
         self._batches: dict[int, tuple[str, Digest]] = {}
         self._states: dict[int, tuple[str, bytes]] = {}
         self._asked: set[Request] = set()
-        self._results: dict[tuple[str, int], set[bytes]] = {}
         self._timestamps: dict[str, dict[str, int]] = {}
 
     @property
@@ -38,24 +38,19 @@ class Oracles:
         """Record that a client has signed `request`."""
         self._asked.add(request)
 
+    def restored(self, node: str, after: Snapshot) -> None:
+        """Record that a replica has loaded a checkpoint, after a restart or a state transfer."""
+        self._timestamps[node] = dict(after.timestamps)
+
     def stepped(
         self, node: str, core: PbftCore, cause: Input, before: Snapshot, effects: Effects, after: Snapshot
     ) -> Finding | None:
         """Check a step of a correct replica."""
         if effects.restore is not None:
-            self._timestamps[node] = dict(after.timestamps)
+            self.restored(node, after)
         if isinstance(cause, Executed):
             return self._check_outcome(node, core, cause, after) or self._check_order(node, before, after)
         return self._check_execution(node, effects, before) or self._check_bounds(node, core)
-
-    def accepted(self, request: Request, result: bytes) -> Finding | None:
-        """Check the `result` that a correct client has accepted for its request."""
-        results = self._results.get((request.client, request.timestamp), set())
-        if results != {result}:
-            return Finding(
-                "replies", f"{request.client} accepts {result} for {request.operation}, replicas have {results}"
-            )
-        return None
 
     def _check_execution(self, node: str, effects: Effects, before: Snapshot) -> Finding | None:
         execution = effects.apply
@@ -77,7 +72,7 @@ class Oracles:
 
     def _check_outcome(self, node: str, core: PbftCore, cause: Executed, after: Snapshot) -> Finding | None:
         for record in core.clients.records:
-            self._results.setdefault((record.client, record.timestamp), set()).add(record.result)
+            self._history.computed(record.client, record.timestamp, record.result)
         state = cause.outcome.state
         if state is not None:
             other, known = self._states.setdefault(after.executed, (node, state))

@@ -1,34 +1,28 @@
-"""Simulates one PBFT run under attack: a safety phase with network faults, then a liveness phase without.
-
-The faulty members attack in both phases. Only correct members are traced and checked.
-"""
+"""One simulated run of a PBFT cluster under attack."""
 
 from __future__ import annotations
 
 from collections import Counter
-from collections.abc import Callable
+from collections.abc import Callable, Sequence
 from dataclasses import dataclass
+from typing import Any
 
-from ...pbft import Authentication, ClientCore, Effects, Message, PbftCore, Refusal, Request, Scheme, Snapshot
+from ...pbft import Authentication, ClientCore, Effects, PbftCore, Refusal, Request, Scheme, Snapshot
 from ...pbft.authentication import Keyring, SymmetricKeyring
 from ...pbft.inputs import Input
-from ...pbft.messages import Commit, Prepare
+from ...pbft.messages import Commit, Prepare, StateBody, fault_of
 from ...pbft.tracing import Tracer, make_header
+from ...trace import Header
 from .. import simulation
-from ..faults import FaultInjector
-from ..network import Envelope
+from ..byzantine import AttackSimulation
+from ..byzantine.service import entries_of
 from ..rounds import RoundFaults
-from ..scenarios import LinkConditions
-from ..simulation import Simulation
-from ..violations import Finding
 from .behaviours import BEHAVIOURS
 from .byzantine import Collusion, FaultyNode
-from .clients import FAULTY_OPERATIONS, Client, FaultyClient
 from .node import CoreFactory, PbftNode
 from .oracles import Oracles
-from .scenarios import FAULTY_CLIENT, SCENARIOS, Attack, PbftScenario
-from .service import entries_of
-from .twins import TwinsScenario, twin_of, twins_scenario
+from .scenarios import SCENARIOS, PbftScenario
+from .twins import twins_scenario
 
 MakeKeyring = Callable[[str, dict[str, bytes]], Keyring]
 ClientFactory = Callable[..., ClientCore]
@@ -73,16 +67,10 @@ def simulate(
     return _PbftSimulation(seed, scenario, make_core, make_client, make_keyring, scheme, judge).run()
 
 
-class _Unobserved:
-    """An observer that does nothing, for faulty members, which are neither traced nor checked."""
+class _PbftSimulation(AttackSimulation):
+    collusion = Collusion
+    behaviours = BEHAVIOURS
 
-    def crashed(self, node: str) -> None: ...
-    def restarted(self, node: str, after: Snapshot) -> None: ...
-    def stepped(self, node: str, cause: Input, before: Snapshot, effects: Effects, after: Snapshot) -> None: ...
-    def applied(self, node: str, effects: Effects, after: Snapshot) -> None: ...
-
-
-class _PbftSimulation(Simulation[Message]):
     def __init__(
         self,
         seed: int,
@@ -93,37 +81,17 @@ class _PbftSimulation(Simulation[Message]):
         scheme: Scheme,
         judge: bool,
     ) -> None:
-        self._twins = twins_scenario(seed, scenario.replica_ids, scenario.faulty)
-        has_twins = scenario.attack is Attack.TWINS
-        super().__init__(seed, scenario, make_header(scenario.config, (), ()), judge)
-        self._scenario = scenario
-        self._config = scenario.config
-        chosen = self.randomness.stream("faulty").sample(scenario.replica_ids, scenario.faulty)
-        self.faulty = self._twins.faulty if has_twins else tuple(sorted(chosen))
-        self.recorder.header = make_header(self._config, self.faulty, self._operations())
-        self._secrets = {name: name.encode() * 4 for name in (*self._config.replicas, *self._config.clients)}
+        self._scenario, self._config = scenario, scenario.config
+        self._make_core, self._make_client = make_core, make_client
         self._make_keyring, self._scheme = make_keyring, scheme
-        self._oracles = Oracles()
+        super().__init__(seed, scenario, judge)
+        self._twins = twins_scenario(seed, scenario.replica_ids, scenario.faulty)
+        self._oracles = Oracles(self.history)
         self._tracer = Tracer(self._config)
         self._signed: set[Request] = set()
-        self._in_safety_phase = True
-        self._rounds = RoundFaults(
-            self.randomness.stream("rounds"), {Prepare: 0.7, Commit: 0.9}, lambda vote: vote.view
-        )
-        self._correct: dict[str, PbftNode] = {}
-        self._copies: dict[str, list[PbftNode]] = {}
-        self._make_replicas(make_core)
-        self._make_clients(make_client)
-        self._faults = FaultInjector(
-            scenario, self.clock, list(self._correct.values()), self.network, self.randomness.stream("faults")
-        )
 
     def run(self) -> Run:
-        self._run_phases()
-        cores = [node.core for node in self._correct.values() if node.core is not None]
-        refusals: Counter[Refusal] = Counter()
-        for core in cores:
-            refusals.update({reason: count for reason, count in core.refusals.items() if count})
+        self.run_phases()
         return Run(
             self.seed,
             self._scenario,
@@ -131,157 +99,83 @@ class _PbftSimulation(Simulation[Message]):
             self.clock.now_ms,
             self.network.sent,
             self.faulty,
-            views=max(core.view for core in cores) + 1,
+            views=max(core.view for core in self.cores) + 1,
             decided=self._oracles.decided,
-            served=sum(len(client.served) for client in self._clients.values()),
-            refusals=refusals,
+            served=sum(len(client.served) for client in self.clients.values()),
+            refusals=self.refusals,
             findings=tuple(self.findings),
         )
 
-    # Callbacks from the nodes ----------------------------------------------------------------------------------------
+    # Members and messages --------------------------------------------------------------------------------------------
 
-    def stepped(self, node: str, cause: Input, before: Snapshot, effects: Effects, after: Snapshot) -> None:
-        core = self._correct[node].core
-        assert core is not None
+    def make_header(self, faulty: Sequence[str]) -> Header:
+        return make_header(self._config, faulty, self.operations())
+
+    def make_keys(self, member: str) -> Authentication:
+        return Authentication(self._make_keyring(member, self.secrets), self._scheme)
+
+    def make_node(self, address: str, keys: Any, observer: Any, **attack: Any) -> PbftNode:
+        kind, make_core = (FaultyNode, PbftCore) if attack else (PbftNode, self._make_core)
+        return kind(
+            address,
+            self._scenario,
+            keys,
+            make_core,
+            self.clock,
+            self.network,
+            observer,
+            self.randomness.stream,
+            **attack,
+        )
+
+    def make_client(self, client: str) -> ClientCore:
+        return self._make_client(client, self._config, self.make_keys(client))
+
+    def make_round_faults(self) -> RoundFaults | None:
+        if not self._scenario.has_round_faults:
+            return None
+        return RoundFaults(self.randomness.stream("rounds"), {Prepare: 0.7, Commit: 0.9}, lambda vote: vote.view)
+
+    def is_well_formed(self, message: Any) -> bool:
+        return fault_of(message, self._config) is None
+
+    def twins_pass(self, source: str, dest: str, message: Any) -> bool:
+        return self._twins.passes(source, dest, message)
+
+    # Tracing and checking --------------------------------------------------------------------------------------------
+
+    def check_step(self, node: str, cause: Input, before: Snapshot, effects: Effects, after: Snapshot) -> None:
         self.recorder.record(self._tracer.derive_events(node, cause, before, effects, after))
-        self.object(self._oracles.stepped(node, core, cause, before, effects, after))
-
-    def applied(self, node: str, effects: Effects, after: Snapshot) -> None:
-        """Do nothing: `stepped` has already checked the execution."""
-
-    def crashed(self, node: str) -> None:
-        raise AssertionError("correct replicas do not crash here")
+        self.object(self._oracles.stepped(node, self.correct[node].core, cause, before, effects, after))
+        if effects.restore is not None and self.quorum:
+            self.transfers.installed(node, len(effects.restore))
 
     def restarted(self, node: str, after: Snapshot) -> None:
-        raise AssertionError("correct replicas do not crash here")
+        self.recorder.record([self._tracer.restart_event(self.correct[node].core)])
+        self._oracles.restored(node, after)
 
-    # Creating members and delivering messages ------------------------------------------------------------------------
-
-    def _keys(self, member: str) -> Authentication:
-        return Authentication(self._make_keyring(member, self._secrets), self._scheme)
-
-    def _make_replicas(self, make_core: CoreFactory) -> None:
-        collusion = Collusion(self.faulty)
-        kinds = BEHAVIOURS[self._scenario.attack]
-        for replica in self._config.replicas:
-            keys = self._keys(replica)
-            stream = self.randomness.stream
-            if replica not in self.faulty:
-                node = PbftNode(replica, self._scenario, keys, make_core, self.clock, self.network, self, stream)
-                self._correct[replica] = node
-                self._copies[replica] = [node]
-                continue
-            self._copies[replica] = [
-                FaultyNode(
-                    *(address, self._scenario, keys, PbftCore, self.clock, self.network, _Unobserved(), stream),
-                    collusion=collusion,
-                    kinds=kinds,
-                    chance=stream(f"{address}/attack"),
-                )
-                for address in self._addresses(replica)
-            ]
-
-    def _addresses(self, replica: str) -> list[str]:
-        return [replica, twin_of(replica)] if self._scenario.attack is Attack.TWINS else [replica]
-
-    def _make_clients(self, make_client: ClientFactory) -> None:
-        scenario = self._scenario
-        self._clients: dict[str, Client] = {}
-        for client in scenario.client_ids:
-            core = make_client(client, self._config, self._keys(client))
-            stream = self.randomness.stream(client)
-            interval = scenario.command_interval_ms
-            self._clients[client] = Client(
-                core, self.clock, self.network, stream, scenario.tick_ms, interval, self._asked, self._accepted
-            )
-            self._ask(client, scenario.commands)
-        self.addresses.update(self._clients)
-        self._faulty_client: FaultyClient | None = None
-        if scenario.has_faulty_client:
-            stream = self.randomness.stream(FAULTY_CLIENT)
-            self._faulty_client = FaultyClient(
-                FAULTY_CLIENT, self._config, self._keys(FAULTY_CLIENT), self.clock, self.network, stream, self._asked
-            )
-            self.addresses[FAULTY_CLIENT] = self._faulty_client
-
-    def _ask(self, client: str, count: int) -> None:
-        first = self._clients[client].asked + 1
-        self._clients[client].add_commands(_command(client, number) for number in range(first, first + count))
-
-    def _operations(self) -> list[bytes]:
-        scenario = self._scenario
-        numbers = range(1, scenario.commands + scenario.last_commands + 1)
-        own = [_command(client, number) for client in scenario.client_ids for number in numbers]
-        return own + list(FAULTY_OPERATIONS if scenario.has_faulty_client else ())
-
-    def _asked(self, request: Request) -> None:
+    def signed(self, request: Request) -> None:
+        super().signed(request)
         if request not in self._signed:
             self._signed.add(request)
             self._oracles.asked(request)
             self.recorder.record([self._tracer.send_request(request.client, request)])
 
-    def _accepted(self, request: Request, result: bytes) -> None:
+    def accepted(self, request: Request, result: bytes) -> None:
         self.recorder.record([self._tracer.accept_reply(request.client, request, entries_of(result))])
-        self.object(self._oracles.accepted(request, result))
+        super().accepted(request, result)
 
-    # Running ---------------------------------------------------------------------------------------------------------
+    def state_in(self, message: Any) -> tuple[int, int] | None:
+        return (len(message.state.service),) * 2 if isinstance(message, StateBody) else None
 
-    def _deliver(self, envelope: Envelope[Message]) -> None:
-        copies = self._copies.get(envelope.dest)
-        if copies is None:
-            super()._deliver(envelope)
-            return
-        has_round_faults = self._scenario.has_round_faults and self._in_safety_phase
-        if has_round_faults and not self._rounds.passes(envelope.dest, envelope.payload):
-            return
-        for node in copies:
-            if self._twins_pass(self._twins, envelope, node):
-                node.receive(envelope)
+    def max_items(self, core: PbftCore) -> int:
+        """Allow for the rate limits: one per replica for statuses and for each batch in the window."""
+        return max(len(Refusal), len(self._config.replicas) * (self._config.window + 1))
 
-    def _twins_pass(self, twins: TwinsScenario, envelope: Envelope[Message], node: PbftNode) -> bool:
-        if self._scenario.attack is not Attack.TWINS or not self._in_safety_phase:
-            return True
-        return twins.passes(envelope.source, node.node_id, envelope.payload)
+    def goal(self) -> Callable[[PbftNode], bool]:
+        """Require the stable checkpoint. A replica that alone has asked for a new view catches up only that far."""
+        stable = max(self.correct[name].core.low for name in self.quorum)
+        return lambda node: node.core is not None and node.core.executed >= stable
 
-    def _run_phases(self) -> None:
-        for copies in self._copies.values():
-            for node in copies:
-                node.start()
-        self.clock.run_until(self._scenario.safety_phase_ms)
-        self._in_safety_phase = False
-        self._faults.stop()
-        self.network.conditions = LinkConditions()
-        for client in self._clients:
-            self._ask(client, self._scenario.last_commands)
-        if self._faulty_client is not None:
-            self._faulty_client.stop()
-        self.clock.run_until(self.clock.now_ms + self._scenario.liveness_phase_ms, self._has_converged)
-        self.object(self._progress())
-
-    def _has_converged(self) -> bool:
-        """Return True if all correct clients are served and all correct replicas have reached the stable checkpoint.
-
-        A replica that alone has asked for a new view stays inactive until others follow, and catches up only through
-        checkpoints.
-        """
-        if not all(client.is_done for client in self._clients.values()):
-            return False
-        cores = [node.core for node in self._correct.values() if node.core is not None]
-        stable = max(core.low for core in cores)
-        return all(core.executed >= stable for core in cores)
-
-    def _progress(self) -> Finding | None:
-        if self._has_converged():
-            return None
-        states = ", ".join(
-            f"{name} {'in' if core.is_active else 'before'} view {core.view}, {core.executed} executed"
-            for name, core in ((name, node.core) for name, node in self._correct.items())
-            if core is not None
-        )
-        waiting = [name for name, client in self._clients.items() if not client.is_done]
-        limit = self._scenario.liveness_phase_ms
-        return Finding("progress", f"not served within {limit} ms: {waiting or 'nobody'}; {states}")
-
-
-def _command(client: str, number: int) -> bytes:
-    return f"{client}.{number}".encode()
+    def describe(self, core: PbftCore) -> str:
+        return f"{'in' if core.is_active else 'before'} view {core.view}, {core.executed} executed"

@@ -2,11 +2,12 @@
 
 from __future__ import annotations
 
-from dataclasses import dataclass, replace
+from dataclasses import dataclass, field, replace
 from enum import Enum
 
 from ...pbft import Config
-from ..scenarios import LinkConditions, Range, Scenario, parameters_of, vary_faults
+from ..byzantine import AttackScenario, vary_attack
+from ..scenarios import LinkConditions, parameters_of
 
 
 class Attack(Enum):
@@ -26,38 +27,28 @@ class Attack(Enum):
     CLIENTS = "clients"
     MIXED = "mixed"
     WITHHOLDING = "withholding"
+    GARBLING = "garbling"
+    FLOODING = "flooding"
+    NAGGING = "nagging"
+    CENSORSHIP = "censorship"
 
 
 @dataclass(frozen=True, slots=True)
-class PbftScenario(Scenario):
-    """The parameters of a run in which `faulty` of the `replicas`, including the first primary, mount `attack`.
+class PbftScenario(AttackScenario):
+    """The parameters of a PBFT run; see `AttackScenario` and `comitia.impl.pbft.Config`.
 
-    Each of the `clients` correct clients submits `commands` commands in the safety phase, one at a time, and
-    `last_commands` more afterwards. Attack.CLIENTS and Attack.MIXED add a faulty client. For `has_round_faults` see
-    `comitia.impl.simulator.rounds`.
+    Attack.CLIENTS and Attack.MIXED add a faulty client. For `has_round_faults` see `comitia.impl.simulator.rounds`.
     """
 
     attack: Attack = Attack.NONE
-    replicas: int = 4
-    faulty: int = 0
-    clients: int = 2
-    commands: int = 3
-    last_commands: int = 1
-    command_interval_ms: Range = (5, 30)
     checkpoint_interval: int = 2
     window: int = 4
     request_timeout_ticks: int = 12
     status_ticks: int = 4
     client_timeout_ticks: int = 8
     has_round_faults: bool = False
-
-    @property
-    def replica_ids(self) -> tuple[str, ...]:
-        return tuple(f"r{number}" for number in range(1, self.replicas + 1))
-
-    @property
-    def client_ids(self) -> tuple[str, ...]:
-        return tuple(f"c{number}" for number in range(1, self.clients + 1))
+    max_batch: int = field(default=3, kw_only=True)
+    max_in_flight: int = field(default=3, kw_only=True)
 
     @property
     def has_faulty_client(self) -> bool:
@@ -66,21 +57,19 @@ class PbftScenario(Scenario):
     @property
     def config(self) -> Config:
         """The configuration that all members share. Its clients include the faulty one."""
-        faulty_clients = (FAULTY_CLIENT,) if self.has_faulty_client else ()
         return Config(
             self.replica_ids,
-            (*self.client_ids, *faulty_clients),
+            self.all_client_ids,
             checkpoint_interval=self.checkpoint_interval,
             window=self.window,
-            max_batch=3,
-            max_in_flight=3,
+            max_batch=self.max_batch,
+            max_in_flight=self.max_in_flight,
             request_timeout_ticks=self.request_timeout_ticks,
             status_ticks=self.status_ticks,
             client_timeout_ticks=self.client_timeout_ticks,
+            max_state_bytes=self.state_bytes + 100,
         )
 
-
-FAULTY_CLIENT = "c0"
 
 _UNDER_ATTACK = PbftScenario(
     name="attack",
@@ -108,6 +97,17 @@ SCENARIOS: dict[str, PbftScenario] = {"calm": CALM, **ATTACKS}
 
 
 def draw_scenario(seed: int) -> PbftScenario:
-    """Return a scenario whose attack and faults are drawn from `seed`."""
+    """Return a scenario whose attack, faults and configuration are drawn from `seed`."""
     random = parameters_of(seed)
-    return vary_faults(random.choice(list(ATTACKS.values())), random, can_crash=False)
+    interval = random.choice((1, 2, 2, 4))
+    return replace(
+        vary_attack(list(ATTACKS.values()), random),
+        checkpoint_interval=interval,
+        window=interval * random.choice((2, 2, 3)),
+        request_timeout_ticks=random.choice((4, 8, 12, 20)),
+        status_ticks=random.choice((3, 4, 8)),
+        client_timeout_ticks=random.choice((3, 8)),
+        has_round_faults=random.random() < 0.3,
+        max_batch=random.choice((1, 3)),
+        max_in_flight=random.choice((1, 3)),
+    )

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections import defaultdict
 from collections.abc import Iterable
 from dataclasses import dataclass, field, replace
-from typing import Any, ClassVar
+from typing import Any
 
 from ...encoding import Digest, digest_of
 from ...signing import Signature, make_votes
@@ -151,15 +151,6 @@ class Forgery(Equivocation):
             yield dest, arsenal.sign(Prevote(position.height, position.round + chance.randint(2, 99), None))
 
 
-class Mutation(agreement.Mutation):
-    """Changes one field in some of its messages, for some receivers."""
-
-    signed_parts: ClassVar = {Proposal: "propose"}
-
-    def any_digest(self) -> Digest:
-        return self.arsenal.random.choice(list(self.arsenal.collusion.values) or [digest_of(b"")])
-
-
 def make_proposal(arsenal: Arsenal, place: Place, value: bytes) -> Proposal:
     """Return a signed proposal of a new value, without a polka."""
     return Proposal(arsenal.sign(Propose(*place, digest_of(value), NEW)), value, None)
@@ -181,4 +172,37 @@ class EarlyTimeouts(Behaviour):
             yield self._victim, self.arsenal.sign(kind(position.height, position.round, None))
 
 
-BEHAVIOURS = behaviours(Withholding, Equivocation, Forgery, BadProofs, Mutation, EarlyTimeouts)
+class OldProofs(Behaviour):
+    """Makes polkas for different values at one height, then proposes an old one to replicas locked on a later one.
+
+    It prevotes for every proposal, so that polkas form, and never precommits, so that the height goes on. Its proposal
+    states either the real round of the polka or a later one.
+    """
+
+    def transform(self, dest: str, message: Any) -> Iterable[Unicast]:
+        arsenal = self.arsenal
+        if isinstance(message, Proposal) and message.propose.sender == arsenal.me:
+            return [(dest, self._old_proposal(message.propose.content) or message)]
+        return []
+
+    def spontaneous(self) -> Iterable[Unicast]:
+        arsenal, position = self.arsenal, self.arsenal.core().position
+        for prevote in list(arsenal.collusion.prevotes)[-3:]:
+            if prevote.digest is not None and prevote.place == (position.height, position.round):
+                yield arsenal.victims[prevote.round % len(arsenal.victims)], arsenal.sign(prevote)
+
+    def _old_proposal(self, content: Propose) -> Proposal | None:
+        """Return a proposal of the earliest polka that the faulty replicas can assemble, or None if there is none."""
+        arsenal, known = self.arsenal, self.arsenal.collusion
+        for prevote, others in known.prevotes.items():
+            if prevote.height == content.height and prevote.round < content.round and prevote.digest in known.values:
+                signatures = {**others, arsenal.me: arsenal.sign(prevote).proof.value}
+                if arsenal.config.is_quorum(signatures):
+                    stated = arsenal.random.choice((prevote.round, content.round - 1))
+                    propose = arsenal.sign(replace(content, digest=prevote.digest, proof_round=stated))
+                    polka = Certificate(prevote, make_votes(arsenal.config, signatures))
+                    return Proposal(propose, known.values[prevote.digest], polka)
+        return None
+
+
+BEHAVIOURS = behaviours(Withholding, Equivocation, Forgery, BadProofs, EarlyTimeouts, OldProofs)

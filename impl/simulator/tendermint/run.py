@@ -2,15 +2,15 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable
+from collections.abc import Sequence
 from typing import Any, ClassVar
 
 from ...signing import Signed
-from ...tendermint import Config, DurableState, Effects, Position, TendermintCore
-from ...tendermint.messages import Precommit, Prevote, Proposal
+from ...tendermint import DurableState, Effects, Position, TendermintCore
+from ...tendermint.messages import Certified, Precommit, Prevote, Proposal, fault_of
 from ...tendermint.tracing import derive_events, make_header, restart_event
 from ...trace import Event, Header
-from ..agreement import CLUSTER, AgreementSimulation, CoreFactory, Run
+from ..agreement import CLUSTER, INVALID, AgreementSimulation, CoreFactory, Run
 from .behaviours import BEHAVIOURS, Collusion
 from .oracles import Oracles
 from .scenarios import SCENARIOS, TendermintScenario
@@ -44,8 +44,16 @@ class _TendermintSimulation(AgreementSimulation):
     behaviours = BEHAVIOURS
     deaf_shares: ClassVar = {Prevote: 0.4, Precommit: 0.7}
 
-    def make_header(self, config: Config, faulty: Iterable[str], invalid: Iterable[bytes]) -> Header:
-        return make_header(config, faulty, invalid)
+    def make_header(self, faulty: Sequence[str]) -> Header:
+        return make_header(self.config, faulty, [INVALID])
+
+    def fault_of(self, message: Any) -> str | None:
+        return fault_of(message, self.config)
+
+    def values_in(self, message: Any) -> tuple[int, int] | None:
+        if not isinstance(message, Certified) or not isinstance(message.certificate.vote, Precommit):
+            return None
+        return len(message.value), self.config.max_decisions_sent * self.config.max_value_bytes
 
     def derive_events(self, node: str, before: Position, effects: Effects, after: Position) -> list[Event]:
         return derive_events(node, before, effects, after)
@@ -56,8 +64,11 @@ class _TendermintSimulation(AgreementSimulation):
     def has_given_up(self, before: Position, after: Position) -> bool:
         return after.round > before.round
 
-    def place_of(self, position: Position) -> str:
-        return f"{position.height}/{position.round}"
+    def undecided_rounds(self, core: TendermintCore) -> int:
+        return core.position.round
+
+    def describe(self, core: TendermintCore) -> str:
+        return f"at height {core.position.height}, round {core.position.round}"
 
     def round_of(self, message: Any) -> int | None:
         signed = message.propose if isinstance(message, Proposal) else message

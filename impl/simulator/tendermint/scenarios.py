@@ -2,7 +2,10 @@
 
 from __future__ import annotations
 
-from dataclasses import dataclass
+from collections.abc import Collection
+from dataclasses import dataclass, replace
+from random import Random
+from typing import Self
 
 from ...tendermint import Config
 from .. import agreement
@@ -11,14 +14,42 @@ from ..agreement import AgreementScenario, Attack, attacks_of, calm_scenario
 
 @dataclass(frozen=True, slots=True)
 class TendermintScenario(AgreementScenario):
-    """The parameters of a Tendermint run, including the voting weights of the replicas."""
+    """The parameters of a Tendermint run; see `AgreementScenario` and `comitia.impl.tendermint.Config`."""
 
     weights: tuple[int, ...] = ()
+    propose_ticks: int = 3
+    vote_ticks: int = 1
+    status_ticks: int = 8
+    max_decisions_sent: int = 8
 
     @property
     def config(self) -> Config:
         return Config(
-            self.names, self.weights, propose_ticks=3, vote_ticks=1, pause_ticks=self.pause_ticks, max_value_bytes=1000
+            self.replica_ids,
+            self.weights,
+            propose_ticks=self.propose_ticks,
+            vote_ticks=self.vote_ticks,
+            pause_ticks=self.pause_ticks,
+            status_ticks=self.status_ticks,
+            max_value_bytes=max(1000, self.value_bytes),
+            max_decisions_sent=self.max_decisions_sent,
+            checkpoints=self.checkpoints,
+        )
+
+    def must_progress(self, members: Collection[str]) -> bool:
+        return self.config.is_quorum(members)
+
+    def vary(self, random: Random) -> Self:
+        weights = tuple(random.choices((2, 3, 4), k=self.replicas))
+        # Any replicas may be the faulty ones, so the heaviest must hold less than a third.
+        is_tolerated = 3 * sum(sorted(weights, reverse=True)[: self.faulty]) < sum(weights)
+        return replace(
+            AgreementScenario.vary(self, random),
+            weights=weights if is_tolerated and random.random() < 0.6 else (),
+            propose_ticks=random.choice((2, 3, 6)),
+            vote_ticks=random.choice((1, 2)),
+            status_ticks=random.choice((4, 8, 16)),
+            max_decisions_sent=random.choice((1, 8)),
         )
 
 

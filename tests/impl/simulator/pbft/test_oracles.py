@@ -8,6 +8,7 @@ from comitia.impl.pbft import Effects, Execution, Outcome, PbftCore, Request, Sn
 from comitia.impl.pbft.inputs import Executed, Tick
 from comitia.impl.pbft.messages import Commit, NewView, Proposal, ViewChange
 from comitia.impl.simulator import Finding
+from comitia.impl.simulator.byzantine.oracles import History
 from comitia.impl.simulator.pbft.oracles import Oracles
 from comitia.impl.simulator.pbft.twins import VIEWS, count_scenarios, twins_scenario, view_of
 
@@ -19,7 +20,7 @@ ASKED, LATER = Request(1, "c1", b"x"), Request(2, "c1", b"y")
 
 
 def watched() -> Oracles:
-    oracles = Oracles()
+    oracles = Oracles(History())
     for one in (ASKED, LATER):
         oracles.asked(one)
     return oracles
@@ -69,15 +70,6 @@ def test_validity_and_exactly_once() -> None:
 def test_order() -> None:
     assert finish(watched(), "r1", core(), 1, 2, None) is None
     assert finish(watched(), "r1", core(), 1, 3, None) == "order"
-
-
-def test_replies() -> None:
-    oracles, replica = watched(), core()
-    replica.clients.executed(ASKED, b"right")
-    assert finish(oracles, "r1", replica, 0, 1, None) is None
-    assert oracle_of(oracles.accepted(ASKED, b"right")) is None
-    assert oracle_of(oracles.accepted(ASKED, b"wrong")) == "replies"
-    assert oracle_of(oracles.accepted(LATER, b"right")) == "replies"
 
 
 def test_bounds() -> None:

@@ -1,4 +1,4 @@
-"""Simulated clients: correct ones, and one that breaks every rule it can."""
+"""Simulated clients: correct ones, one that generates load, and one that breaks every rule it can."""
 
 from __future__ import annotations
 
@@ -7,12 +7,14 @@ from collections import deque
 from collections.abc import Callable, Iterable
 from dataclasses import replace
 
-from ...pbft import Authentication, ClientCore, Config, Message, Request, Send
+from ...pbft import ClientCore, Config, Message, Request, Send
+from ...signing import Authentication
 from ..clock import Clock
 from ..network import Envelope, Network
 from ..scenarios import Range
 
 FAULTY_OPERATIONS = (b"x", b"y")
+LOAD_OPERATION = b"load"
 
 
 class Client:
@@ -86,25 +88,26 @@ class Client:
                 self._network.send(Envelope(f"{client}-{self._sent}", client, dest, send.message))
 
 
-class FaultyClient:
-    """A client that reuses or lowers timestamps, skips replicas, signs wrongly and sends oversized requests."""
+class LoadClient:
+    """A client that sends a new request to all replicas at random intervals, whether or not it gets answers."""
 
     def __init__(
         self,
-        client_id: str,
         config: Config,
         authentication: Authentication,
         clock: Clock,
         network: Network[Message],
         random: random.Random,
+        interval_ms: Range,
         signed: Callable[[Request], None],
     ) -> None:
-        self._client_id = client_id
+        self._client_id = authentication.keyring.member
         self._config = config
         self._authentication = authentication
         self._clock = clock
         self._network = network
         self._random = random
+        self._interval_ms = interval_ms
         self._signed = signed
         self._timestamp = 0
         self._sent = 0
@@ -119,14 +122,30 @@ class FaultyClient:
         """Ignore the message."""
 
     def _later(self) -> None:
-        def attack() -> None:
+        def act() -> None:
             if not self._stopped:
-                self._attack()
+                self._request()
                 self._later()
 
-        self._clock.after(self._random.randint(10, 60), attack)
+        self._clock.after(self._random.randint(*self._interval_ms), act)
 
-    def _attack(self) -> None:
+    def _request(self) -> None:
+        self._timestamp += 1
+        request = Request(self._timestamp, self._client_id, LOAD_OPERATION)
+        self._signed(request)
+        self._post(request, *self._config.replicas)
+
+    def _post(self, request: Request, *dests: str) -> None:
+        message = self._authentication.sign(request)
+        for dest in dests:
+            self._sent += 1
+            self._network.send(Envelope(f"{self._client_id}-{self._sent}", self._client_id, dest, message))
+
+
+class FaultyClient(LoadClient):
+    """A client that reuses or lowers timestamps, skips replicas, signs wrongly and sends oversized requests."""
+
+    def _request(self) -> None:
         choice = self._random
         self._timestamp = max(1, self._timestamp + choice.choice((-2, 0, 1, 1, 1, 5)))
         for dest in choice.sample(self._config.replicas, choice.randint(1, len(self._config.replicas))):
@@ -137,6 +156,4 @@ class FaultyClient:
                 request = replace(request, operation=bytes(2 * self._config.max_operation_bytes))
             elif client == self._client_id:
                 self._signed(request)
-            self._sent += 1
-            message = self._authentication.sign(request)
-            self._network.send(Envelope(f"{self._client_id}-{self._sent}", self._client_id, dest, message))
+            self._post(request, dest)

@@ -1,0 +1,300 @@
+"""The behaviours of faulty replicas that apply to every protocol.
+
+A faulty replica runs the correct core with its own keys. Its `Behaviour` then changes, for each receiver separately,
+what the core is about to send, and may send more. Faulty replicas share what they have seen, but none of them can sign
+for a correct member.
+"""
+
+from __future__ import annotations
+
+import random
+from collections import deque
+from collections.abc import Callable, Iterable, Sequence
+from dataclasses import dataclass, field
+from typing import Any
+
+from ...encoding import DIGEST_BYTES
+from ...pbft.messages import Request
+from ...signing import Authentication, Signed
+from ..node import Node
+from .mutations import kind_of, malformed_value, parts_at, parts_of, pick_part, with_part, wrong_value
+
+Unicast = tuple[str, Any]
+
+MEMORY = 120
+"""The number of recent messages that the faulty replicas remember."""
+
+
+@dataclass
+class Collusion:
+    """The knowledge that all faulty replicas of a run share. `members` are their names."""
+
+    members: tuple[str, ...] = ()
+    seen: deque[Any] = field(default_factory=lambda: deque(maxlen=MEMORY))
+    # The first message of each kind and signer, and the latest message of each kind. Rare kinds soon leave `seen`.
+    first: dict[tuple[type, str | None], Any] = field(default_factory=dict)
+    latest: dict[type, Any] = field(default_factory=dict)
+
+    def learn(self, message: Any) -> None:
+        """Record the parts of a message that later attacks can use."""
+        self.seen.append(message)
+        kind = kind_of(message)
+        self.first.setdefault((kind, getattr(message, "sender", None)), message)
+        self.latest[kind] = message
+
+
+@dataclass
+class Arsenal:
+    """The resources of a behaviour: the replica's keys and core, the shared knowledge, and a source of randomness.
+
+    The classes of `config`, `collusion` and the core depend on the protocol.
+    """
+
+    authentication: Authentication
+    config: Any
+    collusion: Any
+    random: random.Random
+    core: Callable[[], Any]
+    post_later: Callable[[int, str, Any], None]
+
+    @property
+    def me(self) -> str:
+        return self.authentication.keyring.member
+
+    @property
+    def victims(self) -> list[str]:
+        """The correct replicas."""
+        return [replica for replica in self.config.replicas if replica not in self.collusion.members]
+
+    def sign(self, content: Any) -> Any:
+        return self.authentication.sign(content)
+
+    def seal(self, content: Any, dest: str) -> Any:
+        return self.authentication.seal(content, (dest,))
+
+    def change(self, message: Any, path: tuple[str | int, ...], part: Any, dest: str) -> Any:
+        """Return `message` with `part` at `path`, and with valid proofs wherever this replica is the signer."""
+        return with_part(
+            message, path, part, lambda one: self.seal(one.content, dest) if one.sender == self.me else one
+        )
+
+    def adopt(self, message: Any, dest: str) -> Any:
+        """Return `message` as if this replica had signed it. An unsigned message is returned as it is."""
+        return self.seal(message.content, dest) if isinstance(message, Signed) else message
+
+
+class Behaviour:
+    """Follows the protocol. Subclasses deviate from it."""
+
+    def __init__(self, arsenal: Arsenal) -> None:
+        self.arsenal = arsenal
+
+    def accepts(self, message: Any) -> bool:
+        """Return True if the replica's core gets this received message."""
+        return True
+
+    def transform(self, dest: str, message: Any) -> Iterable[Unicast]:
+        """Return what to send in place of `message` to `dest`."""
+        return [(dest, message)]
+
+    def spontaneous(self) -> Iterable[Unicast]:
+        """Return what to send at a tick, in addition to the core's messages."""
+        return []
+
+
+class Halting(Behaviour):
+    """Neither receives nor sends anything, like a crashed replica."""
+
+    def accepts(self, message: Any) -> bool:
+        return False
+
+    def transform(self, dest: str, message: Any) -> Iterable[Unicast]:
+        return []
+
+
+class Silence(Behaviour):
+    """Sends nothing to some or all of the correct replicas."""
+
+    def __init__(self, arsenal: Arsenal) -> None:
+        super().__init__(arsenal)
+        victims = arsenal.victims
+        self._ignored = set(arsenal.random.sample(victims, arsenal.random.randint(1, len(victims))))
+
+    def transform(self, dest: str, message: Any) -> Iterable[Unicast]:
+        return [] if dest in self._ignored else [(dest, message)]
+
+
+class Delay(Behaviour):
+    """Sends each message after a random delay."""
+
+    def transform(self, dest: str, message: Any) -> Iterable[Unicast]:
+        self.arsenal.post_later(self.arsenal.random.randint(5, 200), dest, message)
+        return []
+
+
+class Replay(Behaviour):
+    """Resends recent messages of any member to random replicas, in several copies."""
+
+    def spontaneous(self) -> Iterable[Unicast]:
+        chance, seen = self.arsenal.random, self.arsenal.collusion.seen
+        for _ in range(min(3, len(seen))):
+            message, dest = chance.choice(seen), chance.choice(self.arsenal.victims)
+            yield from [(dest, message)] * chance.randint(1, 3)
+
+
+class Nagging(Halting):
+    """Sends nothing but one correct replica's earliest message of each kind, to all, at every tick.
+
+    If answers are rate-limited by signer, these replays use up the answers that the signer needs.
+    """
+
+    def __init__(self, arsenal: Arsenal) -> None:
+        super().__init__(arsenal)
+        self._signer = arsenal.random.choice(arsenal.victims)
+
+    def spontaneous(self) -> Iterable[Unicast]:
+        old = [message for (_, signer), message in self.arsenal.collusion.first.items() if signer == self._signer]
+        return [(dest, message) for message in old for dest in self.arsenal.victims if dest != self._signer]
+
+
+class Censorship(Behaviour):
+    """Follows the protocol, but ignores the requests of the first client."""
+
+    def accepts(self, message: Any) -> bool:
+        return kind_of(message) is not Request or message.sender != "c1"
+
+
+class Mutation(Behaviour):
+    """Sends well-formed, correctly signed messages with one wrong field: its own, and copies of those it has seen."""
+
+    def __init__(self, arsenal: Arsenal) -> None:
+        super().__init__(arsenal)
+        self._share = arsenal.random.choice((0.1, 0.3, 0.8))
+
+    def transform(self, dest: str, message: Any) -> Iterable[Unicast]:
+        is_changed = self.arsenal.random.random() < self._share
+        return [(dest, self._mutate(message, dest) if is_changed else message)]
+
+    def spontaneous(self) -> Iterable[Unicast]:
+        arsenal, chance = self.arsenal, self.arsenal.random
+        latest = list(arsenal.collusion.latest.values())
+        for message in chance.sample(latest, min(2, len(latest))):
+            dest = chance.choice(arsenal.victims)
+            is_adopted = kind_of(message) is not Request and chance.random() < 0.7
+            yield dest, self._mutate(arsenal.adopt(message, dest) if is_adopted else message, dest)
+
+    def _mutate(self, message: Any, dest: str) -> Any:
+        path, part = pick_part(self.arsenal.random, message)
+        wrong = wrong_value(self.arsenal.random, part, parts_at(self.arsenal.collusion.seen, message, path))
+        return self.arsenal.change(message, path, wrong, dest)
+
+
+class Garbling(Mutation):
+    """Like `Mutation`, but the wrong field has the wrong type, is out of range or is far too large."""
+
+    def _mutate(self, message: Any, dest: str) -> Any:
+        path, part = pick_part(self.arsenal.random, message)
+        return self.arsenal.change(message, path, malformed_value(self.arsenal.random, part), dest)
+
+
+class Flooding(Behaviour):
+    """Sends one replica a stream of signed messages that differ in one number or digest, to make its memory grow."""
+
+    BURST = 100
+    """The number of messages that vary the same field."""
+
+    def __init__(self, arsenal: Arsenal) -> None:
+        super().__init__(arsenal)
+        self._dest = arsenal.random.choice(arsenal.victims)
+
+    def spontaneous(self) -> Iterable[Unicast]:
+        arsenal, chance = self.arsenal, self.arsenal.random
+        latest = [message for kind, message in arsenal.collusion.latest.items() if kind is not Request]
+        if not latest or chance.random() > 0.07:
+            return
+        message = arsenal.adopt(chance.choice(latest), self._dest)
+        keys = [(path, part) for path, part in parts_of(message) if "content" in path[-2:] and _is_key(part)]
+        if keys:
+            path, part = chance.choice(keys)
+            start = chance.choice((1, chance.randrange(1 << 20)))
+            for number in range(start, start + self.BURST):
+                fresh = part + number if type(part) is int else chance.randbytes(DIGEST_BYTES)
+                yield self._dest, arsenal.change(message, path, fresh, self._dest)
+
+
+def _is_key(part: Any) -> bool:
+    """Return True for a number or digest, which a receiver might use as the key of a table."""
+    return type(part) is int or (type(part) is bytes and len(part) == DIGEST_BYTES)
+
+
+class Attacker:
+    """Controls one faulty replica. It picks a behaviour from `kinds` at random intervals."""
+
+    def __init__(self, arsenal: Arsenal, kinds: Sequence[type[Behaviour]]) -> None:
+        self._arsenal = arsenal
+        self._kinds = kinds
+        self._ticks_left = 0
+        self._behaviour = Behaviour(arsenal)
+
+    def settle_on(self, kind: type[Behaviour]) -> None:
+        """Keep one behaviour, with the same targets, from now on."""
+        self._kinds = ()
+        self._behaviour = kind(self._arsenal)
+
+    def accepts(self, message: Any) -> bool:
+        """Return True if the replica's core gets this received message."""
+        return self._behaviour.accepts(message)
+
+    def received(self, message: Any) -> None:
+        """Record a well-formed message that the replica has received."""
+        self._arsenal.collusion.learn(message)
+
+    def ticked(self) -> Iterable[Unicast]:
+        """Advance time by one tick, and return the additional messages to send."""
+        self._ticks_left -= 1
+        if self._ticks_left < 0 and self._kinds:
+            self._ticks_left = self._arsenal.random.randint(8, 40)
+            self._behaviour = self._arsenal.random.choice(self._kinds)(self._arsenal)
+        return self._behaviour.spontaneous()
+
+    def transformed(self, messages: Iterable[Unicast]) -> Iterable[Unicast]:
+        """Return what to send in place of the core's messages."""
+        for dest, message in messages:
+            self._arsenal.collusion.learn(message)
+            yield from self._behaviour.transform(dest, message)
+
+
+class Tampering(Node[Any, Any, Any, Any, Any, Any]):
+    """A mixin that makes a node faulty: an `Attacker` controls its messages. It must be the first base class.
+
+    The node provides `authentication` and its protocol's `config`. `receipts` is the class of the inputs that carry a
+    message.
+    """
+
+    authentication: Authentication
+    config: Any
+    receipts: type[Any]
+
+    def __init__(
+        self, *args: Any, collusion: Collusion, kinds: Sequence[type[Behaviour]], chance: random.Random
+    ) -> None:
+        super().__init__(*args)
+        self.crash_before_sending_share = 0.0
+        arsenal = Arsenal(self.authentication, self.config, collusion, chance, lambda: self.core, self.post_later)
+        self.attacker = Attacker(arsenal, kinds)
+
+    def receive(self, envelope: Any) -> None:
+        if self.attacker.accepts(envelope.payload):
+            super().receive(envelope)
+
+    def give(self, core: Any, cause: Any) -> Any:
+        if isinstance(cause, self.receipts):
+            self.attacker.received(cause.message)
+        effects = super().give(core, cause)  # pyright: ignore[reportAbstractUsage]
+        if cause == self.tick():  # pyright: ignore[reportAbstractUsage]
+            for dest, message in self.attacker.ticked():
+                self.post(dest, message)
+        return effects
+
+    def outgoing(self, effects: Any) -> Iterable[Unicast]:
+        return self.attacker.transformed(super().outgoing(effects))  # pyright: ignore[reportAbstractUsage]

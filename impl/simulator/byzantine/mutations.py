@@ -1,0 +1,106 @@
+"""Changes one field of a message, at any depth, as the ByzzFuzz fuzzer does (Winter et al., OOPSLA 2023).
+
+The functions walk the dataclasses of a message and know no protocol. The result is signed again wherever the faulty
+replica is the signer, so the receiver can reject it only by its content.
+"""
+
+from __future__ import annotations
+
+import random
+from collections.abc import Callable, Iterable, Iterator
+from dataclasses import fields, is_dataclass, replace
+from functools import cache
+from typing import Any, TypeAlias
+
+from ...signing import MAX_NUMBER, Signed
+
+Path: TypeAlias = tuple[str | int, ...]
+"""The field names and tuple indexes that lead from a message to one of its parts."""
+Reseal: TypeAlias = Callable[[Signed[Any]], Signed[Any]]
+
+_OVERSIZED_BYTES = 1 << 17
+_OVERSIZED_COPIES = 100
+
+
+@cache
+def _field_names(kind: type) -> tuple[str, ...]:
+    return tuple(field.name for field in fields(kind)) if is_dataclass(kind) else ()
+
+
+def _children(value: Any) -> Iterable[tuple[str | int, Any]]:
+    if type(value) is tuple:
+        return enumerate(value)
+    return ((name, getattr(value, name)) for name in _field_names(type(value)))
+
+
+def kind_of(message: Any) -> type:
+    """Return the class of a message, or of its content if it is `Signed`."""
+    return type(message.content) if isinstance(message, Signed) else type(message)
+
+
+def parts_of(value: Any, path: Path = ()) -> Iterator[tuple[Path, Any]]:
+    """Yield every part of `value` with its path."""
+    for step, child in _children(value):
+        yield (*path, step), child
+        yield from parts_of(child, (*path, step))
+
+
+def pick_part(chance: random.Random, message: Any) -> tuple[Path, Any]:
+    """Return a random part and its path. A random walk favours shallow parts, so long certificates do not dominate."""
+    path: Path = ()
+    part = message
+    while children := list(_children(part)):
+        if isinstance(part, Signed) and chance.random() < 0.8:
+            children = [("content", part.content)]
+        step, part = chance.choice(children)
+        path = (*path, step)
+        if chance.random() < (0.4 if type(part) is tuple else 0.1):
+            break
+    return path, part
+
+
+def parts_at(messages: Iterable[Any], like: Any, path: Path) -> Iterator[Any]:
+    """Yield the part at `path` of each message that has one and is of the same kind as `like`."""
+    for part in messages:
+        if kind_of(part) is kind_of(like):
+            for step in path:
+                part = dict(_children(part)).get(step, ...)
+            if part is not ...:
+                yield part
+
+
+def with_part(value: Any, path: Path, part: Any, reseal: Reseal) -> Any:
+    """Return `value` with `part` at `path`. Each `Signed` whose content has changed passes through `reseal`."""
+    if not path:
+        return part
+    step, rest = path[0], path[1:]
+    if isinstance(step, int):
+        return (*value[:step], with_part(value[step], rest, part, reseal), *value[step + 1 :])
+    changed = replace(value, **{step: with_part(getattr(value, step), rest, part, reseal)})
+    return reseal(changed) if isinstance(changed, Signed) and step == "content" else changed
+
+
+def wrong_value(chance: random.Random, part: Any, alternatives: Iterable[Any]) -> Any:
+    """Return a plausible replacement for `part`: a nearby value, or one of the `alternatives` from other messages."""
+    kind = type(part)
+    if kind is bool:
+        return not part
+    if kind is int and chance.random() < 0.8:
+        return part + chance.choice((-1, -1, 1, 1, -2, 2, 9))
+    if kind is tuple and part and chance.random() < 0.7:
+        return chance.choice((part[:-1], part[1:], part[::-1], (*part, part[0]), (*part[:-1], part[0])))
+    others = [other for other in alternatives if other != part]
+    if others:
+        return chance.choice(others)
+    if kind is bytes:
+        return chance.randbytes(len(part) or 1)
+    return part
+
+
+def malformed_value(chance: random.Random, part: Any) -> Any:
+    """Return a replacement for `part` that has the wrong type, is out of range or is far too large."""
+    if type(part) is bytes and chance.random() < 0.5:
+        return bytes(_OVERSIZED_BYTES)
+    if type(part) is tuple and chance.random() < 0.7:
+        return part[:1] * _OVERSIZED_COPIES
+    return chance.choice((None, -2, MAX_NUMBER + 1, b"", "nobody", (), (None,)))

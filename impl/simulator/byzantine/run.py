@@ -1,0 +1,303 @@
+"""Simulates one run under attack: a safety phase with crashes and network faults, then a liveness phase.
+
+The liveness phase heals all correct replicas or, with lasting faults, only a quorum. The faulty members attack in both
+phases. Only correct members are traced and checked.
+"""
+
+from __future__ import annotations
+
+from abc import ABC, abstractmethod
+from collections import Counter
+from collections.abc import Callable, Mapping, Sequence
+from typing import Any, ClassVar
+
+from ...pbft import ClientCore, Config, Request
+from ...signing import Authentication
+from ...trace import Header
+from ..faults import FaultInjector
+from ..network import Envelope
+from ..resources import check_memory
+from ..rounds import RoundFaults
+from ..simulation import Simulation
+from ..twins import sides_of, twin_of
+from ..violations import Finding
+from .behaviours import Behaviour, Collusion, Halting
+from .clients import FAULTY_OPERATIONS, LOAD_OPERATION, Client, FaultyClient, LoadClient
+from .oracles import History, Transfers
+from .scenarios import FAULTY_CLIENT, LOAD_CLIENT, AttackScenario
+
+_MESSAGES_PER_MEMORY_CHECK = 32
+"""A replica's memory is checked after this many messages from faulty replicas, and at the end of each phase."""
+
+
+class _Unobserved:
+    """An observer that does nothing, for faulty replicas."""
+
+    def crashed(self, node: str) -> None: ...
+    def restarted(self, node: str, after: Any) -> None: ...
+    def stepped(self, node: str, cause: Any, before: Any, effects: Any, after: Any) -> None: ...
+    def applied(self, node: str, effects: Any, after: Any) -> None: ...
+
+
+class AttackSimulation(ABC, Simulation[Any]):
+    """One simulated run. A subclass supplies the protocol through the class attributes and abstract methods.
+
+    `correct` has the nodes of the correct replicas. `quorum` names those that must make progress, and is empty during
+    the safety phase.
+    """
+
+    collusion: ClassVar[type[Collusion]]
+    behaviours: ClassVar[Mapping[Any, Sequence[type[Behaviour]]]]
+    """The behaviours of each attack. A faulty replica picks one of them at random intervals."""
+
+    def __init__(self, seed: int, scenario: AttackScenario, judge: bool) -> None:
+        self.scenario = scenario
+        super().__init__(seed, scenario, self.make_header(()), judge)
+        self.sides = sides_of(seed, scenario.replica_ids, scenario.faulty)
+        chosen = self.randomness.stream("faulty").sample(scenario.replica_ids, scenario.faulty)
+        self.faulty = self.sides.faulty if scenario.has_twins else tuple(sorted(chosen))
+        self.recorder.header = self.make_header(self.faulty)
+        self.secrets = {name: name.encode() * 4 for name in (*scenario.replica_ids, *scenario.all_client_ids)}
+        self.correct: dict[str, Any] = {}
+        self.quorum: tuple[str, ...] = ()
+        self.clients: dict[str, Client] = {}
+        self.history = History()
+        self.transfers = Transfers()
+        self._collusion = self.collusion(self.faulty)
+        self._kinds = [
+            kind for attack in (scenario.attack, *scenario.other_attacks) for kind in self.behaviours[attack]
+        ]
+        self._copies: dict[str, list[Any]] = {}
+        self._from_faulty: Counter[str] = Counter()
+        self._round_faults = self.make_round_faults()
+        self._make_replicas()
+        self._make_clients()
+        self._faults = FaultInjector(
+            scenario, self.clock, list(self.correct.values()), self.network, self.randomness.stream("faults")
+        )
+
+    # Methods that each protocol implements ---------------------------------------------------------------------------
+
+    @abstractmethod
+    def make_header(self, faulty: Sequence[str]) -> Header:
+        """Return the header of the trace."""
+
+    @abstractmethod
+    def make_keys(self, member: str) -> Authentication:
+        """Return the keys of a replica or client, made from `secrets`."""
+
+    @abstractmethod
+    def make_node(self, address: str, keys: Authentication, observer: Any, **attack: Any) -> Any:
+        """Return a correct node or, if `attack` has the keyword arguments of `Tampering`, a faulty one."""
+
+    @abstractmethod
+    def make_client(self, client: str) -> ClientCore:
+        """Return the core of a correct client."""
+
+    @abstractmethod
+    def make_round_faults(self) -> RoundFaults | None:
+        """Return the faults by round for the safety phase, if the scenario has any."""
+
+    @abstractmethod
+    def is_well_formed(self, message: Any) -> bool:
+        """Return True if the message has a valid shape and size."""
+
+    @abstractmethod
+    def twins_pass(self, source: str, dest: str, message: Any) -> bool:
+        """Return True if, in a run with twins, the message gets from the copy at `source` to the copy at `dest`."""
+
+    @abstractmethod
+    def check_step(self, node: str, cause: Any, before: Any, effects: Any, after: Any) -> None:
+        """Trace and check a step of a correct replica."""
+
+    @abstractmethod
+    def restarted(self, node: str, after: Any) -> None:
+        """Trace the restart of a correct replica."""
+
+    @abstractmethod
+    def state_in(self, message: Any) -> tuple[int, int] | None:
+        """Return the bytes of transferred state in a message and in the whole transfer, or None if it has none."""
+
+    @abstractmethod
+    def max_items(self, core: Any) -> int:
+        """Return the most items that any collection in the core may have."""
+
+    @abstractmethod
+    def goal(self) -> Callable[[Any], bool]:
+        """Return the test that a node of the quorum has caught up. It is called when all clients have been served."""
+
+    @abstractmethod
+    def describe(self, core: Any) -> str:
+        """Describe a replica's position for an error message."""
+
+    def signed(self, request: Request) -> None:
+        """Record that a client has signed `request`, possibly not for the first time."""
+        self.history.invoked(request)
+
+    def accepted(self, request: Request, result: bytes) -> None:
+        """Check the result that a correct client has accepted."""
+        self.object(self.history.accepted(request, result))
+
+    # Running ---------------------------------------------------------------------------------------------------------
+
+    def run_phases(self) -> None:
+        """Run both phases. The liveness phase ends as soon as clients are served and the quorum has caught up."""
+        for copies in self._copies.values():
+            for node in copies:
+                node.start()
+        self.clock.run_until(self.scenario.safety_phase_ms)
+        self._check_memory(*self.correct)
+        self.begin_liveness_phase()
+        end_ms = self.clock.now_ms + self.scenario.liveness_phase_ms
+        is_done = self._wait(end_ms, lambda: all(client.is_done for client in self.clients.values()))
+        if is_done:
+            has_caught_up, nodes = self.goal(), [self.correct[name] for name in self.quorum]
+            is_done = self._wait(end_ms, lambda: all(map(has_caught_up, nodes)))
+        self._check_memory(*self.correct)
+        self.object(None if is_done else self._stuck())
+
+    def begin_liveness_phase(self) -> None:
+        """Heal the quorum and submit the last commands. With lasting faults, most attackers keep one behaviour."""
+        for node in self.correct.values():
+            if self.scenario.has_power_cut and node.core is not None:
+                node.crash()
+        self.quorum = self._faults.end_chaos(self.scenario.must_progress)
+        for client in self.clients:
+            self._submit(client, self.scenario.last_commands)
+        if not self.scenario.has_lasting_faults:
+            if self._faulty_client is not None:
+                self._faulty_client.stop()
+            return
+        chance = self.randomness.stream("lasting")
+        for node in (node for replica in self.faulty for node in self._copies[replica]):
+            draw = chance.random()
+            if draw < 0.3:
+                node.attacker.settle_on(Halting)
+            elif draw < 0.85 and self._kinds:
+                node.attacker.settle_on(chance.choice(self._kinds))
+
+    @property
+    def cores(self) -> list[Any]:
+        """The cores of the correct replicas that are up."""
+        return [node.core for node in self.correct.values() if node.core is not None]
+
+    @property
+    def refusals(self) -> Counter[Any]:
+        """The inputs that the correct replicas have refused since they last started, by reason."""
+        return sum((Counter(core.refusals) for core in self.cores), Counter())
+
+    def _wait(self, end_ms: int, holds: Callable[[], bool]) -> bool:
+        if not holds():
+            self.clock.run_until(end_ms, holds)
+        return holds()
+
+    def _stuck(self) -> Finding:
+        places = ", ".join(f"{name} {self.describe(self.correct[name].core)}" for name in self.quorum)
+        waiting = [name for name, client in self.clients.items() if not client.is_done]
+        problem = "not served" if waiting else "not caught up"
+        limit = self.scenario.liveness_phase_ms
+        return Finding("progress", f"{problem} within {limit} ms: {', '.join(waiting) or 'the quorum'}; {places}")
+
+    def _check_memory(self, *names: str) -> None:
+        for name in names:
+            core = self.correct[name].core
+            if core is not None:
+                self.object(check_memory(name, core, self.max_items(core)))
+
+    # Callbacks from the correct nodes --------------------------------------------------------------------------------
+
+    def stepped(self, node: str, cause: Any, before: Any, effects: Any, after: Any) -> None:
+        self.check_step(node, cause, before, effects, after)
+        for send in effects.send:
+            if self.scenario.is_overheard and self.faulty:
+                self._collusion.learn(send.message)
+            if node in self.quorum and (sizes := self.state_in(send.message)) is not None:
+                for dest in send.dests:
+                    self.object(self.transfers.sent(node, dest, *sizes) if dest in self.quorum else None)
+
+    def applied(self, node: str, effects: Any, after: Any) -> None:
+        """Do nothing: `stepped` has already checked what is applied."""
+
+    def crashed(self, node: str) -> None:
+        self._faults.restart_later(self.correct[node])
+
+    # Creating members and delivering messages ------------------------------------------------------------------------
+
+    def _make_replicas(self) -> None:
+        for replica in self.scenario.replica_ids:
+            keys = self.make_keys(replica)
+            if replica not in self.faulty:
+                self.correct[replica] = self.make_node(replica, keys, self)
+                self._copies[replica] = [self.correct[replica]]
+                continue
+            attack = {"collusion": self._collusion, "kinds": self._kinds}
+            self._copies[replica] = [
+                self.make_node(
+                    address, keys, _Unobserved(), chance=self.randomness.stream(f"{address}/attack"), **attack
+                )
+                for address in ([replica, twin_of(replica)] if self.scenario.has_twins else [replica])
+            ]
+
+    def _make_clients(self) -> None:
+        scenario, stream = self.scenario, self.randomness.stream
+        for name in scenario.client_ids:
+            self.addresses[name] = self.clients[name] = Client(
+                *(self.make_client(name), self.clock, self.network, stream(name)),
+                *(scenario.tick_ms, scenario.command_interval_ms, self.signed, self.accepted),
+            )
+            self._submit(name, scenario.commands)
+        self._faulty_client = self._start_sender(FaultyClient, FAULTY_CLIENT, (10, 60))
+        self._start_sender(LoadClient, LOAD_CLIENT, scenario.load_interval_ms)
+
+    def _start_sender(self, kind: type[LoadClient], name: str, interval_ms: Any) -> LoadClient | None:
+        """Start a client that waits for no answers, if the scenario has it."""
+        if name not in self.scenario.all_client_ids:
+            return None
+        config: Config = self.make_client(name).config
+        self.addresses[name] = client = kind(
+            config,
+            self.make_keys(name),
+            self.clock,
+            self.network,
+            self.randomness.stream(name),
+            interval_ms,
+            self.signed,
+        )
+        return client
+
+    def _submit(self, client: str, count: int) -> None:
+        first = self.clients[client].asked + 1
+        self.clients[client].add_commands(_command(client, number) for number in range(first, first + count))
+
+    def operations(self) -> list[bytes]:
+        """Return every operation that a client of this run may sign."""
+        scenario = self.scenario
+        numbers = range(1, scenario.commands + scenario.last_commands + 1)
+        own = [_command(client, number) for client in scenario.client_ids for number in numbers]
+        load = [LOAD_OPERATION] if scenario.load_interval_ms else []
+        return own + list(FAULTY_OPERATIONS if scenario.has_faulty_client else ()) + load
+
+    def _deliver(self, envelope: Envelope[Any]) -> None:
+        source, dest, message = envelope.source, envelope.dest, envelope.payload
+        if dest not in self._copies:
+            super()._deliver(envelope)
+            return
+        is_from_faulty = source not in self.correct and source not in self.addresses
+        if is_from_faulty and dest in self.correct:
+            self._from_faulty[dest] += 1
+            if self._from_faulty[dest] % _MESSAGES_PER_MEMORY_CHECK == 0:
+                self._check_memory(dest)
+        if is_from_faulty and not self.is_well_formed(message):
+            # The filters below and the attackers rely on the shape of a message. Only correct cores must cope without.
+            if dest in self.correct:
+                self.correct[dest].receive(envelope)
+            return
+        if not self.quorum and self._round_faults is not None and not self._round_faults.passes(dest, message):
+            return
+        for node in self._copies[dest]:
+            if self.quorum or not self.scenario.has_twins or self.twins_pass(source, node.node_id, message):
+                node.receive(envelope)
+
+
+def _command(client: str, number: int) -> bytes:
+    return f"{client}.{number}".encode()
