@@ -247,7 +247,7 @@ class CheckpointingReplica(Replica[Position, Message, Decided]):
             self._holds.pop(peer, None)
         elif height < self.pruned:
             hold = self._hold(peer, hold.snapshot if hold and hold.snapshot.height > height else stable, height)
-            self._post(self.authentication.sign(hold.snapshot.offer), peer)
+            self._post(self.authentication.sign(replace(hold.snapshot.offer, receiver=peer)), peer)
             return None
         elif hold is not None:
             self._hold(peer, hold.snapshot, height)
@@ -278,6 +278,8 @@ class CheckpointingReplica(Replica[Position, Message, Decided]):
 
     def _on_offer(self, message: Signed[object], offer: Offer) -> Refusal | None:
         """Store an offer. The first one starts a short wait, so that the fastest replica is not always the server."""
+        if offer.receiver != self.replica_id:
+            return Refusal.NOT_WANTED
         if offer.checkpoint.height <= self._known_height:
             return Refusal.STALE
         if self._download is not None and self._download.offers.get(message.sender) == offer:

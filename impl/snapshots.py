@@ -11,7 +11,7 @@ from dataclasses import dataclass
 from typing import Any, TypeAlias
 
 from .encoding import DIGEST_BYTES, Digest
-from .signing import Cluster, Signed, Votes, is_digest, is_number, is_signed, is_votes
+from .signing import Cluster, Signed, Votes, is_digest, is_name, is_number, is_signed, is_votes
 
 END = bytes(DIGEST_BYTES)
 """The digest that follows the last part."""
@@ -57,11 +57,13 @@ class Offer:
     """A stable checkpoint, sent to a replica that has asked for pruned decisions.
 
     `votes` must include the signature of a correct replica. `anchor` is the protocol's own data for resuming there.
+    `receiver` keeps a faulty replica from collecting offers and replaying them, once outdated, to a lagging replica.
     """
 
     checkpoint: Checkpoint
     votes: Votes
     anchor: Any
+    receiver: str = ""
 
 
 @dataclass(frozen=True, slots=True)
@@ -126,8 +128,8 @@ def is_well_formed(message: CheckpointMessage, config: Cluster) -> bool:
             return type(data) is bytes and is_digest(rest)
         case Signed(_, PartRequest(height, index)):
             return is_signed(message) and is_number(height, 1) and is_number(index, 0)
-        case Signed(_, Offer(checkpoint, votes)):
-            return is_signed(message) and _is_checkpoint(checkpoint) and is_votes(votes, config)
+        case Signed(_, Offer(checkpoint, votes, _, receiver)):
+            return is_signed(message) and is_name(receiver) and _is_checkpoint(checkpoint) and is_votes(votes, config)
         case _:
             return is_signed(message) and _is_checkpoint(message.content)
 

@@ -144,12 +144,16 @@ def test_a_faulty_replica_cannot_plant_a_state(protocol: str) -> None:
     own_vote = make_votes(cluster.config, {"a": keys("a").sign(planted).proof.value})
 
     def offer(content: Offer) -> Refusal | None:
-        return cluster.give("d", keys("a").sign(content)).refused
+        return cluster.give("d", keys("a").sign(replace(content, receiver="d"))).refused
 
+    assert cluster.give("d", keys("a").sign(replace(real, receiver="b"))).refused is Refusal.NOT_WANTED
     assert offer(replace(real, checkpoint=planted)) is Refusal.BAD_CERTIFICATE
     assert offer(Offer(planted, own_vote, real.anchor)) is Refusal.BAD_CERTIFICATE
     assert offer(replace(real, anchor=b"")) is Refusal.BAD_PROOF
-    assert cluster.give("d", replace(keys("a").sign(real), sender="b")).refused is Refusal.BAD_SIGNATURE
+    assert (
+        cluster.give("d", replace(keys("a").sign(replace(real, receiver="d")), sender="b")).refused
+        is Refusal.BAD_SIGNATURE
+    )
     assert cluster.give("d", parts[0]).refused is Refusal.NOT_WANTED
     assert offer(real) is None
     cluster.tick("d", "d")
@@ -174,7 +178,7 @@ def test_an_anchor_must_be_the_certified_block_of_the_checkpoint() -> None:
         replace(anchor, certificate=hotstuff_harness.certified(anchor.certificate.vote, "a")),
         replace(anchor, justify=hotstuff_harness.certified(anchor.justify.vote, "a")),
     ):
-        assert cluster.give("d", keys("a").sign(replace(real, anchor=wrong))).refused is Refusal.BAD_PROOF
+        assert cluster.give("d", keys("a").sign(replace(real, anchor=wrong, receiver="d"))).refused is Refusal.BAD_PROOF
 
 
 def test_a_faulty_replica_cannot_make_memory_grow(protocol: str) -> None:
