@@ -65,12 +65,13 @@ IMPL_LAYERS = (
     ("impl/replication", "impl/signing", "impl/transfers"),
     ("impl/protocols", "impl/ed25519", "impl/evidence", "impl/snapshots"),
     ("impl/certificates",),
-    ("impl/agreement", "impl/checkpointing"),
+    ("impl/agreement",),
+    ("impl/checkpointing",),
     PROTOCOLS,
     ("impl/simulator", "impl/runtime"),
     ("impl/commands", "impl/service_commands"),
 )
-PURE_IMPL_LAYERS = 6
+PURE_IMPL_LAYERS = 7
 """The number of layers of `impl`, counted from the lowest, that must be free of side effects.
 
 They get time, randomness and I/O from their callers. These are the layers below the simulator and the runtime.
