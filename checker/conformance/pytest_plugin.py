@@ -57,6 +57,7 @@ def pytest_addoption(parser: pytest.Parser) -> None:
     group.addoption("--comitia-strict", action="store_true", help="refuse traces that check too little")
     group.addoption("--comitia-keep", metavar="DIR", help="copy runs that do not conform to DIR (default: the cache)")
     parser.addini("comitia_spec", "the default specification; --comitia-spec and markers override it")
+    parser.addini("comitia_hint_seconds", "CPU time for finding hints about a refused trace; 0 turns them off")
 
 
 def pytest_configure(config: pytest.Config) -> None:
@@ -99,6 +100,11 @@ def _judge(config: pytest.Config, settings: Settings) -> Judge:
     judges = config.stash[JUDGES]
     if settings not in judges:
         judges[settings] = Judge(settings.spec, settings.mapping, is_strict=settings.is_strict)
+        if seconds := config.getini("comitia_hint_seconds"):
+            try:
+                judges[settings].hint_seconds = float(seconds)
+            except ValueError:
+                raise pytest.UsageError(f"comitia_hint_seconds is not a number: {seconds}") from None
     return judges[settings]
 
 

@@ -164,7 +164,6 @@ class Binder:
     """Arguments that are strings which neither the specification nor the constants mention."""
     _messages: Messages = field(default_factory=dict)
     _paths: dict[str, ObservationPath] = field(default_factory=dict)
-    _expressions: dict[str, Expression] = field(default_factory=dict)
     _arguments: dict[Value, Value] = field(default_factory=dict)
     _nodes: Nodes = field(init=False)
 
@@ -501,17 +500,15 @@ class Binder:
 
     def _expression(self, event: Event, kind: str, text: str) -> Expression | None:
         """Compile an observed expression. Return None if `text` is a path; raise TraceError if it is invalid."""
-        if PATH.fullmatch(text):
+        if text in self._paths or PATH.fullmatch(text):
             return None
-        if text not in self._expressions:
-            place = self._key_locator(event, kind, text)
-            try:
-                self._expressions[text] = self.subject.expression(text)
-            except ParseError:
-                return None  # The caller then parses the text as a path, and reports the syntax error.
-            except SpecError as error:
-                raise TraceError(f"`{text}` cannot be observed: {error.message}", place(), hint=error.hint) from error
-        return self._expressions[text]
+        try:
+            return self.subject.expression(text)
+        except ParseError:
+            return None  # The caller then parses the text as a path, and reports the syntax error.
+        except SpecError as error:
+            place = event.place((kind, text), key=True)
+            raise TraceError(f"`{text}` cannot be observed: {error.message}", place, hint=error.hint) from error
 
     def _path(self, event: Event, kind: str, text: str) -> ObservationPath:
         path = self._paths.get(text)

@@ -172,6 +172,7 @@ class Subject:
         self._steps: dict[tuple[ir.Definition | None, Given], Steps] = {}
         self.variables = {variable.name: variable.index for variable in module.variables}
         self.strings = frozenset(self.problem.strings)
+        self._expressions: dict[str, Expression] = {}
         self._nodes: dict[str, Value] = {}
         named = (*mapping.invariants, *mapping.properties)
         temporal = dict.fromkeys(item.name for item in self.problem.temporal_properties)
@@ -303,6 +304,11 @@ class Subject:
         A string that occurs in the constants may be written without quotes, like `n1` in `Len(log[n1])`. A quoted key
         is renamed like any other string of the trace.
         """
+        if text not in self._expressions:
+            self._expressions[text] = self._expression(text)
+        return self._expressions[text]
+
+    def _expression(self, text: str) -> Expression:
         values = {name: self.node(name) for name in NAME.findall(text) if name in self._names}
 
         def renamed_key(match: re.Match[str]) -> str:

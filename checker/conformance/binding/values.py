@@ -90,6 +90,8 @@ class Reading:
 
         If a part of `data` is invalid, `place` is called with its JSON path, and returns the location for the error.
         """
+        if type(data) is int:
+            return data
         return _read(renamed(data, self.meaning) if self.mapping.values or self.model_values else data, place)
 
     def observed(self, variable: str, data: Any, place: Callable[[Path], Span]) -> Value:

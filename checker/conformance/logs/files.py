@@ -49,8 +49,8 @@ class Recording:
     @cached_property
     def last_line(self) -> int | None:
         """Return the number of the last line if it has no newline and so may be truncated, else None."""
-        text = self.source.text.rstrip(" ")
-        return None if not text or text.endswith("\n") else self.source.place(len(text) - 1).line
+        is_blank = not uncoloured(self.source.lines[-1]).lstrip(BYTE_ORDER_MARK).strip()
+        return None if is_blank else self.source.place(len(self.source.text) - 1).line
 
     def lines(self) -> Iterator[tuple[int, str]]:
         """Yield (line number, text) for each line that is not blank, without colour codes and byte order marks."""

@@ -175,8 +175,9 @@ class LogReader:
         """Return the events in `recording`, in file order. `path` is the log that it is a part of."""
         lines = Lines(recording, self.log, self.ignored)
         found: list[Line] = []
-        is_cut = False
+        is_cut, last = False, 0
         for number, fields in lines:
+            last = number
             if any(field_at(fields, name) not in values for name, values in self.only.items()):
                 self.ignored.add_excluded()
                 continue
@@ -190,6 +191,10 @@ class LogReader:
             else:
                 self._latest[name] = fields
                 found.append(self._line(recording, path, number, name, fields))
+        if recording.last_line is not None and self.log.ignore is None:
+            # Unless it is an event or a whole JSON object, the last line may have lost the part that makes it an event.
+            whole = last if self.log.format == "json" else found[-1].number if found else 0
+            is_cut = whole != recording.last_line
         prefix = "" if self.is_alone else f"{Path(recording.source.name).name}: "
         warnings = [*recording.warnings, *([cut_line(recording)] if is_cut or lines.is_cut else [])]
         self.warnings += [f"{prefix}{warning}" for warning in warnings]
@@ -211,16 +216,14 @@ class LogReader:
         return event, fields
 
     def _is_cut(self, name: str | None, fields: dict[str, Any]) -> bool:
-        """Return True if a last line without a line end is too incomplete to judge.
+        """Return True if an event in a last line without a line end is too incomplete to judge.
 
-        That is the case if it stops within an event's name, or lacks a field that the mapping uses and that the
-        previous line of the same event has. A line of JSON that parses is always complete.
+        That is the case if it lacks a field that the mapping uses and that the previous line of the same event has. A
+        line of JSON that parses is always complete.
         """
-        if self.log.format == "json" or name is None:
+        rule, log = self.mapping.events.get(name or ""), self.log
+        if log.format == "json" or name is None or rule is None:
             return False
-        rule, log = self.mapping.events.get(name), self.log
-        if rule is None:
-            return any(known.startswith(name) for known in self.mapping.events)
         used = {*rule.fields, *(one for member in rule.members for one in member.names)}
         used |= {one for one in (log.node, log.time, log.clock, log.message) if one is not None}
         latest = self._latest.get(name, {})
