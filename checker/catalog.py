@@ -95,6 +95,8 @@ class CatalogModel(Struct, eq=True):
     """A temporal or action property to check in addition to those of the configuration."""
     twin_of: str | None = None
     """The name of the seeded bug from which this model is derived, by restoring the guards that the bug drops."""
+    library: tuple[str, ...] = ()
+    """The other protocols whose modules this model uses."""
 
     @property
     def settings(self) -> Settings:
@@ -164,7 +166,7 @@ def _models(path: Path) -> Iterator[CatalogModel]:
 def _model(protocol: str, entry: dict[str, Any]) -> CatalogModel:
     entry = {"config": str(Path(entry["module"]).with_suffix(".cfg")), **entry, "verdict": Verdict(entry["verdict"])}
     named = {key: f"{protocol}/{entry[key]}" for key in ("name", "module", "config", "twin_of") if key in entry}
-    return CatalogModel(**{**entry, **named})
+    return CatalogModel(**{**entry, **named, "library": tuple(entry.get("library", ()))})
 
 
 def _twin_entry(bug: dict[str, Any], given: dict[str, Any]) -> dict[str, Any]:
@@ -172,7 +174,7 @@ def _twin_entry(bug: dict[str, Any], given: dict[str, Any]) -> dict[str, Any]:
 
     The twin checks everything in its configuration, and the property that the bug violates. `given` holds its counts.
     """
-    entry = {key: bug[key] for key in ("module", "config", "deadlock", "simulate") if key in bug} | given
+    entry = {key: bug[key] for key in ("module", "config", "deadlock", "simulate", "library") if key in bug} | given
     return entry | {
         "name": bug["name"].replace("without-", "with-"),
         "twin_of": bug["name"],
@@ -209,7 +211,7 @@ def find_target(
             config or folder / model.config,
             model.deadlock,
             model,
-            library,
+            (*library, *(folder / protocol for protocol in model.library)),
             settings if config is not None else model.settings.combined_with(settings),
         )
     if path.suffix != SUFFIX and path.name and is_file(path.with_name(path.name + SUFFIX)):

@@ -10,20 +10,33 @@ from __future__ import annotations
 
 from collections import deque
 from collections.abc import Callable, Mapping
+from typing import NamedTuple
+
+
+class ReadStep(NamedTuple):
+    """One step for a tracer: `AskRead`, `BeginRound`, `AnswerRound` or `AnswerReads`, with a confirmation round.
+
+    `needed` is the index that the reads must see, and `applied` the index at which they are answered.
+    """
+
+    action: str
+    round: int
+    needed: int = 0
+    applied: int = 0
 
 
 class Reads:
-    """The unanswered reads of one leader."""
+    """The unanswered reads of one leader. `record` receives each step, for a tracer."""
 
-    def __init__(self) -> None:
+    def __init__(self, record: Callable[[ReadStep], object] = lambda _step: None) -> None:
+        self._record = record
         self.round = 0
         """The number of the last confirmation round begun in this term."""
         self._begun_at: deque[tuple[int, int]] = deque()
         self._answered: dict[str, int] = {}
-        # Reads that wait for a quorum, as (round, index, context), and reads that wait for the state machine, as
-        # (index, context).
+        # Reads that wait for a quorum, and reads that wait for the state machine, as (round, index, context).
         self._asked: deque[tuple[int, int, object]] = deque()
-        self._confirmed: deque[tuple[int, object]] = deque()
+        self._confirmed: deque[tuple[int, int, object]] = deque()
         self._failed: list[object] = []
         self._quorum_at: int | None = None
 
@@ -40,15 +53,17 @@ class Reads:
     def ask(self, index: int, context: object) -> None:
         """Queue a read that needs the log up to `index`, to be confirmed by the next round."""
         self._asked.append((self.round + 1, index, context))
+        self._record(ReadStep("AskRead", self.round + 1, index))
 
     def confirm_at_once(self, index: int, context: object) -> None:
         """Queue a read that needs no confirmation round, because the leader holds a lease."""
-        self._confirmed.append((index, context))
+        self._confirmed.append((0, index, context))
 
     def begin_round(self, now: int) -> int:
         """Begin a confirmation round at tick `now`, and return its number."""
         self.round += 1
         self._begun_at.append((self.round, now))
+        self._record(ReadStep("BeginRound", self.round))
         return self.round
 
     def answered(self, member: str, number: int) -> None:
@@ -62,8 +77,8 @@ class Reads:
             self._quorum_at = self._begun_at.popleft()[1]
         confirmed = 0
         while self._asked and self._asked[0][0] <= number:
-            confirmed, index, context = self._asked.popleft()
-            self._confirmed.append((index, context))
+            confirmed = self._asked[0][0]
+            self._confirmed.append(self._asked.popleft())
         return confirmed
 
     def has_lease(self, now: int, lease_ticks: int) -> bool:
@@ -87,8 +102,13 @@ class Reads:
     def take(self, applied: int) -> tuple[tuple[object, ...], tuple[object, ...]]:
         """Remove and return the contexts of the reads that are ready at index `applied`, and of the failed reads."""
         ready: list[object] = []
-        while self._confirmed and self._confirmed[0][0] <= applied:
-            ready.append(self._confirmed.popleft()[1])
+        last = None
+        while self._confirmed and self._confirmed[0][1] <= applied:
+            number, index, context = self._confirmed.popleft()
+            ready.append(context)
+            if (number, index) != last:
+                last = number, index
+                self._record(ReadStep("AnswerReads", number, index, applied))
         failed = tuple(self._failed)
         self._failed.clear()
         return tuple(ready), failed

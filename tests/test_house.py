@@ -62,7 +62,7 @@ PROTOCOLS = tuple(
 )
 IMPL_LAYERS = (
     ("impl/trace", "impl/quorum", "impl/linearizability", "impl/ballots", "impl/reads", "impl/encoding"),
-    ("impl/replication", "impl/signing", "impl/transfers"),
+    ("impl/replication", "impl/signing", "impl/transfers", "impl/read_tracing"),
     ("impl/protocols", "impl/ed25519", "impl/evidence", "impl/snapshots"),
     ("impl/certificates",),
     ("impl/agreement",),

@@ -14,7 +14,7 @@ from typing import Any, TypeAlias
 
 from ..ballots import Ballots
 from ..quorum import distinct_peers, index_held_by_majority, majority
-from ..reads import Reads
+from ..reads import Reads, ReadStep
 from ..replication import Compaction, Decided, Effects, Input, Proposal, Read, Receipt, Tick
 from ..transfers import SnapshotTransfers, backoff_factor
 from .log import DurableState, Log
@@ -41,6 +41,8 @@ Step: TypeAlias = tuple[str, int, Any]
     Elect    start   ballot and commands
     Install, Trim    slot, None
     Propose, Accept, Learn, Fetch: slot and vote
+    Acknowledge      ballot, and the last slot that the answer to the leader claims
+    Read             ballot and a `ReadStep`
 """
 
 
@@ -120,7 +122,7 @@ class MultiPaxosCore:
         # For each peer that owes votes: how often they were resent, and the tick before which they are not sent again.
         self._resent: dict[str, tuple[int, int]] = {}
         self._sent_at_beat = 0
-        self._reads = Reads()
+        self._reads = Reads(self._record_read)
         self._contexts: dict[int, object] = {}
         self._outbox: list[Message] = []
         self._restore = self.log.snapshot
@@ -206,6 +208,9 @@ class MultiPaxosCore:
             self._reads.ask(max(self.log.chosen, self._recovered), context)
         else:
             self._refused.append(context)
+
+    def _record_read(self, step: ReadStep) -> None:
+        self.steps.append(("Read", self.ballot, step))
 
     def _tick(self) -> None:
         self._ticks += 1
@@ -356,6 +361,7 @@ class MultiPaxosCore:
         while (vote := self.log.vote(self._held + 1)) is not None and vote.ballot == ballot:
             self._held += 1
         self._outbox.append(Accepted(self.node_id, request.source, ballot, self._held))
+        self.steps.append(("Acknowledge", ballot, self._held))
         self._learn(ballot, request.chosen)
 
     def _is_far_ahead(self, slot: int) -> bool:
@@ -374,6 +380,7 @@ class MultiPaxosCore:
         self._learn(message.ballot, message.chosen)
         if message.round:
             self._outbox.append(Alive(self.node_id, message.source, message.ballot, message.round))
+            self.steps.append(("Read", message.ballot, ReadStep("AnswerRound", message.round)))
             if self.log.chosen < message.chosen and self._ticks >= self._fetch_at:
                 self._fetch(message.source)
 

@@ -1,15 +1,16 @@
-"""Turns the steps of a core into trace events, named after the actions of specs/multipaxos/MultiPaxos.tla."""
+"""Turns the steps of a core into trace events, named after the actions of specs/multipaxos/MultiPaxosReads.tla."""
 
 from __future__ import annotations
 
 from collections.abc import Iterable, Mapping, Sequence
 
+from ..read_tracing import ReadTracer
 from ..replication import Core
 from ..trace import Event, Function, Header, Value, record
-from .core import MultiPaxosCore, Step
+from .core import MultiPaxosCore, Role, Step
 from .messages import Vote
 
-SPEC = "MultiPaxos"
+SPEC = "MultiPaxosReads"
 NO_OP = "∅"
 """The name of a no-op in traces. It cannot clash with a command, because commands are decoded as Latin-1."""
 
@@ -21,7 +22,8 @@ def make_header(nodes: Sequence[str], commands: Iterable[bytes]) -> Header:
         "Value": frozenset(map(_value, commands)),
         "NoOp": NO_OP,
     }
-    return Header(SPEC, constants, tuple(nodes), ("promised", "accepted", "learnt", "trimmed", "leaders", "proposals"))
+    observed = ("promised", "accepted", "learnt", "trimmed", "leaders", "proposals", "votes", "office")
+    return Header(SPEC, constants, tuple(nodes), observed)
 
 
 class Tracer:
@@ -30,6 +32,8 @@ class Tracer:
     def __init__(self, core: Core, is_restart: bool = False) -> None:
         assert isinstance(core, MultiPaxosCore)
         self._core = core
+        self._reads = ReadTracer(core.node_id, "a", "b")
+        self._acknowledged = 0, 0
         self._restart: list[Event] = []
         if is_restart:
             log, node = core.log, core.node_id
@@ -39,8 +43,27 @@ class Tracer:
     def take(self) -> list[Event]:
         """Return the events of the last `handle`, preceded by the restart event on the first call after a crash."""
         events, self._restart = self._restart, []
-        events += [_event(self._core.node_id, step) for step in self._core.steps]
+        core = self._core
+        for step in core.steps:
+            match step:
+                case "Read", ballot, read:
+                    events += self._reads.events(ballot, read)
+                case "Acknowledge", ballot, last:
+                    events += self._acknowledgement(ballot, last)
+                case _:
+                    events.append(_event(core.node_id, step))
+        if core.role is Role.LEADER:
+            events += self._reads.commit(core.ballot, core.log.chosen)
         return events
+
+    def _acknowledgement(self, ballot: int, last: int) -> list[Event]:
+        """Return the event for an answer to the leader. It covers the slots that no earlier answer has claimed."""
+        first = self._acknowledged[1] + 1 if self._acknowledged[0] == ballot else 1
+        if last < first:
+            return []
+        self._acknowledged = ballot, last
+        node = self._core.node_id
+        return [Event(node, "Acknowledge", {}, {f'MayAcknowledge("{node}", {ballot}, {first}, {last})': True})]
 
 
 def _event(node: str, step: Step) -> Event:

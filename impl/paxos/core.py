@@ -66,7 +66,10 @@ class Effects:
 
 @dataclass(frozen=True, slots=True)
 class Snapshot:
-    """A server's state, for observers. `ballot` is its own last ballot, and `proposal` its value there."""
+    """A server's state, for observers.
+
+    `ballot` is its own last ballot, `proposal` its value there, and `voters` the servers whose votes it has counted.
+    """
 
     promised: int
     accepted: Vote
@@ -74,6 +77,7 @@ class Snapshot:
     ballot: int
     proposal: bytes | None
     chosen: bytes | None
+    voters: frozenset[str] = frozenset()
 
 
 class PaxosCore:
@@ -170,8 +174,8 @@ class PaxosCore:
 
     def snapshot(self) -> Snapshot:
         """Return a frozen copy of the state."""
-        state = self._durable
-        return Snapshot(state.promised, state.accepted, self.phase, self._ballot, self._proposal, self.chosen)
+        state, voters = self._durable, frozenset(self._votes)
+        return Snapshot(state.promised, state.accepted, self.phase, self._ballot, self._proposal, self.chosen, voters)
 
     # Acceptor --------------------------------------------------------------------------------------------------------
 

@@ -104,13 +104,24 @@ def merge(acceptors: dict[int, DurableState], chosen: dict[int, bytes], persist:
 
 
 @dataclass(slots=True)
+class ReadSteps:
+    """The steps of one `handle` that concern reads, for the tracer. Reads are numbered from 1 after each start."""
+
+    asked: list[int] = field(default_factory=list)
+    made: list[tuple[bytes, bytes]] = field(default_factory=list)
+    """The values made, each as its tag and the whole value."""
+    answered: list[tuple[int, int]] = field(default_factory=list)
+    """The reads answered, each as its number and the slot that it waited for."""
+
+
+@dataclass(slots=True)
 class _Attempt:
     """The value that this server proposes in `slot`, and the proposals and reads that wait for it."""
 
     slot: int
     value: bytes
     proposals: list[Proposal]
-    reads: list[object]
+    reads: list[tuple[int, object]]
 
 
 class PaxosLog:
@@ -159,7 +170,8 @@ class PaxosLog:
         self._advance()
         # The waiting client requests, oldest first.
         self._proposals: deque[Proposal] = deque()
-        self._reads: list[object] = []
+        self._reads: list[tuple[int, object]] = []
+        self._reads_asked = 0
         self._attempt: _Attempt | None = None
         # The number of slots in a row that went to other servers. It is the priority of the next attempt, so that
         # every server gets its turn under steady load.
@@ -176,6 +188,7 @@ class PaxosLog:
         self._transfers = SnapshotTransfers[int](draw_timeout_ticks)
         self.steps: list[tuple[int, Snapshot, Snapshot]] = []
         """The steps of the last `handle`, each as a slot with its core's state before and after."""
+        self.read_steps = ReadSteps()
         for slot in self._acceptors:
             self._core(slot)
 
@@ -193,6 +206,7 @@ class PaxosLog:
     def handle(self, inputs: Sequence[Input]) -> Effects:
         """Process a batch of inputs and return their effects; see `comitia.impl.replication`."""
         self.steps.clear()
+        self.read_steps = ReadSteps()
         for cause in inputs:
             match cause:
                 case Tick():
@@ -202,7 +216,9 @@ class PaxosLog:
                 case Proposal():
                     self._proposals.append(cause)
                 case Read(context):
-                    self._reads.append(context)
+                    self._reads_asked += 1
+                    self._reads.append((self._reads_asked, context))
+                    self.read_steps.asked.append(self._reads_asked)
                 case Compaction(data):
                     self._compact(data)
         self._propose()
@@ -291,6 +307,7 @@ class PaxosLog:
             reads, self._reads = self._reads, []
             slot = self._undecided if has_gap else self._slot_to_try()
             attempt = self._attempt = _Attempt(slot, b"".join(parts), taken, reads)
+            self.read_steps.made.append((parts[0], attempt.value))
             self._give(slot, lambda one, value=attempt.value: one.propose(value, self._defeats))
 
     def _slot_to_try(self) -> int:
@@ -404,7 +421,8 @@ class PaxosLog:
                 context = None if attempt is None else attempt.proposals[position].context
                 decided.append(Decided(self._commands, command, context))
             if attempt is not None:
-                reads += attempt.reads
+                reads += [context for _, context in attempt.reads]
+                self.read_steps.answered += [(number, self._applied) for number, _ in attempt.reads]
         return decided, reads
 
     def _effects(self) -> Effects:

@@ -5,7 +5,7 @@ Propose, Accept, Learn. Learn is not an acceptor's step: it asserts that the lea
 specification has chosen.
 
 The events of a `PaxosLog` also name their slot (specs/paxos/PaxosLog.tla), and use short names for values, which may be
-long.
+long. They include the actions for reads of specs/paxos/PaxosReads.tla.
 """
 
 from __future__ import annotations
@@ -20,7 +20,7 @@ from .log import PaxosLog
 from .messages import NO_VOTE, Vote
 
 SPEC = "Paxos"
-LOG_SPEC = "PaxosLog"
+LOG_SPEC = "PaxosReads"
 NONE = "none"
 """The value in traces of a vote that was not cast."""
 
@@ -50,6 +50,11 @@ def derive_events(node: str, before: Snapshot, after: Snapshot) -> list[Event]:
     if after.chosen is not None and before.chosen is None:
         quoted = _text(after.chosen).replace("\\", "\\\\").replace('"', '\\"')
         events.append(Event(node, "Learn", {}, {f'"{quoted}" \\in Chosen': True}))
+    if events and after.voters:
+        # A proposer may count only votes that were cast in its current ballot.
+        counted = ", ".join(f'"{voter}"' for voter in sorted(after.voters))
+        claim = f"{{{counted}}} \\subseteq {{w.acceptor : w \\in {{w \\in votes : w.ballot = {after.ballot}}}}}"
+        events[-1] = replace(events[-1], observations={**events[-1].observations, claim: True})
     return events
 
 
@@ -69,8 +74,16 @@ class LogTracer:
                 self._add(slot, [restart_event(core.node_id, _with_names(state))])
 
     def take(self) -> list[Event]:
+        node, reads = self._core.node_id, self._core.read_steps
+        for number in reads.asked:
+            self._events.append(Event(node, "AskRead", {"a": node, "k": number}, {"reads # {}": True}))
+        for tag, value in reads.made:
+            name = _name(value).decode()
+            self._events.append(Event(node, "Make", {"t": tag.hex(), "v": name}, {"made[Len(made)]": name}))
         for slot, before, after in self._core.steps:
-            self._add(slot, derive_events(self._core.node_id, _with_names(before), _with_names(after)))
+            self._add(slot, derive_events(node, _with_names(before), _with_names(after)))
+        for number, slot in reads.answered:
+            self._add(slot, [Event(node, "AnswerRead", {"a": node, "k": number}, {"slot <= decided": True})])
         events, self._events = self._events, []
         return events
 
@@ -80,19 +93,24 @@ class LogTracer:
 
 def make_log_header(nodes: Sequence[str], commands: Iterable[bytes]) -> Header:
     """Return the header for a trace of `LogTracer` events, in which any string is a valid value."""
-    return Header(LOG_SPEC, {"Acceptor": frozenset(nodes)}, tuple(nodes), ("promised", "accepted", "votes"))
+    observed = ("promised", "accepted", "votes", "slot", "decided", "made", "reads")
+    return Header(LOG_SPEC, {"Acceptor": frozenset(nodes)}, tuple(nodes), observed)
 
 
 def _with_names(state: Snapshot) -> Snapshot:
     """Return the state with each value replaced by a unique short name."""
 
     def name(value: bytes | None) -> bytes | None:
-        return None if value is None else hashlib.blake2b(value, digest_size=10).hexdigest().encode()
+        return None if value is None else _name(value)
 
     vote = state.accepted
     if vote != NO_VOTE:
         vote = replace(vote, value=name(vote.value))
     return replace(state, accepted=vote, proposal=name(state.proposal), chosen=name(state.chosen))
+
+
+def _name(value: bytes) -> bytes:
+    return hashlib.blake2b(value, digest_size=10).hexdigest().encode()
 
 
 def _observed(node: str, promised: int, accepted: Vote) -> dict[str, Value]:

@@ -17,7 +17,7 @@ from collections.abc import Callable, Mapping, Sequence
 from enum import Enum
 
 from ..quorum import distinct_peers, index_held_by_majority, majority
-from ..reads import Reads
+from ..reads import Reads, ReadStep
 from ..replication import Compaction, Decided, Effects, Input, Proposal, Read, Receipt, Tick
 from .history import DurableState, History
 from .messages import (
@@ -104,7 +104,7 @@ class ZabCore:
         # Leader state.
         self._initial_last = 0
         self._followers: dict[str, Follower] = {}
-        self._reads = Reads()
+        self._reads = Reads(self._record_read)
         self._contexts: dict[int, object] = {}
         self._outbox: list[Message] = []
         self._restore = self._take_snapshot()
@@ -158,6 +158,7 @@ class ZabCore:
         elif self._owes_ack and self._followed is not None:
             epoch = self.history.accepted_epoch
             self._outbox.append(Ack(self.node_id, self._followed, epoch, self.history.last, self._round))
+            self._record_read(ReadStep("AnswerRound", self._round))
         self._owes_ack = False
         return self._effects()
 
@@ -429,6 +430,9 @@ class ZabCore:
     def _read(self, context: object) -> None:
         """Queue a read. Every acknowledged write is committed here or is in the epoch's initial history."""
         self._reads.ask(max(self.committed, self._initial_last), context)
+
+    def _record_read(self, step: ReadStep) -> None:
+        self.steps.append(Step("Read", epoch=self.history.accepted_epoch, read=step))
 
     def _synchronise(self, ack: AckEpoch) -> None:
         follower = self._followers[ack.source]

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from dataclasses import dataclass
 
+from ..reads import ReadStep
 from .messages import Transaction
 
 
@@ -20,3 +21,4 @@ class Step:
     last: int = 0
     transactions: tuple[Transaction, ...] = ()
     first: int = 0
+    read: ReadStep | None = None

@@ -1,22 +1,23 @@
-"""Turns the steps of a core into trace events, named after the actions of specs/zab/Zab.tla."""
+"""Turns the steps of a core into trace events, named after the actions of specs/zab/ZabReads.tla."""
 
 from __future__ import annotations
 
 from collections.abc import Iterable, Sequence
 
+from ..read_tracing import ReadTracer
 from ..replication import Core
 from ..trace import Event, Function, Header, Value, record
-from .core import ZabCore
+from .core import Role, ZabCore
 from .messages import Transaction
 from .steps import Step
 
-SPEC = "Zab"
+SPEC = "ZabReads"
 
 
 def make_header(nodes: Sequence[str], commands: Iterable[bytes]) -> Header:
     """Return the trace header for these servers and the commands that may be proposed to them."""
     constants: dict[str, Value] = {"Server": frozenset(nodes), "Value": frozenset(map(_text, commands))}
-    return Header(SPEC, constants, tuple(nodes), ("acceptedEpoch", "currentEpoch", "history"))
+    return Header(SPEC, constants, tuple(nodes), ("acceptedEpoch", "currentEpoch", "history", "office"))
 
 
 class Tracer:
@@ -25,6 +26,7 @@ class Tracer:
     def __init__(self, core: Core, is_restart: bool = False) -> None:
         assert isinstance(core, ZabCore)
         self._core = core
+        self._reads = ReadTracer(core.node_id, "s", "e")
         self._restart: list[Event] = []
         if is_restart:
             node, history = core.node_id, core.history
@@ -38,8 +40,11 @@ class Tracer:
     def take(self) -> list[Event]:
         """Return the events of the last `handle`, preceded by the restart event on the first call after a crash."""
         events, self._restart = self._restart, []
-        for step in self._core.steps:
-            events += _events(self._core.node_id, step)
+        core = self._core
+        for step in core.steps:
+            events += _events(core.node_id, step) if step.read is None else self._reads.events(step.epoch, step.read)
+        if core.role is Role.LEADING:
+            events += self._reads.commit(core.history.current_epoch, core.committed)
         return events
 
 

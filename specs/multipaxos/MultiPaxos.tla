@@ -218,6 +218,15 @@ Chosen(s) ==
 IsKnown(b, s) == \E l \in leaders : l.ballot <= b /\ IsChosen(l.ballot, s)
 
 (*****************************************************************************)
+(* The claim that acceptor a makes when it acknowledges the slots            *)
+(* first..last to the leader of ballot b: it has voted for each in that      *)
+(* ballot, unless the slot is already chosen. Traces check each such claim.  *)
+(*****************************************************************************)
+MayAcknowledge(a, b, first, last) ==
+  \A s \in MaxOf({first, Start(b) + 1})..last :
+     [acceptor |-> a, ballot |-> b, slot |-> s] \in votes \/ IsKnown(b, s)
+
+(*****************************************************************************)
 (* A leader says that the next slot of a is chosen, and a has accepted its   *)
 (* proposal p there: that is what is chosen.                                 *)
 (*****************************************************************************)

@@ -15,6 +15,8 @@ VARIABLES
 
 logVars == <<slot, others>>
 
+Slot == Nat \ {0}
+
 LogInit == Init /\ slot = 1 /\ others = <<>>
 
 (*****************************************************************************)
@@ -36,7 +38,7 @@ Turn(s) ==
 
 LogNext ==
   \/ Next /\ UNCHANGED logVars
-  \/ \E s \in Nat \ {0} : Turn(s)
+  \/ \E s \in Slot : Turn(s)
 
 LogSpec == LogInit /\ [][LogNext]_<<vars, logVars>>
 

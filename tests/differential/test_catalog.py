@@ -83,7 +83,9 @@ def test_a_model_matches_tlc(
 def run_in_tlc(model: CatalogModel, folder: Path) -> tlc.TlcResult:
     target = find_target(model.name)
     files = files_for_tlc(target, folder)
-    return tlc.run_tlc(*files, check_deadlock=target.check_deadlock, timeout_seconds=TLC_SECONDS)
+    return tlc.run_tlc(
+        *files, check_deadlock=target.check_deadlock, library=target.library, timeout_seconds=TLC_SECONDS
+    )
 
 
 def figures_of(result: CheckResult) -> tuple[Verdict, str | None, int, int, int]:
