@@ -5,7 +5,7 @@ The runtime, the simulator and the commands find the protocols here.
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterable, Mapping, Sequence
+from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass, field
 from importlib import import_module
 from typing import Any, Literal, Protocol
@@ -77,8 +77,8 @@ class ReplicationProtocol:
     durable_type: type
     specification: str
     """The module below specs/ that traces are validated against, such as `zab/Zab.tla`."""
-    make_header: Callable[[Sequence[str], Iterable[bytes]], Header]
-    """Returns the header of a trace, given the servers and all commands."""
+    make_header: Callable[..., Header]
+    """Returns the header of a trace, given the servers and all commands, and with `takes_keys` optionally `keys`."""
     make_tracer: Callable[[Any, bool], Tracer]
     """Returns the tracer for a new core, given the core and whether it has restarted."""
     messages: Callable[[int], int]

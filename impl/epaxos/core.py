@@ -111,6 +111,7 @@ class EPaxosCore(CatchingUpReplica):
         number = self._reads.begin_round(self.heard, self._timers.now + self._draw_timeout_ticks())
         if number is not None:
             self.log.reserve_round(number)
+            self.steps += [("AskRead", None, number), ("Report", None, (self.node_id, number, self.heard))]
             self._broadcast(lambda peer: Ask(self.node_id, peer, number))
         restore, self._restore = self._restore, None
         send, self._outbox = tuple(self._outbox), []
@@ -151,6 +152,8 @@ class EPaxosCore(CatchingUpReplica):
                 self._on_waiting(message)
             case Ask(source=source, round=number):
                 self._outbox.append(Known(self.node_id, source, number, self.heard, self.executed))
+                if number:
+                    self.steps.append(("Report", None, (source, number, self.heard)))
             case Known():
                 self._on_known(message)
             case Fetch():

@@ -6,7 +6,7 @@ read is answered once this server has executed all of them.
 
 from __future__ import annotations
 
-from collections.abc import Iterable
+from collections.abc import Callable, Iterable
 from dataclasses import dataclass
 
 from .messages import Vector
@@ -24,16 +24,18 @@ class Reads:
     """The unanswered reads of one server.
 
     Rounds are numbered from `last_round + 1`. No number may be used twice, even after a restart: a late answer to the
-    earlier round would confirm a read that began after the answer was sent.
+    earlier round would confirm a read that began after the answer was sent. `record_answer` receives the number of each
+    round whose reads are answered, for the tracer.
     """
 
-    def __init__(self, node_id: str, majority: int, last_round: int) -> None:
+    def __init__(self, node_id: str, majority: int, last_round: int, record_answer: Callable[[int], object]) -> None:
+        self._record_answer = record_answer
         self._node_id = node_id
         self._majority = majority
         self._last_round = last_round
         self._asked: list[object] = []
         self._rounds: dict[int, _Round] = {}
-        self._confirmed: list[tuple[Vector, list[object]]] = []
+        self._confirmed: list[tuple[int, Vector, list[object]]] = []
 
     def ask(self, context: object) -> None:
         """Queue a read for the next round."""
@@ -58,7 +60,7 @@ class Reads:
         asked.heard = tuple(map(max, asked.heard, heard))
         if len(asked.answered) >= self._majority:
             del self._rounds[number]
-            self._confirmed.append((asked.heard, asked.contexts))
+            self._confirmed.append((number, asked.heard, asked.contexts))
 
     def tick(self, now: int) -> None:
         """Queue the reads of expired rounds again."""
@@ -71,11 +73,12 @@ class Reads:
             return ()
         bound = tuple(executed)
         ready: list[object] = []
-        waiting: list[tuple[Vector, list[object]]] = []
-        for heard, contexts in self._confirmed:
+        waiting: list[tuple[int, Vector, list[object]]] = []
+        for number, heard, contexts in self._confirmed:
             if all(map(int.__le__, heard, bound)):
                 ready += contexts
+                self._record_answer(number)
             else:
-                waiting.append((heard, contexts))
+                waiting.append((number, heard, contexts))
         self._confirmed = waiting
         return tuple(ready)

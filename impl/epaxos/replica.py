@@ -97,7 +97,7 @@ class Replica:
         # How often each command's timer was restarted, and the size of the last command that this server heard of.
         self._restarts: dict[Id, int] = {}
         self._command_bytes = 0
-        self._reads = Reads(node_id, majority(servers), self.log.last_round)
+        self._reads = Reads(node_id, majority(servers), self.log.last_round, self._record_answer)
         self._attempts: dict[Id, Attempt] = {}
         # Recovery state per command, in this order: the highest ballot that others have joined; cached validation
         # results; the ballot joined before the last restart; this server's waiting recoveries; and the number of
@@ -131,6 +131,9 @@ class Replica:
             # A dependency may be known only from here, and must still be recovered if its owner is gone.
             self._mention(with_own(entry.deps or self.log.base, id, id[1]))
         self._mention(self.heard)
+
+    def _record_answer(self, read_round: int) -> None:
+        self.steps.append(("AnswerRead", None, read_round))
 
     # Known commands ---------------------------------------------------------------------------------------------------
 

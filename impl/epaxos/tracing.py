@@ -1,31 +1,39 @@
-"""Turns the steps of a core into trace events, named after the actions of specs/epaxos/EPaxos.tla."""
+"""Turns the steps of a core into trace events, named after the actions of specs/epaxos/EPaxosReads.tla."""
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Mapping, Sequence
+from collections.abc import Callable, Collection, Iterable, Mapping, Sequence
 from typing import Any
 
 from ..replication import Core
 from ..trace import Event, Function, Header, Value, record
 from .core import EPaxosCore
+from .interference import EVERYTHING
 from .messages import HEARD, Entry, Id, Vector
 
-SPEC = "EPaxos"
+SPEC = "EPaxosReads"
 NO_OP = "∅"
 NONE = "?∅"
 """These names cannot clash with a command, because commands are decoded as Latin-1."""
 PHASES = ("heard", "preaccepted", "accepted", "committed")
 
 
-def make_header(nodes: Sequence[str], commands: Iterable[bytes]) -> Header:
-    """Return the trace header for these servers and the commands that may be proposed to them."""
+def make_header(
+    nodes: Sequence[str], commands: Iterable[bytes], keys: Callable[[bytes], Collection[bytes]] | None = None
+) -> Header:
+    """Return the trace header for these servers, the commands that may be proposed to them, and their cores' `keys`."""
+    commands = sorted(set(commands))
     constants: dict[str, Value] = {
         "Replica": frozenset(nodes),
         "Command": frozenset(map(_value, commands)),
         "NoOp": NO_OP,
         "None": NONE,
     }
-    return Header(SPEC, constants, tuple(nodes), ("log", "seen", "executed", "proposals", "checks"))
+    if keys is not None:
+        keyed = ((_value(command), keys(command)) for command in commands)
+        pairs = tuple((name, frozenset(map(_value, found))) for name, found in keyed if EVERYTHING not in found)
+        constants["Keys"] = Function(pairs)
+    return Header(SPEC, constants, tuple(nodes), ("log", "seen", "executed", "proposals", "checks", "lastRound"))
 
 
 class Tracer:
@@ -40,7 +48,7 @@ class Tracer:
             node = core.node_id
             cut = self._vector(core.executed)
             observed: dict[str, Value] = {f"executed[{node}]": cut, f"seen[{node}]": self._vector(core.heard)}
-            uncommitted = f'{{e \\in log[{node}] : e.phase # "committed"}}'
+            uncommitted = f'{{an_entry \\in log[{node}] : an_entry.phase # "committed"}}'
             observed[uncommitted] = frozenset(
                 self._entry(id, entry) for id, entry in core.log.items() if PHASES[entry.phase] != "committed"
             )
@@ -54,8 +62,21 @@ class Tracer:
 
     def _event(self, action: str, id: Id, detail: Any) -> Event:
         node = self._core.node_id
-        if action == "Install":
-            return Event(node, action, {"r": node, "cut": self._vector(detail)}, self._executed(detail))
+        match action:
+            case "Install":
+                return Event(node, action, {"r": node, "cut": self._vector(detail)}, self._executed(detail))
+            case "AskRead":
+                return Event(node, action, {"r": node, "n": detail}, {f"lastRound[{node}]": detail})
+            case "Report":
+                reader, number, heard = detail
+                observed = {f"seen[{node}]": self._vector(heard)}
+                return Event(node, action, {"r": node, "reader": reader, "n": number}, observed)
+            case "AnswerRead":
+                return Event(node, action, {"r": node, "n": detail}, self._executed(self._core.executed))
+        return self._command_event(action, id, detail)
+
+    def _command_event(self, action: str, id: Id, detail: Any) -> Event:
+        node = self._core.node_id
         args: dict[str, Value] = {"r": node, "id": self._id(id)}
         match action:
             case "Execute":
@@ -74,7 +95,9 @@ class Tracer:
                 args = {"id": self._id(id), "b": ballot}
                 return Event(node, "Recover", args, {"checks' \\ checks": frozenset([observed])})
             case "Submit":
-                args = {"id": self._id(id), "c": _value(detail.command)}
+                args = {"id": self._id(id), "c": _value(detail.command), "deps": self._vector(detail.deps)}
+            case "PreAccept":
+                args["deps"] = self._vector(detail.deps)
             case "CommitFast":
                 args = {"id": self._id(id)}
             case "Accept":
@@ -91,8 +114,8 @@ class Tracer:
         owner = self._members[id[0]]
         found = f'ConflictsAt("{self._core.node_id}", [owner |-> "{owner}", number |-> {id[1]}])'
         return {
-            f"\\E x \\in {found} : x.committed": any(conflicts.values()),
-            f"{{x.id : x \\in {{x \\in {found} : ~ x.committed}}}}": frozenset(
+            f"\\E a_conflict \\in {found} : a_conflict.committed": any(conflicts.values()),
+            f"{{a_conflict.id : a_conflict \\in {{a_conflict \\in {found} : ~ a_conflict.committed}}}}": frozenset(
                 self._id(other) for other, is_committed in conflicts.items() if not is_committed
             ),
         }

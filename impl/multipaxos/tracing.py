@@ -105,7 +105,7 @@ def _acceptor(node: str, promised: int, base: int, chosen: int, votes: Mapping[i
         f"promised[{node}]": promised,
         f"trimmed[{node}]": base,
         f"learnt[{node}]": chosen,
-        f"{{p \\in accepted[{node}] : p.slot > learnt[{node}]}}": _proposals(votes),
+        f"{{a_vote \\in accepted[{node}] : a_vote.slot > learnt[{node}]}}": _proposals(votes),
     }
 
 

@@ -112,6 +112,8 @@ class ReadSteps:
     """The values made, each as its tag and the whole value."""
     answered: list[tuple[int, int]] = field(default_factory=list)
     """The reads answered, each as its number and the slot that it waited for."""
+    applied: int = 0
+    """The last slot applied, or 0 if none was."""
 
 
 @dataclass(slots=True)
@@ -415,6 +417,7 @@ class PaxosLog:
         decided, reads = list[Decided](), list[object]()
         while self._applied + 1 < self._undecided and len(decided) < self._max_applied:
             self._applied += 1
+            self.read_steps.applied = self._applied
             attempt = self._own.pop(self._applied, None)
             for position, command in enumerate(commands_in(self._values[self._applied])):
                 self._commands += 1

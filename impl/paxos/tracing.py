@@ -53,7 +53,8 @@ def derive_events(node: str, before: Snapshot, after: Snapshot) -> list[Event]:
     if events and after.voters:
         # A proposer may count only votes that were cast in its current ballot.
         counted = ", ".join(f'"{voter}"' for voter in sorted(after.voters))
-        claim = f"{{{counted}}} \\subseteq {{w.acceptor : w \\in {{w \\in votes : w.ballot = {after.ballot}}}}}"
+        cast = f"{{a_vote \\in votes : a_vote.ballot = {after.ballot}}}"
+        claim = f"{{{counted}}} \\subseteq {{a_vote.acceptor : a_vote \\in {cast}}}"
         events[-1] = replace(events[-1], observations={**events[-1].observations, claim: True})
     return events
 
@@ -82,8 +83,10 @@ class LogTracer:
             self._events.append(Event(node, "Make", {"t": tag.hex(), "v": name}, {"made[Len(made)]": name}))
         for slot, before, after in self._core.steps:
             self._add(slot, derive_events(node, _with_names(before), _with_names(after)))
+        if reads.applied:
+            self._events.append(Event(node, "Apply", {"n": reads.applied}, {"applied > 0": True}))
         for number, slot in reads.answered:
-            self._add(slot, [Event(node, "AnswerRead", {"a": node, "k": number}, {"slot <= decided": True})])
+            self._add(slot, [Event(node, "AnswerRead", {"a": node, "k": number}, {"slot <= applied": True})])
         events, self._events = self._events, []
         return events
 
@@ -93,7 +96,7 @@ class LogTracer:
 
 def make_log_header(nodes: Sequence[str], commands: Iterable[bytes]) -> Header:
     """Return the header for a trace of `LogTracer` events, in which any string is a valid value."""
-    observed = ("promised", "accepted", "votes", "slot", "decided", "made", "reads")
+    observed = ("promised", "accepted", "votes", "slot", "applied", "made", "reads")
     return Header(LOG_SPEC, {"Acceptor": frozenset(nodes)}, tuple(nodes), observed)
 
 

@@ -19,7 +19,7 @@ from .errors import (
     StorageFailed,
     StorageRefused,
 )
-from .machine import Readable, StateMachine
+from .machine import Keyed, Readable, StateMachine
 from .protocol import Raft, Replicated
 from .replica import Replica
 from .storage import Recovered, Storage
@@ -28,6 +28,7 @@ from .tls import Tls
 __all__ = [
     "Client",
     "CommandFailed",
+    "Keyed",
     "NotLeader",
     "OutcomeUnknown",
     "Raft",

@@ -36,7 +36,7 @@ class Cluster:
     """The name of the cluster, its protocol, and its members' addresses.
 
     The protocols that tolerate faulty members need the names of all clients, and everybody's public key,
-    in hexadecimal.
+    in hexadecimal. `commuting` is the setting of `Replicated`.
     """
 
     cluster: str
@@ -44,6 +44,7 @@ class Cluster:
     nodes: dict[str, str]
     clients: tuple[str, ...] = ()
     public_keys: dict[str, str] = field(default_factory=dict)
+    commuting: bool = False
 
 
 def read_cluster(path: Path) -> Cluster:
@@ -58,6 +59,8 @@ def read_cluster(path: Path) -> Cluster:
             parse_address(address)
         if found.protocol not in PROTOCOLS:
             raise ValueError(f"no protocol is called {found.protocol!r}")
+        if found.commuting and not _can_commute(found.protocol):
+            raise ValueError(f"{found.protocol} orders all commands, so `commuting` cannot be true")
         _public_keys(found)
     except OSError as error:
         raise ServiceError(f"{path}: {reason_of(error)}") from error
@@ -76,7 +79,7 @@ def make_cluster(folder: Path, protocol: str, nodes: dict[str, str]) -> Cluster:
     """A new cluster with a name of its own, and keys in `folder` if its protocol wants them. Raises OSError."""
     name = f"{protocol}-{secrets.token_hex(4)}"
     if protocol not in BYZANTINE:
-        return Cluster(name, protocol, nodes)
+        return Cluster(name, protocol, nodes, commuting=_can_commute(protocol))
     from .keys import make_keys
 
     clients = tuple(f"client-{number}" for number in range(1, SIGNING_CLIENTS + 1))
@@ -130,7 +133,7 @@ def open_replica(
     elif cluster.protocol in BYZANTINE:
         protocol = _byzantine(file, cluster, name, trace)
     else:
-        protocol = Replicated(find_protocol(cluster.protocol), trace)
+        protocol = Replicated(find_protocol(cluster.protocol), trace, cluster.commuting)
     nodes, folder = cluster.nodes, folder or file.parent / name
     return Replica(name, nodes, machine, folder, cluster=cluster.cluster, protocol=protocol, **options)
 
@@ -162,6 +165,10 @@ def _byzantine(file: Path, cluster: Cluster, name: str, trace: Path | None) -> C
     with suppress(ServiceError):  # A replica runs without the key of a client too; it cannot submit then.
         own = borrow_credentials(folder, cluster.clients, keys, 1)
     return Byzantine(cluster.protocol, read_credentials(folder, name, keys), cluster.clients, own, trace)
+
+
+def _can_commute(protocol: str) -> bool:
+    return protocol in REGISTERED and find_protocol(protocol).takes_keys
 
 
 def _public_keys(cluster: Cluster) -> dict[str, bytes]:

@@ -13,8 +13,9 @@ import msgspec  # pyright: ignore[reportMissingImports]
 
 from ..protocols import ReplicationProtocol
 from ..replication import Compaction, Effects, Input, Proposal, Read, Receipt, Tick
-from ..trace import Event
+from ..trace import Event, Value
 from .codec import Codec
+from .commuting import CommutingSessions
 from .machine import Readable, StateMachine
 from .member import Member, Round
 from .requests import Answer, Kind, Status
@@ -28,7 +29,10 @@ MAX_TICKS_AFTER_PAUSE = 2
 TIMEOUT_TICKS = 10, 20
 """How long a server waits before it takes action."""
 PROPOSED = "Proposed"
-"""In a member's trace: a command that a client has asked for, `v`."""
+"""In a member's trace: a command that a client has asked for, `v`, and its `keys` if commands commute."""
+COMMUTING_TAG = 128
+"""The first message tag of members that let commands commute. They must not understand members that do not: those
+would take two commuting commands for a conflict, and could replace a committed one by a no-op."""
 
 
 class _Checkpoint(NamedTuple):
@@ -47,7 +51,7 @@ class _Request:
 
 
 class CoreMember(Member):
-    """The member `name` of a cluster that consists of `nodes` for good."""
+    """The member `name` of a cluster that consists of `nodes` for good. See `Replicated` for `commuting`."""
 
     def __init__(
         self,
@@ -57,14 +61,18 @@ class CoreMember(Member):
         machine: StateMachine,
         recovered: Recovered,
         trace: Path | None = None,
+        commuting: bool = False,
     ) -> None:
         self._protocol = protocol
-        self._codec: Codec[Any] = Codec(protocol.message_types)
+        self._codec: Codec[Any] = Codec(protocol.message_types, COMMUTING_TAG if commuting else 0)
         self._encode = msgspec.msgpack.Encoder().encode
         self._records = 0
         durable = self._restore(recovered)
-        self.sessions = Sessions(machine)
-        self.core = protocol.make_core(name, [node for node in nodes if node != name], _draw_timeout, durable)
+        self._commuting = CommutingSessions(machine) if commuting else None
+        self.sessions = Sessions(machine) if self._commuting is None else self._commuting
+        options: dict[str, Any] = {} if self._commuting is None else {"keys": self._commuting.keys}
+        peers = [node for node in nodes if node != name]
+        self.core = protocol.make_core(name, peers, _draw_timeout, durable, **options)
         self._trace: TraceFile | None = None
         if trace is not None:
             head = {"protocol": protocol.name, "node": name, "nodes": sorted(nodes)}
@@ -120,7 +128,11 @@ class CoreMember(Member):
             case Kind.READ:
                 if not isinstance(self.sessions.machine, Readable):
                     raise ValueError("this service answers no queries")
-                return Read(_Request(answer, body))
+                enveloped = None if self._commuting is None else self._commuting.query_envelope(body)
+                if enveloped is None:
+                    return Read(_Request(answer, body))
+                check_envelope(enveloped)
+                return Proposal(enveloped, _Request(answer))
             case Kind.TRANSFER:
                 raise ValueError(f"members that run {self._protocol.title} cannot hand over the lead")
             case Kind.CHANGE:
@@ -160,10 +172,15 @@ class CoreMember(Member):
         self._is_compacting = False
         done.addresses, self._addresses = self._addresses, None
         if self._trace is not None:
-            proposed = (one.command for one in inputs if isinstance(one, Proposal))
-            events = [Event(self.core.node_id, PROPOSED, {"v": command.decode("latin-1")}, {}) for command in proposed]
+            events = [self._proposed_event(one.command) for one in inputs if isinstance(one, Proposal)]
             self._trace.write([*events, *self._tracer.take()], self._records)
         return done
+
+    def _proposed_event(self, command: bytes) -> Event:
+        args: dict[str, Value] = {"v": command.decode("latin-1")}
+        if self._commuting is not None:
+            args["keys"] = [key.decode("latin-1") for key in self._commuting.keys(command)]
+        return Event(self.core.node_id, PROPOSED, args, {})
 
     def _encoded_state(self) -> msgspec.Raw:
         return msgspec.Raw(self._encode(self.core.durable_state()))

@@ -73,6 +73,10 @@ class KeyValueStore:
                 return _encode(sorted(key for key in self._values if key.startswith(wanted.key))[: wanted.limit])
         raise ValueError("a command that changes the store is no query")
 
+    def keys_of(self, command: bytes) -> list[bytes] | None:
+        wanted = _decode_command(command)
+        return None if wanted.operation is Operation.KEYS else [wanted.key.encode()]
+
     def save(self) -> bytes:
         return _encode(self._values)
 

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections.abc import Collection
 from typing import Protocol, runtime_checkable
 
 
@@ -31,4 +32,16 @@ class Readable(Protocol):
 
     def read(self, query: bytes) -> bytes:
         """The answer to `query` from the present state."""
+        ...
+
+
+@runtime_checkable
+class Keyed(Protocol):
+    """A state machine whose commands commute unless they share a key. EPaxos* can then apply them in any order."""
+
+    def keys_of(self, command: bytes) -> Collection[bytes] | None:
+        """Return every key that a command or query reads or writes, or None if it may touch any key.
+
+        The result must depend on `command` alone, and be the same on all replicas.
+        """
         ...

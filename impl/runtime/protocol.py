@@ -88,14 +88,25 @@ class Raft:
 
 @dataclass(frozen=True, slots=True)
 class Replicated:
-    """Any protocol that `comitia.impl.protocols` describes. What the member does is written to `trace`."""
+    """Any protocol that `comitia.impl.protocols` describes. What the member does is written to `trace`.
+
+    With `commuting`, replicas may apply commands of a `Keyed` state machine in different orders if they share no key.
+    All members of a cluster must have the same setting from their first start. Raises ValueError if the protocol always
+    orders all commands.
+    """
 
     protocol: ReplicationProtocol
     trace: Path | None = None
+    commuting: bool = False
+
+    def __post_init__(self) -> None:
+        if self.commuting and not self.protocol.takes_keys:
+            raise ValueError(f"{self.protocol.title} orders all commands, and cannot let them commute")
 
     @property
     def name(self) -> str:
-        return self.protocol.name
+        """The name that a member's folder records, so that the folder is refused under the other setting."""
+        return f"{self.protocol.name}-commuting" if self.commuting else self.protocol.name
 
     @property
     def frame_limit(self) -> int:
@@ -104,7 +115,7 @@ class Replicated:
     def make_member(
         self, name: str, nodes: Mapping[str, str], cluster: str, machine: StateMachine, recovered: Recovered
     ) -> Member:
-        return CoreMember(self.protocol, name, nodes, machine, recovered, self.trace)
+        return CoreMember(self.protocol, name, nodes, machine, recovered, self.trace, self.commuting)
 
     def make_client(self, nodes: Mapping[str, str], cluster: str, tls: Tls | None, local: Local) -> ServiceClient:
         return Client(nodes, cluster=cluster, tls=tls, local=local)

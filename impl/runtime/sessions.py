@@ -26,9 +26,9 @@ MAX_COMMAND_BYTES = 2**20
 MAX_SESSIONS = 10_000
 MAX_UNANSWERED = 1024
 """How many results a session may have stored; a client has no more commands under way."""
-_ENVELOPE = struct.Struct(">QQQ")
-ENVELOPE_BYTES = _ENVELOPE.size
-NEW_SESSION = _ENVELOPE.pack(0, 0, 0)
+ENVELOPE = struct.Struct(">QQQ")
+ENVELOPE_BYTES = ENVELOPE.size
+NEW_SESSION = ENVELOPE.pack(0, 0, 0)
 _LOGGER = logging.getLogger("comitia.runtime")
 
 
@@ -60,7 +60,7 @@ class Applied(msgspec.Struct, frozen=True, gc=False):
 
 def envelope(session: int, number: int, answered: int, command: bytes) -> bytes:
     """`command` as number `number` of the session, whose client has all results up to `answered`."""
-    return _ENVELOPE.pack(session, number, answered) + command
+    return ENVELOPE.pack(session, number, answered) + command
 
 
 def check_envelope(body: bytes) -> None:
@@ -115,7 +115,7 @@ class Sessions:
 
     def apply(self, index: int, enveloped: bytes) -> Applied:
         """Apply the entry at `index` of the log."""
-        name, number, answered = _ENVELOPE.unpack_from(enveloped)
+        name, number, answered = ENVELOPE.unpack_from(enveloped)
         session = self._sessions.get(name)
         if session is None:
             return self._begin(index) if name == 0 else Applied(Verdict.EXPIRED)
@@ -153,8 +153,12 @@ class Sessions:
     def _begin(self, index: int) -> Applied:
         self._sessions[index] = _Session()
         if len(self._sessions) > self._max_sessions:
-            self._sessions.popitem(last=False)
+            self._expire()
         return Applied(Verdict.APPLIED, b"%d" % index)
+
+    def _expire(self) -> None:
+        """End the session that was used longest ago."""
+        self._sessions.popitem(last=False)
 
 
 def apply_command(machine: StateMachine, command: bytes) -> Applied:

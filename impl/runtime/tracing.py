@@ -53,8 +53,10 @@ def _complete(heads: Sequence[dict[str, Any]], events: Iterable[dict[str, Any]])
     """The same for any protocol of `comitia.impl.protocols`."""
     events = list(events)
     nodes = _require_all(heads, heads[0]["nodes"])
-    commands = {event["args"]["v"].encode("latin-1") for event in events if event["action"] == PROPOSED}
-    header = find_protocol(heads[0]["protocol"]).make_header(sorted(nodes), sorted(commands))
+    proposed = {event["args"]["v"].encode("latin-1"): event["args"] for event in events if event["action"] == PROPOSED}
+    keys = {one: [key.encode("latin-1") for key in args["keys"]] for one, args in proposed.items() if "keys" in args}
+    options = {"keys": keys.get} if keys else {}
+    header = find_protocol(heads[0]["protocol"]).make_header(sorted(nodes), sorted(proposed), **options)
     return header, [event for event in events if event["action"] != PROPOSED]
 
 

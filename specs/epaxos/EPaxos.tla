@@ -39,6 +39,7 @@ EXTENDS Naturals, FiniteSets
 CONSTANTS
   Replica,       \* The set of replicas.
   Command,       \* The set of commands that clients may ask for.
+  Keys,          \* Keys[c] is the set of keys of command c, if it has any.
   NoOp,          \* Takes the place of a command that was given up.
   None,          \* The command of which a replica has not heard yet.
   Executes,      \* Whether replicas execute what is committed.
@@ -50,6 +51,7 @@ CONSTANTS
 (*****************************************************************************)
 Guards ==
   { \* Commitment
+    "DependOnSharedKey",  \* Commands with a common key need an order.
     "FastIfAgreed",       \* The fast path is for answers that add nothing.
     "UniteAnswers",       \* The slow path takes all that was added.
     "RefuseOldAccept",    \* No vote in a ballot below what was joined.
@@ -75,10 +77,21 @@ ASSUME ConstantAssumption == /\ IsFiniteSet(Replica)
                              /\ Replica # {}
                              /\ {NoOp, None} \cap Command = {}
                              /\ NoOp # None
+                             /\ DOMAIN Keys \subseteq Command
                              /\ Executes \in BOOLEAN
                              /\ DroppedGuards \subseteq Guards
 
 Kept(guard) == guard \notin DroppedGuards
+
+(*****************************************************************************)
+(* Two commands interfere if they share a key. A command that is not in the  *)
+(* domain of Keys interferes with all others.                                *)
+(*****************************************************************************)
+Interfere(c, d) ==
+  IF c \in DOMAIN Keys /\ d \in DOMAIN Keys THEN Keys[c] \cap Keys[d] # {}
+                                            ELSE TRUE
+
+NoKeys == [c \in {} |-> {}]
 
 (*****************************************************************************)
 (* A command is known by its owner, the replica that proposes it, and its    *)
@@ -168,14 +181,39 @@ IsCommittedAt(r, id) == Entry(r, id).phase = "committed"
 Offer(id)          == CHOOSE o \in {o \in offers : o.id = id} : TRUE
 IsOffered(id)      == {o \in offers : o.id = id} # {}
 HasProposal(id, b) == {p \in proposals : p.id = id /\ p.ballot = b} # {}
+
+(*****************************************************************************)
+(* The command that the owner proposed for the entry e.                      *)
+(*****************************************************************************)
+Offered(e) == IF e.command \in {None, NoOp} THEN Offer(e.id).command
+                                            ELSE e.command
+
+(*****************************************************************************)
+(* The dependencies that replica r may give to command c under `id'. They    *)
+(* include `given' and all interfering commands that r has heard of. They    *)
+(* may include any others that r has heard of, so an implementation can      *)
+(* track keys coarsely.                                                      *)
+(*****************************************************************************)
+DepsFor(r, id, c, given) ==
+  LET all == DepsOf(id, Union(given, seen[r]))
+      Covers(deps, e) ==
+        \/ Contains(deps, e.id)
+        \/ e.id.owner = id.owner
+        \/ e.phase = "heard" /\ ~ e.offered
+        \/ ~ Interfere(c, Offered(e))
+  IN  IF c \notin DOMAIN Keys
+        THEN {all}
+        ELSE {deps \in Deps :
+                /\ deps = DepsOf(id, Union(given, deps))
+                /\ Union(deps, all) = all
+                /\ Kept("DependOnSharedKey") => \A e \in log[r] : Covers(deps, e)}
 -----------------------------------------------------------------------------
 (*****************************************************************************)
 (* The first round ([R] figure 3). The owner proposes command c under its    *)
 (* next number, depending on all that it has heard of.                       *)
 (*****************************************************************************)
-Submit(id, c) ==
-  LET r    == id.owner
-      deps == DepsOf(id, seen[r])
+SubmitWith(id, c, deps) ==
+  LET r == id.owner
   IN  /\ ~ IsOffered(id)
       /\ id.number > 1 => IsOffered([id EXCEPT !.number = @ - 1])
       /\ offers' = offers \cup {[id |-> id, command |-> c, deps |-> deps]}
@@ -183,6 +221,9 @@ Submit(id, c) ==
                                     !.deps = deps, !.offered = TRUE])
       /\ Hear(r, id)
       /\ UNCHANGED <<executed, answers, proposals, votes, fast, recoveryVars>>
+
+Submit(id, c) ==
+  \E deps \in DepsFor(id.owner, id, c, NoDeps) : SubmitWith(id, c, deps)
 
 (*****************************************************************************)
 (* Whether the owner still waits for answers.                                *)
@@ -194,12 +235,10 @@ IsOpen(id) ==
 (*****************************************************************************)
 (* Another replica adds what it has heard of.                                *)
 (*****************************************************************************)
-PreAccept(r, id) ==
+PreAcceptWith(r, id, deps) ==
   LET offer == Offer(id)
-      deps  == DepsOf(id, Union(offer.deps, seen[r]))
       entry == Entry(r, id)
-  IN  /\ IsOffered(id)
-      /\ entry.phase = "heard" /\ entry.ballot = 0
+  IN  /\ entry.phase = "heard" /\ entry.ballot = 0
       /\ Write(r, [entry EXCEPT !.phase = "preaccepted",
                                 !.command = offer.command,
                                 !.deps = deps, !.offered = TRUE])
@@ -209,6 +248,11 @@ PreAccept(r, id) ==
              THEN answers \cup {[id |-> id, replica |-> r, deps |-> deps]}
              ELSE answers
       /\ UNCHANGED <<executed, offers, proposals, votes, fast, recoveryVars>>
+
+PreAccept(r, id) ==
+  \E offer \in {o \in offers : o.id = id} :
+     \E deps \in DepsFor(r, id, offer.command, offer.deps) :
+        PreAcceptWith(r, id, deps)
 
 AnswersTo(id) == {a \in answers : a.id = id}
 
@@ -399,7 +443,8 @@ ConflictsAt(r, id) ==
           ELSE e.offered /\ ~ Contains(Offer(e.id).deps, id)
       found == {e \in log[r] : /\ e.id # id
                                /\ ~ Contains(Offer(id).deps, e.id)
-                               /\ IsFree(e)}
+                               /\ IsFree(e)
+                               /\ Interfere(Offer(id).command, Offered(e))}
   IN  {[id |-> e.id, committed |-> e.phase = "committed"] : e \in found}
 
 (*****************************************************************************)
@@ -504,8 +549,11 @@ Install(r, cut) ==
       News(id) == CHOOSE d \in CommittedAs(id) : TRUE
   IN  /\ Executes
       /\ executed[r] # cut
-      /\ \A q \in Replica : executed[r][q] <= cut[q]
-      /\ IsClosed(executed[r], cut)
+      /\ IF Union(executed[r], cut) = cut
+           THEN IsClosed(executed[r], cut)
+           ELSE /\ DOMAIN Keys # {}
+                /\ Union(executed[r], cut) # executed[r]
+                /\ IsClosed(NoDeps, cut)
       /\ log' = [log EXCEPT ![r] =
                    {e \in @ : e.id \notin learnt} \cup
                    {[Blank(id) EXCEPT !.phase = "committed",
@@ -581,7 +629,9 @@ Agreement == \A o \in offers : Cardinality(CommittedAs(o.id)) <= 1
 (*****************************************************************************)
 Visibility ==
   \A c, d \in Committed :
-     (c.id # d.id /\ NoOp \notin {c.command, d.command}) =>
+     (/\ c.id # d.id
+      /\ NoOp \notin {c.command, d.command}
+      /\ Interfere(c.command, d.command)) =>
         Contains(c.deps, d.id) \/ Contains(d.deps, c.id)
 
 (*****************************************************************************)
@@ -598,13 +648,20 @@ LearntIsCommitted ==
 Ahead(r, q) == {id \in Between(executed[q], executed[r]) :
                   Entry(r, id).command # NoOp}
 
-SameOrder == \A r, q \in Replica : Ahead(r, q) = {} \/ Ahead(q, r) = {}
+SameOrder ==
+  \A r, q \in Replica : \A i \in Ahead(r, q), j \in Ahead(q, r) :
+     ~ Interfere(Entry(r, i).command, Entry(q, j).command)
 -----------------------------------------------------------------------------
 (*****************************************************************************)
 (* Witnesses: each says of something that ought to happen that it does not,  *)
 (* and has to be violated, lest the properties hold because nothing does.    *)
 (*****************************************************************************)
 NothingFast == fast = {}
+
+(*****************************************************************************)
+(* Two replicas execute commuting commands in different orders.              *)
+(*****************************************************************************)
+NothingCommutes == \A r, q \in Replica : Ahead(r, q) = {} \/ Ahead(q, r) = {}
 
 (*****************************************************************************)
 (* Two commands depend on each other.                                        *)

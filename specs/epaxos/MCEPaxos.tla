@@ -16,6 +16,14 @@ MCDeps   == [Replica -> 0..MaxNumber]
 MCBallot == 1..MaxBallot
 
 (*****************************************************************************)
+(* Values for Keys. With NoKeys all commands interfere. With OwnKeys a       *)
+(* command interferes only with other submissions of itself. With            *)
+(* NoSharedKeys all commands commute.                                        *)
+(*****************************************************************************)
+OwnKeys      == [c \in Command |-> {c}]
+NoSharedKeys == [c \in Command |-> {}]
+
+(*****************************************************************************)
 (* Where only some commands are recovered, the others stay in ballot 0.      *)
 (*****************************************************************************)
 OnlyRecovered ==

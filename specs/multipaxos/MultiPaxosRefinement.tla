@@ -61,11 +61,12 @@ InSlot(s) == INSTANCE Paxos WITH
   votes         <- VotesOfSlot(s)
 
 (*****************************************************************************)
-(* This is equivalent to \A s \in Slot : InSlot(s)!Spec, in a form that is   *)
+(* Together these say \A s \in Slot : InSlot(s)!Spec, in a form that is      *)
 (* checked step by step.                                                     *)
 (*****************************************************************************)
+StartsAsPaxos == \A s \in Slot : InSlot(s)!Init
+
 RefinesPaxos ==
-  /\ \A s \in Slot : InSlot(s)!Init
-  /\ [][\A s \in Slot : InSlot(s)!vars' = InSlot(s)!vars \/ InSlot(s)!Next
-       ]_historyVars
+  [][\A s \in Slot : InSlot(s)!vars' = InSlot(s)!vars \/ InSlot(s)!Next
+    ]_historyVars
 =============================================================================

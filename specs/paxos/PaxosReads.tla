@@ -6,8 +6,9 @@
 (* that arrived before it made the value.                                    *)
 (*                                                                           *)
 (* The value is new, so it cannot be chosen in a slot that was decided when  *)
-(* the read arrived. The log has no gaps, so that slot follows all decided   *)
-(* ones. A unique tag makes each value new, also across restarts.            *)
+(* the read arrived. Servers apply slots in order, so its slot follows all   *)
+(* that were applied by then. A unique tag makes each value new, also across *)
+(* restarts.                                                                 *)
 (*****************************************************************************)
 EXTENDS PaxosLog, Sequences
 -----------------------------------------------------------------------------
@@ -16,7 +17,7 @@ CONSTANT DroppedRules  \* The rules for reads to leave out; normally empty.
 Rules ==
   { "UniqueTag",   \* No tag, and so no value, is made twice.
     "LaterValue",  \* A read waits for a value made after the read arrived.
-    "NoGap" }      \* A slot is used only when all earlier ones are decided.
+    "InOrder" }    \* A slot is applied only when all earlier ones are decided.
 
 ASSUME RulesAssumption == DroppedRules \subseteq Rules
 
@@ -30,36 +31,45 @@ ReadNumber == Nat \ {0}
 (*                                                                           *)
 (*   server, number  identify it;                                            *)
 (*   first           the position in `made' of the next value to be made;    *)
-(*   floor           `decided' when the read arrived, for the invariant.     *)
+(*   floor           `applied' when the read arrived, for the invariant.     *)
 (*****************************************************************************)
 VARIABLES
-  decided,  \* The last slot whose value a server has learnt.
+  learnt,   \* The set of slots whose value a server has learnt.
+  applied,  \* The last slot that a server has applied.
   made,     \* The sequence of the values that servers have made.
   used,     \* The set of tags and values that were made or proposed.
   reads     \* The set of waiting reads.
 
-readVars == <<decided, made, used, reads>>
+readVars == <<learnt, applied, made, used, reads>>
 allVars  == <<vars, logVars, readVars>>
 
-ReadsInit == LogInit /\ decided = 0 /\ made = <<>> /\ used = {} /\ reads = {}
+ReadsInit ==
+  LogInit /\ learnt = {} /\ applied = 0 /\ made = <<>> /\ used = {} /\ reads = {}
 
 (*****************************************************************************)
 (* A step of PaxosLog.tla.                                                   *)
 (*****************************************************************************)
 LogStep ==
   /\ LogNext
-  /\ (Obeys("NoGap") /\ proposals' # {}) => slot' <= decided + 1
   /\ used' = used \cup {p.value : p \in proposals'}
-  /\ UNCHANGED <<decided, made, reads>>
+  /\ UNCHANGED <<learnt, applied, made, reads>>
 
 (*****************************************************************************)
-(* A server learns the value of the current slot, and may acknowledge its    *)
-(* writes.                                                                   *)
+(* A server learns the value of the current slot.                            *)
 (*****************************************************************************)
 Learn ==
   /\ Chosen # {}
-  /\ decided' = IF slot > decided THEN slot ELSE decided
-  /\ UNCHANGED <<vars, logVars, made, used, reads>>
+  /\ learnt' = learnt \cup {slot}
+  /\ UNCHANGED <<vars, logVars, applied, made, used, reads>>
+
+(*****************************************************************************)
+(* A server has applied the slots up to n, and may acknowledge their writes. *)
+(*****************************************************************************)
+Apply(n) ==
+  /\ n \in learnt
+  /\ Obeys("InOrder") => (applied + 1)..n \subseteq learnt
+  /\ applied' = IF n > applied THEN n ELSE applied
+  /\ UNCHANGED <<vars, logVars, learnt, made, used, reads>>
 
 (*****************************************************************************)
 (* A server makes the value v, which begins with the tag t.                  *)
@@ -68,7 +78,7 @@ Make(t, v) ==
   /\ Obeys("UniqueTag") => t \notin used /\ v \notin used
   /\ made' = Append(made, v)
   /\ used' = used \cup {t, v}
-  /\ UNCHANGED <<vars, logVars, decided, reads>>
+  /\ UNCHANGED <<vars, logVars, learnt, applied, reads>>
 
 Named(a, k) == {read \in reads : read.server = a /\ read.number = k}
 
@@ -79,8 +89,8 @@ Named(a, k) == {read \in reads : read.server = a /\ read.number = k}
 AskRead(a, k) ==
   /\ reads' = (reads \ Named(a, k)) \cup
                 {[server |-> a, number |-> k, first |-> Len(made) + 1,
-                  floor |-> decided]}
-  /\ UNCHANGED <<vars, logVars, decided, made, used>>
+                  floor |-> applied]}
+  /\ UNCHANGED <<vars, logVars, learnt, applied, made, used>>
 
 (*****************************************************************************)
 (* The value chosen in the current slot was made after the read arrived.     *)
@@ -95,18 +105,19 @@ IsOrdered(read) ==
 AnswerRead(a, k) ==
   /\ \E read \in Named(a, k) : IsOrdered(read)
   /\ reads' = reads \ Named(a, k)
-  /\ UNCHANGED <<vars, logVars, decided, made, used>>
+  /\ UNCHANGED <<vars, logVars, learnt, applied, made, used>>
 
 ReadsNext ==
   \/ LogStep
   \/ Learn
+  \/ \E n \in Slot : Apply(n)
   \/ \E t \in Tag, v \in Value : Make(t, v)
   \/ \E a \in Acceptor, k \in ReadNumber : AskRead(a, k) \/ AnswerRead(a, k)
 
 ReadsSpec == ReadsInit /\ [][ReadsNext]_allVars
 -----------------------------------------------------------------------------
 (*****************************************************************************)
-(* A read is never answered from a slot before one that was decided when the *)
+(* A read is never answered from a slot before one that was applied when the *)
 (* read arrived.                                                             *)
 (*****************************************************************************)
 ReadsAreCurrent == \A read \in reads : slot < read.floor => ~ IsOrdered(read)

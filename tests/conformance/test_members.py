@@ -19,7 +19,7 @@ from comitia.impl.runtime.byzantine import Byzantine
 from comitia.impl.runtime.keys import make_keys, read_credentials
 from comitia.impl.runtime.operations import COMMAND
 from comitia.impl.runtime.requests import Kind, Status
-from comitia.impl.runtime.sessions import NEW_SESSION
+from comitia.impl.runtime.sessions import NEW_SESSION, envelope
 from comitia.impl.runtime.tracing import merge
 from comitia.impl.runtime.value_codec import CLIENT_CODEC
 
@@ -123,6 +123,20 @@ def test_registered_protocols_conform_despite_crashes(tmp_path, name):
     protocol = find_protocol(name)
     validator = load_validator(SPECS / protocol.specification)
     conforms(validator, lambda trace: Replicated(protocol, trace), tmp_path)
+
+
+@pytest.mark.slow
+def test_commuting_commands_conform_despite_crashes(tmp_path):
+    """Sessions need not exist: the core orders a command by its keys, whatever its result."""
+    protocol, rng = find_protocol("epaxos"), random.Random(0)
+
+    def ask():
+        if rng.random() < 0.5:
+            return rng.choice([(Kind.SUBMIT, NEW_SESSION), (Kind.READ, b"0"), (Kind.READ, b"0")])
+        return Kind.SUBMIT, envelope(rng.randint(1, 9), rng.randint(1, 999), 0, b"%d" % rng.randint(1, 9))
+
+    validator = load_validator(SPECS / protocol.specification)
+    conforms(validator, lambda trace: Replicated(protocol, trace, commuting=True), tmp_path, ask=ask)
 
 
 @pytest.mark.slow

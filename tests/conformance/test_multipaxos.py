@@ -6,48 +6,14 @@ from collections.abc import Callable
 from functools import partial
 
 import pytest
-from comitia.checker.conformance.validation import Result, Verdict
+from comitia.checker.conformance.validation import Verdict
 from comitia.impl.multipaxos import PROTOCOL, MultiPaxosCore
 from comitia.impl.multipaxos.tracing import NO_OP
-from comitia.impl.protocols import CoreFactory
-from comitia.impl.replication import Compaction, Input, Proposal, Receipt, Tick
-from comitia.impl.trace import TraceRecorder
+from comitia.impl.replication import Compaction, Proposal, Receipt
 
 from ..impl.multipaxos.seeded import SEEDED
-from .campaign import validator_of
-from .harness import replay
+from .scripts import ELECTION, SILENCE, Script
 from .services import find_failure
-
-ELECTION = [Tick()] * 6
-SILENCE = [Tick()] * 5
-"""Five clock ticks: enough for a follower to consider its leader gone, but not enough for it to start a ballot."""
-
-
-class Script:
-    """Three servers whose message delivery is controlled by the test."""
-
-    def __init__(self, make_core: CoreFactory) -> None:
-        self._cores = {
-            node: make_core(node, [peer for peer in "abc" if peer != node], lambda: 6, None) for node in "abc"
-        }
-        self._tracers = {node: PROTOCOL.make_tracer(core, False) for node, core in self._cores.items()}
-        self.recorder = TraceRecorder(PROTOCOL.make_header("abc", [b"x", b"y"]))
-
-    def give(self, node: str, inputs: list[Input]) -> list:
-        """Feed `inputs` to a server and return the messages that it sends."""
-        effects = self._cores[node].handle(inputs)
-        self.recorder.record(self._tracers[node].take())
-        return list(effects.send)
-
-    def deliver(self, sent: list, nodes: str) -> None:
-        """Deliver messages, and all resulting ones, to the servers in `nodes`. Drop messages to other servers."""
-        while sent:
-            message = sent.pop(0)
-            if message.dest in nodes:
-                sent += self.give(message.dest, [Receipt(message)])
-
-    def judge(self) -> Result:
-        return replay(validator_of(self.recorder.header.spec), self.recorder.lines())
 
 
 def leave_gap(script: Script) -> None:
@@ -93,7 +59,7 @@ SCRIPTS = {
 
 
 def test_a_gap_is_filled() -> None:
-    script = Script(MultiPaxosCore)
+    script = Script(PROTOCOL, MultiPaxosCore)
     leave_gap(script)
     result = script.judge()
     assert (result.verdict, result.warnings) == (Verdict.CONFORMS, ())
@@ -103,7 +69,7 @@ def test_a_gap_is_filled() -> None:
 
 @pytest.mark.parametrize("play", [answer_late, vote_twice])
 def test_the_core_conforms(play: Callable[[Script], None]) -> None:
-    script = Script(MultiPaxosCore)
+    script = Script(PROTOCOL, MultiPaxosCore)
     play(script)
     assert script.judge().verdict is Verdict.CONFORMS
 
@@ -114,7 +80,7 @@ def test_a_missing_rule_is_noticed(bug: str) -> None:
     if bug not in SCRIPTS:
         assert find_failure(PROTOCOL, SEEDED[bug]) is not None
         return
-    script = Script(SEEDED[bug])
+    script = Script(PROTOCOL, SEEDED[bug])
     SCRIPTS[bug](script)
     assert script.judge().verdict is Verdict.DOES_NOT_CONFORM
 
@@ -125,7 +91,7 @@ def test_a_snapshot_of_many_slots_is_installed_in_one_way():
     Several quorums voted for the value in each slot. The specification must not have a separate successor for each
     choice of quorums, or that step would have 2^41 successors.
     """
-    script = Script(partial(MultiPaxosCore, retained_slots=0))
+    script = Script(PROTOCOL, partial(MultiPaxosCore, retained_slots=0))
     script.deliver(script.give("a", ELECTION), "abc")
     to_b, to_c = script.give("a", [Proposal(b"x")] * 41)
     script.give("c", [Receipt(to_c), *SILENCE])

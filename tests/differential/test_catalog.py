@@ -66,9 +66,8 @@ def test_a_model_matches_tlc(
     assert (ours.verdict, ours.violated) == (model.verdict, model.violated), "the catalog is out of date"
     if model.simulate is not None:
         return  # TLC's simulation picks different behaviours
-    if tlc_states and (model.generated or 0) > tlc_states:
-        assert (model.source or "").startswith("TLC"), "figures that are not TLC's have to be compared with TLC's"
-        return
+    if tlc_states and (model.generated or 0) > tlc_states and (model.source or "").startswith("TLC"):
+        return  # counts from any other source still have to be compared with TLC's
     theirs = run_in_tlc(model, tmp_path)
     # TLC checks liveness during the search and stops at a violation, so its state counts are partial.
     if ours.verdict is Verdict.PROPERTY:

@@ -99,8 +99,8 @@ class _ServiceSimulation(Simulation[Any]):
         self._scenario = scenario
         self._history = History()
         self._oracles = Oracles(self._history.proposed, scenario.commutes)
-        options: dict[str, Any] = {**dict(scenario.settings), **({"keys": keys_of} if scenario.commutes else {})}
-        make_core = partial(make_core, **options)
+        self._key_options: dict[str, Any] = {"keys": keys_of} if scenario.commutes else {}
+        make_core = partial(make_core, **dict(scenario.settings), **self._key_options)
         self._restored = 0
         self._servers = {
             node_id: ReplicatedServer(node_id, scenario, protocol, make_core, self.clock, self.network, self, stream)
@@ -154,7 +154,8 @@ class _ServiceSimulation(Simulation[Any]):
 
     def _name_commands(self) -> None:
         """Put the commands that have been proposed into the header of the trace."""
-        self.recorder.header = self._protocol.make_header(self._scenario.node_ids, self._history.proposed)
+        nodes, commands = self._scenario.node_ids, self._history.proposed
+        self.recorder.header = self._protocol.make_header(nodes, commands, **self._key_options)
 
     def _run_under_load(self) -> None:
         """Check progress, memory and traffic while the open-loop load continues."""

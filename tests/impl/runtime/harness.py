@@ -26,6 +26,10 @@ class Counter:
     def read(self, query: bytes) -> bytes:
         return b"%d" % self.total
 
+    def keys_of(self, command: bytes) -> list[bytes]:
+        """Let different numbers commute. Only the total does, so tests with `commuting` must ignore the results."""
+        return [command]
+
     def save(self) -> bytes:
         return b"%d" % self.total
 
