@@ -88,7 +88,9 @@ class Event:
 
     @property
     def title(self) -> str:
-        name = (" or ".join(self.actions) or "no step") if self.actions is not None else "any step"
+        if self.actions == ():
+            return "initial state" if self.seq == 1 else "unchanged state"
+        name = " or ".join(self.actions) if self.actions is not None else "any step"
         return f"{name} by {self.node}" if self.node is not None else name
 
     def place(self, path: Path = (), *, key: bool = False) -> Span:

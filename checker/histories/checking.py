@@ -4,9 +4,10 @@ from __future__ import annotations
 
 import json
 import time
-from collections import Counter
+from collections import Counter, deque
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, replace
+from functools import partial
 from pathlib import Path
 from typing import Any
 
@@ -19,11 +20,13 @@ from .mapping import find_specification, read_history_mapping
 from .search import Call, Outcome, Search
 from .shrinking import minimal_part
 
-MAX_STEPS = 5_000_000
+MAX_STEPS = 2_000_000
 TURN_STEPS = 10_000
-"""The searches of different keys take turns of this length, so that a hard key cannot hide an easy violation."""
+"""The searches of different keys take turns of this length, so that a hard key cannot hide an easy violation.
+
+A key that is not decided in its first turn, and has unknown calls, also gets a frugal search.
+"""
 MAX_STATES_SHOWN = 5
-MAX_OPERATIONS_SHOWN = 20
 MAX_VALUE_CHARACTERS = 100
 
 LINEARIZABLE, NOT_LINEARIZABLE, INCONCLUSIVE = "linearizable", "not linearizable", "inconclusive"
@@ -45,6 +48,7 @@ class HistoryResult:
     operation: dict[str, Any] | None = None
     states: tuple[str, ...] = ()
     part: tuple[dict[str, Any], ...] = ()
+    given: int = 0
     is_minimal: bool = False
 
     @property
@@ -107,21 +111,27 @@ class HistoryChecker:
             if effect is not None:
                 key = json.dumps(operation.key, sort_keys=True) if self._rules.is_independent else ""
                 objects.setdefault(key, []).append((operation, Call(effect, operation.called, operation.returned)))
-        searches = {
-            key: Search([call for _, call in pairs], effects.initial, effects.step) for key, pairs in objects.items()
-        }
-        spent = dict.fromkeys(searches, 0)
+        turns: deque[tuple[str, Search]] = deque()
+        for key, pairs in objects.items():
+            turns.append((key, Search([call for _, call in pairs], effects.initial, effects.step)))
         total = 0
-        while searches:
-            for key, search in list(searches.items()):
-                if total >= self._max_steps:
-                    return replace(result, verdict=INCONCLUSIVE, steps=total)
-                outcome = search.run(spent[key] + min(TURN_STEPS, self._max_steps - total))
-                total, spent[key] = total + outcome.steps - spent[key], outcome.steps
-                if outcome.is_linearizable is False:
-                    return _explained(replace(result, steps=total), objects[key], outcome, effects)
-                if outcome.is_linearizable:
-                    del searches[key]
+        while turns:
+            key, search = turns.popleft()
+            if key not in objects:
+                continue
+            if total >= self._max_steps:
+                return replace(result, verdict=INCONCLUSIVE, steps=total)
+            before, calls = search.steps, [call for _, call in objects[key]]
+            outcome = search.run(min(TURN_STEPS, self._max_steps - total))
+            total += outcome.steps - before
+            if outcome.is_linearizable is False:
+                return _explained(replace(result, steps=total), objects[key], outcome, effects)
+            if outcome.is_linearizable:
+                del objects[key]
+                continue
+            if not before and not search.is_frugal and any(call.returned is None for call in calls):
+                turns.append((key, Search(calls, effects.initial, effects.step, is_frugal=True)))
+            turns.append((key, search))
         return replace(result, steps=total)
 
 
@@ -129,15 +139,16 @@ def _explained(
     result: HistoryResult, pairs: list[tuple[Operation, Call]], outcome: Outcome, effects: Effects
 ) -> HistoryResult:
     assert outcome.stuck is not None
-    calls = [call for _, call in pairs]
-    part, is_minimal = minimal_part(calls, outcome.stuck, outcome.steps, effects.initial, effects.step, effects.relaxed)
+    search = partial(Search, initial=effects.initial, step=effects.step, is_frugal=True)
+    part = minimal_part([call for _, call in pairs], outcome, search, effects.relaxed)
     return replace(
         result,
         verdict=NOT_LINEARIZABLE,
         operation=_data(pairs[outcome.stuck][0]),
         states=tuple(map(effects.show_state, outcome.states[: MAX_STATES_SHOWN + 1])),
-        part=tuple(_data(pairs[index][0]) for index in part),
-        is_minimal=is_minimal,
+        part=tuple(_data(pairs[index][0]) for index in sorted(part.calls)),
+        given=len(part.given),
+        is_minimal=part.is_minimal,
     )
 
 
@@ -160,12 +171,13 @@ def _report(result: HistoryResult) -> Iterator[str]:
         return
     yield f"{result.history}:{result.operation['end_line']}: {result.verdict}: {_title(result.operation)}"
     yield f"  No order of the calls explains this return ({counts})."
-    yield "\n  These operations cannot all be right, whether or not the others took effect:"
-    if len(result.part) > MAX_OPERATIONS_SHOWN:
-        yield f"    … {len(result.part) - MAX_OPERATIONS_SHOWN:,} earlier operations; --json lists them"
-    for operation in result.part[-MAX_OPERATIONS_SHOWN:]:
+    if result.given:
+        yield f"\n  If the {result.given:,} earlier operations are right, these cannot all be:"
+    else:
+        yield "\n  These operations cannot all be right, whether or not the others took effect:"
+    for operation in result.part:
         yield f"    lines {operation['line']}-{operation['end_line']}: {_title(operation)}"
-    if not result.is_minimal:
+    if not (result.is_minimal or result.given):
         yield "  A smaller part may exist: the search for it reached its limit."
     yield "\n  Possible states just before that return:"
     yield from (f"    {_shortened(state, 2 * MAX_VALUE_CHARACTERS)}" for state in result.states[:MAX_STATES_SHOWN])

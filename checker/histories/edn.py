@@ -12,11 +12,13 @@ import re
 from json import JSONDecodeError
 from typing import Any
 
+from ..conformance.logs.json_lines import read_number
+
 SPACE = re.compile(r"(?:[\s,]+|;[^\n]*)*")
 STRING = re.compile(r'"(?:[^"\\]+|\\.)*+"', re.DOTALL)
 ATOM = re.compile(r'\\.[^\s,;"()\[\]{}]*|[^\s,;"()\[\]{}]+')
 INTEGER = re.compile(r"([+-]?(?:0|[1-9][0-9]{0,999}))N?")
-FLOAT = re.compile(r"([+-]?[0-9]+(?=[.eEM])(?:\.[0-9]*)?(?:[eE][+-]?[0-9]+)?)M?")
+FLOAT = re.compile(r"([+-]?[0-9]+(?=[.eEM])(?:\.[0-9]*)?(?:[eE][+-]?[0-9]{1,4})?)M?")
 MAX_DEPTH = 100
 LITERALS = {"nil": None, "true": True, "false": False}
 CLOSERS = {"(": ")", "[": "]", "{": "}", "#{": "}"}
@@ -53,7 +55,7 @@ def parse(text: str, at: int = 0, depth: int = 0) -> tuple[Any, int]:
     if number := INTEGER.fullmatch(word):
         return int(number[1]), atom.end()
     if number := FLOAT.fullmatch(word):
-        return float(number[1]), atom.end()
+        return read_number(number[1]), atom.end()
     return word.removeprefix(":"), atom.end()
 
 

@@ -92,6 +92,10 @@ class Effects:
         reads, ignored = self._reads[name], self._rules.mapping.events[name].ignored
         if "key" in reads and operation.key is None:
             raise TraceError("this operation has no key", self._history.place(operation.line), hint=PAIRS_HINT)
+        ends = (("input", operation.called, operation.line), ("output", operation.returned, operation.end_line))
+        for field, position, line in ends:
+            if line and field in reads and position in self._history.without_value:
+                raise TraceError("this entry has no `value`", self._history.place(line), hint="write nil for none")
         if operation.outcome != "ok":
             reads = reads | self._reads[operation.function]
         is_echo = json.dumps(operation.input) == json.dumps(operation.output) and bool(reads & {"input", "output"})

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import json
 import re
 from collections import Counter
 from collections.abc import Callable, Iterator
@@ -11,6 +10,7 @@ from typing import Any, NamedTuple
 
 from ...model.diagnostics import TraceError
 from ...model.source import Source, Span
+from ..conformance.logs.json_lines import LOG_DECODER, DuplicateKey
 from . import edn
 
 TYPES = ("invoke", "ok", "fail", "info")
@@ -48,17 +48,10 @@ def line_place(source: Source, line: int) -> Span:
 def read_entries(source: Source, ignored: Counter[str]) -> Iterator[Entry]:
     """Yield the entries of a history, and count other lines of a text log in `ignored`. Raises TraceError."""
     if JSON_START.match(source.text):
-        return _documents(source, "JSON", json.JSONDecoder(object_pairs_hook=_unique_keys).raw_decode)
+        return _documents(source, "JSON", LOG_DECODER.raw_decode)
     if EDN_START.match(source.text):
         return _documents(source, "EDN", edn.parse)
     return _text_log(source, ignored)
-
-
-def _unique_keys(pairs: list[tuple[str, Any]]) -> dict[str, Any]:
-    fields = dict(pairs)
-    if len(fields) < len(pairs):
-        raise ValueError("a key occurs twice in one object")
-    return fields
 
 
 def _documents(source: Source, notation: str, parse: Callable[[str, int], tuple[Any, int]]) -> Iterator[Entry]:
@@ -84,6 +77,8 @@ def _documents(source: Source, notation: str, parse: Callable[[str, int], tuple[
             raise JSONDecodeError(f"the closing `{closer}` is missing", text, len(text.rstrip()) - 1)
     except JSONDecodeError as error:
         raise TraceError(f"invalid {notation}: {error.msg}", source.place(min(error.pos, len(text) - 1))) from None
+    except DuplicateKey as error:
+        raise TraceError(f"invalid {notation}: the key `{error}` occurs twice", source.place(at)) from None
     except ValueError as error:
         raise TraceError(f"invalid {notation}: {error}", source.place(at)) from None
     except RecursionError:

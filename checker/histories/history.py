@@ -9,7 +9,7 @@ from itertools import pairwise
 from pathlib import Path
 from typing import Any
 
-from ...model.diagnostics import TraceError, did_you_mean
+from ...model.diagnostics import TraceError
 from ...model.source import Source, Span
 from ..conformance.logs.files import read_recording
 from .formats import TYPES, Entry, line_place, read_entries
@@ -45,6 +45,8 @@ class History:
     operations: list[Operation] = field(default_factory=list)
     ignored: Counter[str] = field(default_factory=Counter)
     warnings: list[str] = field(default_factory=list)
+    without_value: set[int] = field(default_factory=set)
+    """The positions of the entries that have no field `value`."""
 
     def place(self, line: int) -> Span:
         return line_place(self.source, line)
@@ -78,11 +80,12 @@ def _add(history: History, pending: dict[int | str, Operation], position: int, e
     place = history.place(entry.line)
     process, kind, function = _required_fields(entry.fields, place)
     key, value = entry.fields.get("key"), entry.fields.get("value")
-    if is_pair:
-        if isinstance(value, list) and len(value) == 2 and key is None:
-            key, value = value
-        elif kind in ("invoke", "ok"):
-            raise TraceError("with --independent, each value must be a pair", place, expected="[key value]")
+    if is_pair and kind in ("invoke", "ok"):
+        if not (isinstance(value, list) and len(value) == 2 and key is None):
+            raise TraceError("with --independent, each value must be a pair", place, expected="[key value], no `key`")
+        key, value = value
+    if "value" not in entry.fields:
+        history.without_value.add(position)
     operation = pending.pop(process, None)
     if kind == "invoke":
         if operation is not None:
@@ -102,12 +105,9 @@ def _add(history: History, pending: dict[int | str, Operation], position: int, e
 def _required_fields(fields: dict[str, Any], place: Span) -> tuple[int | str, str, str]:
     for name in ("process", "type", "f"):
         if not (isinstance(fields.get(name), str) or (name == "process" and type(fields.get(name)) is int)):
-            expected = "`process`, `type`, `f` and `value`"
-            raise TraceError(f"this entry has no valid `{name}`", place, expected=expected, got=", ".join(fields))
-    if "value" not in fields:
-        misspelt = next((name for name in fields if did_you_mean(name.lower(), ["value"])), None)
-        if misspelt is not None:
-            raise TraceError(f"this entry has `{misspelt}`, but no `value`", place)
+            expected = "an integer or a name" if name == "process" else "a name"
+            got = json.dumps(fields[name]) if name in fields else f"only the fields {json.dumps(list(fields))}"
+            raise TraceError(f"this entry has no valid `{name}`", place, expected=expected, got=got)
     kind = fields["type"].removeprefix(":")
     if kind not in TYPES:
         raise TraceError("unknown type of entry", place, expected=", ".join(TYPES), got=json.dumps(kind))

@@ -59,10 +59,18 @@ class Outcome:
 
 
 class Search:
-    """A search over one list of calls. `run` can be called again with a higher limit to continue it."""
+    """A search over one list of calls. `run` can be called again to continue it.
 
-    def __init__(self, calls: Sequence[Call], initial: Sequence[int], step: Step) -> None:
+    A frugal search exhausts all orders that use n unknown calls before any that uses n + 1. It is slower to find a
+    linearization, but much faster to show that there is none, because it skips more configurations.
+    """
+
+    def __init__(self, calls: Sequence[Call], initial: Sequence[int], step: Step, *, is_frugal: bool = False) -> None:
+        self.is_frugal = is_frugal
+        self.steps = 0
+        """The number of configurations generated so far."""
         self._step = step
+        self._deferred: list[Iterator[Configuration]] = []
         self._returns: list[tuple[int, int]] = []
         """For each return in order: the index of its call, and the call's bit. Bits are reused after a return."""
         self._pending: list[list[tuple[int, int]]] = []
@@ -73,8 +81,8 @@ class Search:
         """Effect → (bit, position from which it is available) of each call that never returns."""
         self._index(calls)
         self._seen: dict[tuple[int, int, int], list[tuple[int, int]]] = {}
-        self._stack = [(self._settled(0, state, 0, self._arriving[0], 0) for state in initial)]
-        self._steps = 0
+        starts = [self._settled(0, state, 0, self._arriving[0], 0) for state in initial]
+        self._stack: list[Iterator[Configuration]] = [iter(starts)]
         self._deepest = 0
         self._states: dict[int, None] = {}
 
@@ -100,21 +108,24 @@ class Search:
                 self._arriving[-1] |= 0 if call.is_optional else bits[index]
 
     def run(self, max_steps: int) -> Outcome:
-        """Search until there is a verdict, or until `max_steps` configurations have been generated in total."""
-        stack = self._stack
-        while stack:
-            if self._steps >= max_steps:
-                return Outcome(None, self._steps)
+        """Search until there is a verdict, or for `max_steps` more steps."""
+        stack, limit = self._stack, self.steps + max_steps
+        while stack or self._deferred:
+            if self.steps >= limit:
+                return Outcome(None, self.steps)
+            if not stack:
+                stack += self._deferred
+                self._deferred.clear()
             configuration = next(stack[-1], None)
             if configuration is None:
                 stack.pop()
                 continue
-            self._steps += 1
+            self.steps += 1
             if configuration.position == len(self._returns):
-                return Outcome(True, self._steps)
+                return Outcome(True, self.steps)
             if self._is_new(configuration):
                 stack.append(self._successors(configuration))
-        return Outcome(False, self._steps, self._returns[self._deepest][0], tuple(self._states))
+        return Outcome(False, self.steps, self._returns[self._deepest][0], tuple(self._states))
 
     def _is_new(self, configuration: Configuration) -> bool:
         position, state, done, owed, used = configuration
@@ -152,6 +163,13 @@ class Search:
                 for after in self._step(effect, state):
                     if after != state:
                         yield self._settled(position, after, done | bit, owed & ~bit, used)
+        if not self.is_frugal:
+            yield from self._after_unknown_calls(configuration)
+        elif self._unknown:
+            self._deferred.append(self._after_unknown_calls(configuration))
+
+    def _after_unknown_calls(self, configuration: Configuration) -> Iterator[Configuration]:
+        position, state, done, owed, used = configuration
         for effect, calls in self._unknown.items():
             if calls[0][1] > position:
                 break

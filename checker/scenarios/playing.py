@@ -17,6 +17,7 @@ from enum import Enum
 from typing import Any
 
 from ...model.diagnostics import TraceError, did_you_mean
+from ...model.source import Source
 from ...model.values import Value, from_itf, show
 from ..conformance.binding.values import MISSING, Keys, look_up
 from ..conformance.mapping import NODE
@@ -191,7 +192,7 @@ class _Player:
             if path.variable not in variables:
                 hint = did_you_mean(path.variable, variables) or f"the variables are {', '.join(variables)}"
                 raise TraceError(f"there is no such variable; {hint}")
-            place = self.model.graph.problem.module.variables[0].span
+            place = Source("state()", str(text)).place(0)
             return (
                 variables[path.variable],
                 path.keys,

@@ -8,6 +8,7 @@ from pathlib import Path as FilePath
 from typing import TYPE_CHECKING
 
 from ...model.diagnostics import InputError
+from ...model.structs import replace
 from ...model.values import from_itf
 from ..catalog import Target
 from ..interpreted.failures import prepared_interpreter
@@ -27,7 +28,10 @@ class Scenarios:
     """The scenarios of one model. `comitia.scenarios` creates it, and docs/scenarios.md describes it."""
 
     def __init__(self, target: Target, mapping: FilePath | None, excluded: Collection[str]) -> None:
-        self._arguments = target, mapping, excluded
+        # The model may be loaded again after a test has changed the working directory.
+        library = tuple(folder.absolute() for folder in target.library)
+        target = replace(target, module=target.module.absolute(), config=target.config.absolute(), library=library)
+        self._arguments = target, mapping and mapping.absolute(), excluded
         self._model: Model | None = None
         self._loaded()
 

@@ -43,7 +43,7 @@ def test_the_trace_of_etcd(request: pytest.FixtureRequest, tmp_path: Path) -> No
         len(log.read_text().splitlines()),
         0,
     )
-    assert validate(changed(log, tmp_path, '"reject":false', '"reject":true'), *options)["exit_code"] == 1
+    assert validate(changed(log, tmp_path, '"commit":6', '"commit":7'), *options)["exit_code"] == 1
 
 
 def test_the_log_of_ewd998(request: pytest.FixtureRequest, tmp_path: Path) -> None:

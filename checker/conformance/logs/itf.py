@@ -15,6 +15,7 @@ from ....model.source import Source
 from ....model.values import from_itf
 from ..trace import Event, Header, Trace
 from .files import Recording
+from .json_lines import LOG_DECODER, DuplicateKey
 from .json_places import element_offsets
 
 START = re.compile(r'\s*\{\s*"(#meta|vars|params|states|loop)"\s*:')
@@ -59,17 +60,14 @@ def parse_itf(recording: Recording) -> Trace:
 
 
 def _document(source: Source) -> dict[str, Any]:
-    def unique(pairs: list[tuple[str, Any]]) -> dict[str, Any]:
-        if len(dict(pairs)) < len(pairs):
-            raise ValueError("a key occurs twice in one object")
-        return dict(pairs)
-
     if source.undecoded:
         _refuse(source, source.undecoded[0], "this is not UTF-8, which JSON requires")
     try:
-        document = json.loads(source.text, object_pairs_hook=unique)
+        document = LOG_DECODER.decode(source.text)
     except json.JSONDecodeError as error:
         _refuse(source, min(error.pos, len(source.text.rstrip()) - 1), f"invalid JSON: {error.msg}")
+    except DuplicateKey as error:
+        _refuse(source, 0, f"invalid JSON: the key `{error}` occurs twice in one object")
     except (ValueError, RecursionError) as error:
         _refuse(source, 0, f"invalid JSON: {error}")
     for key in (key for key in document if key not in KEYS):

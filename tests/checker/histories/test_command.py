@@ -68,7 +68,7 @@ def test_the_specification_of_the_manual():
         "; a comment\n[" + "\n ".join(MAPS).replace(",", "\n") + "]",
         "(" + " #_{:discarded 1} #jepsen.history.Op".join(MAPS) + ")",
         "\n".join(['{:process :nemesis, :type :info, :f :start, :value [:isolated {"n1" #{"n2"}, 2 1.5}]}', *MAPS]),
-        "\r\n".join(OBJECTS).encode("utf-16"),
+        "\r\n".join(OBJECTS).replace("1}", "1.0}", 1).encode("utf-16"),
         json.dumps([json.loads(one) for one in OBJECTS], indent=2),
         gzip.compress(STALE.encode(), mtime=0),
         "started\n" + re.sub(r"(?m)^(?=\d)", "\x1b[32m12:00:01\x1b[0m INFO [jepsen worker 1] jepsen.util: ", STALE),
@@ -104,10 +104,10 @@ def test_a_stale_read_is_found_in_every_format(history):
         ("[" + "\n".join(MAPS), "the closing `]` is missing"),
         ("\n".join(MAPS).replace(":ok, :f :read", ":ok, :type :info, :f :read"), "a key occurs twice"),
         ("\n".join(MAPS).replace(":ok, :f :read", ":done, :f :read"), "unknown type"),
-        ("\n".join(MAPS).replace(":value 1", ":val 1"), "has `val`, but no `value`"),
+        ("\n".join(MAPS).replace(":value 1", ":val 1"), "1:1: trace error: this entry has no `value`"),
         ("\n".join(MAPS).replace("}", " :index 1}"), "out of order"),
         ("\n".join([*OBJECTS[:2], "INFO " + OBJECTS[2]]), "3:1: trace error: invalid JSON"),
-        ("\n".join(OBJECTS).replace('"f"', '"type": "info", "f"'), "a key occurs twice"),
+        ("\n".join(OBJECTS).replace('"f"', '"type": "info", "f"'), "occurs twice"),
         ("{:value " + "[" * 5000, "nested too deeply"),
         (text("0 invoke cas 1", "0 ok cas 1"), "has no `input.0`"),
         (text("0 invoke write 1", "0 ok write 2"), "does not check the output of `write`"),
@@ -158,6 +158,18 @@ def test_a_limit_gives_no_verdict():
 def test_concurrent_reads_do_not_multiply_the_steps():
     reads = [[f"{process} {kind} read 1" for process in range(2, 60)] for kind in ("invoke", "ok")]
     assert run(WRITE + text(*reads[0], *reads[1]) + STALE, "--max-steps", "200").exit_code == 1
+
+
+def test_unknown_calls_do_not_hide_a_violation():
+    lost = [line for at in range(10, 22) for line in (f"{at} invoke write {at}", f"{at} info write nil")]
+    assert run(text(*lost) + WRITE * 20 + STALE, "--max-steps", "30000").exit_code == 1
+
+
+@pytest.mark.slow
+def test_the_end_of_a_long_history_of_a_queue_is_narrowed_down():
+    lines = [f"0 {kind} enqueue {item}" for item in range(40) for kind in ("invoke", "ok")]
+    result = run(text(*lines, "0 invoke dequeue nil", "0 ok dequeue 99"), spec="queue")
+    assert "If the 33 earlier operations are right, these cannot all be:\n    lines 81-82" in result.stdout
 
 
 BUFFER = r"""---- MODULE Buffer ----

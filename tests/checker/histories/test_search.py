@@ -6,7 +6,8 @@
 from __future__ import annotations
 
 import json
-from itertools import combinations, permutations
+from functools import partial
+from itertools import combinations, permutations, repeat
 from random import Random
 
 import pytest
@@ -64,12 +65,13 @@ def test_verdicts_and_minimal_parts_on_random_machines(request):
     for seed in range(cases):
         random = Random(seed)
         step, calls, initial = random_machine(random), random_calls(random), random.sample(range(STATES), 2)
-        search = Search(calls, initial, step)
-        outcome = next(one for one in map(search.run, range(0, 10**6, 3)) if one.is_linearizable is not None)
+        new_search = partial(Search, initial=initial, step=step, is_frugal=seed % 2 == 0)
+        search = new_search(calls)
+        outcome = next(one for one in map(search.run, repeat(3)) if one.is_linearizable is not None)
         assert outcome.is_linearizable == brute_force(calls, initial, step), seed
         if not outcome.is_linearizable:
             refused += 1
-            part, is_minimal = minimal_part(calls, outcome.stuck, outcome.steps, initial, step, EFFECTS.__add__)
+            part, _, is_minimal = minimal_part(calls, outcome, new_search, EFFECTS.__add__)
             assert is_minimal and not brute_force(only(calls, part), initial, step), seed
             end = calls[outcome.stuck].returned
             cut = [call._replace(is_optional=(call.returned or 0) > end) for call in calls if call.called < end]

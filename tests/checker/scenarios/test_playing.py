@@ -56,9 +56,10 @@ def test_hypothesis_shrinks_a_failure_to_the_shortest_scenario(manual):
     assert f"{failure.value}\n" == blocks("text")[0]
 
 
-def test_a_scenario_outlives_the_loading_of_another_model(manual):
+def test_a_scenario_outlives_the_loading_of_another_model(manual, monkeypatch):
     (scenario,) = manual["MODEL"].generate(goal='token = 2 /\\ owner = "nobody"')
     comitia.scenarios("paxos")
+    monkeypatch.chdir("/")
     assert scenario.play(manual["Driver"]) == len(scenario.steps)
     with pytest.raises(AssertionError, match="expected: 2"):
         scenario.play(with_bug(manual["Driver"]))
