@@ -23,10 +23,13 @@ from .campaign import run_seeds
 TARGET_PERCENT = 97
 
 
+def core_files(protocol: str) -> list[Path]:
+    return [path for path in (Path(impl.__path__[0]) / protocol).rglob("*.py") if path.name != "tracing.py"]
+
+
 def measure(protocol: str, seeds: range) -> tuple[int, dict[str, list[list[int]]]]:
     """Return the number of branches of a core, and the unreached ones by file, each as a pair of line numbers."""
-    folder = Path(impl.__path__[0]) / protocol
-    files = [str(path) for path in folder.rglob("*.py") if path.name != "tracing.py"]
+    files = list(map(str, core_files(protocol)))
     measurement = coverage.Coverage(data_file=None, branch=True, include=files, config_file=False)
     with measurement.collect():
         # HotStuff has two simulators, `hotstuff` and `basic-hotstuff`.

@@ -8,6 +8,7 @@ Each result is appended to the file as a line of JSON. The same command resumes 
 from __future__ import annotations
 
 import argparse
+import hashlib
 import json
 import sys
 import time
@@ -35,7 +36,8 @@ from .harness import SPECS, replay
 class Outcome:
     """The result of one seed. `failure` is None, the name of an oracle, `exception`, or `trace`.
 
-    `counts` has the statistics of the run, and `actions` the number of events of each action.
+    `counts` has the statistics of the run, and `actions` the number of events of each action. `digest` is a hash
+    of the trace, the duration and the number of messages.
     """
 
     protocol: str
@@ -45,6 +47,7 @@ class Outcome:
     seconds: float = 0.0
     counts: dict[str, int] = field(default_factory=dict)
     actions: dict[str, int] = field(default_factory=dict)
+    digest: str = ""
 
 
 @cache
@@ -62,13 +65,22 @@ def unexpected_warnings(run: Run, result: Result) -> tuple[str, ...]:
 
 
 def run_seed(
-    protocol: Simulator | str, seed: int, *, validate: bool = True, scenario: str = RANDOM, **options: Any
+    protocol: Simulator | str,
+    seed: int,
+    *,
+    validate: bool = True,
+    scenario: str = RANDOM,
+    conforming_digest: str | None = None,
+    **options: Any,
 ) -> Outcome:
-    """Simulate one seed and, with `validate`, validate its trace. `make_core=` simulates a variant of the core."""
+    """Simulate one seed and, with `validate`, validate its trace. `make_core=` simulates a variant of the core.
+
+    A run with `conforming_digest` is not validated again.
+    """
     simulator = SIMULATORS[protocol] if isinstance(protocol, str) else protocol
     start = time.process_time()
 
-    def outcome(failure: str | None, detail: str = "", **statistics: dict[str, int]) -> Outcome:
+    def outcome(failure: str | None, detail: str = "", **statistics: Any) -> Outcome:
         return Outcome(simulator.name, seed, failure, detail, round(time.process_time() - start, 3), **statistics)
 
     try:
@@ -77,12 +89,15 @@ def run_seed(
         return outcome(violation.oracle, str(violation))
     except Exception:  # A core that raises has failed this seed, and the campaign goes on.
         return outcome("exception", traceback.format_exc())
-    if validate:
-        result = replay(validator_of(run.recorder.header.spec), run.trace_lines, f"{scenario}-{seed}")
+    lines = run.trace_lines
+    digest = hashlib.sha256(repr((lines, run.time_ms, run.messages)).encode()).hexdigest()[:16]
+    if validate and digest != conforming_digest:
+        result = replay(validator_of(run.recorder.header.spec), lines, f"{scenario}-{seed}")
         warnings = unexpected_warnings(run, result)
         if result.verdict is not Verdict.CONFORMS or warnings:
             return outcome("trace", "\n".join([text_report(result), *warnings]))
-    return outcome(None, counts=run.counts, actions=dict(Counter(event.action for event in run.recorder.events)))
+    actions = dict(Counter(event.action for event in run.recorder.events))
+    return outcome(None, counts=run.counts, actions=actions, digest=digest)
 
 
 def run_seeds(

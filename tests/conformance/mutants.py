@@ -1,0 +1,136 @@
+"""Lists the mechanical mutants of Python source files, and applies one to the code that is already imported."""
+
+from __future__ import annotations
+
+import ast
+import copy
+import gc
+from collections.abc import Iterator
+from dataclasses import dataclass
+from pathlib import Path
+from types import CodeType, FunctionType
+
+SWAPS: dict[type[ast.AST], tuple[type[ast.AST], ...]] = {
+    ast.Lt: (ast.LtE, ast.GtE),
+    ast.LtE: (ast.Lt, ast.Gt),
+    ast.Gt: (ast.GtE, ast.LtE),
+    ast.GtE: (ast.Gt, ast.Lt),
+    ast.Eq: (ast.NotEq,),
+    ast.NotEq: (ast.Eq,),
+    ast.In: (ast.NotIn,),
+    ast.NotIn: (ast.In,),
+    ast.Is: (ast.IsNot,),
+    ast.IsNot: (ast.Is,),
+    ast.Add: (ast.Sub,),
+    ast.Sub: (ast.Add,),
+    ast.And: (ast.Or,),
+    ast.Or: (ast.And,),
+}
+OPPOSITE_FUNCTIONS = {"min": "max", "max": "min", "any": "all", "all": "any"}
+
+
+@dataclass(frozen=True)
+class Mutant:
+    """One change to a function: the node with the number `site` in `_sites` of the file becomes `replacement`."""
+
+    path: Path
+    site: int
+    line: int
+    original: str
+    replacement: ast.AST
+
+    def __str__(self) -> str:
+        return f"{self.path.parent.name}/{self.path.name}:{self.line}: {self.original} -> {_shown(self.replacement)}"
+
+
+def mutants_of(path: Path) -> Iterator[Mutant]:
+    """Yield every mutant of a file, in source order."""
+    for site, (_, node) in enumerate(_sites(ast.parse(path.read_text(encoding="utf-8")))):
+        for replacement in _replacements(node):
+            yield Mutant(path, site, node.lineno, _shown(node), replacement)
+
+
+def apply(mutant: Mutant) -> None:
+    """Replace the code of the mutated function in this process. Its module must be imported already."""
+    tree = ast.parse(mutant.path.read_text(encoding="utf-8"))
+    function, node = list(_sites(tree))[mutant.site]
+
+    class Replace(ast.NodeTransformer):
+        def visit(self, one: ast.AST) -> ast.AST:
+            return ast.copy_location(mutant.replacement, node) if one is node else self.generic_visit(one)
+
+    module = compile(ast.fix_missing_locations(Replace().visit(tree)), mutant.path, "exec", dont_inherit=True)
+    place = (function.name, min(one.lineno for one in (function, *function.decorator_list)))
+    code = next(one for one in _code_objects(module) if (one.co_name, one.co_firstlineno) == place)
+    (target,) = (
+        one
+        for one in gc.get_objects()
+        if isinstance(one, FunctionType)
+        and (one.__code__.co_name, one.__code__.co_firstlineno) == place
+        and Path(one.__code__.co_filename).resolve() == mutant.path.resolve()
+    )
+    target.__code__ = code
+
+
+def _code_objects(code: CodeType) -> Iterator[CodeType]:
+    for constant in code.co_consts:
+        if isinstance(constant, CodeType):
+            yield constant
+            yield from _code_objects(constant)
+
+
+def _sites(scope: ast.Module | ast.ClassDef) -> Iterator[tuple[ast.FunctionDef, ast.AST]]:
+    """Yield each node in the body of a top-level function or a method, with that function."""
+    for item in scope.body:
+        if isinstance(item, ast.ClassDef):
+            yield from _sites(item)
+        elif isinstance(item, ast.FunctionDef):
+            yield from ((item, node) for statement in item.body for node in _nodes(statement))
+
+
+def _nodes(node: ast.AST) -> Iterator[ast.AST]:
+    """Yield a node and its descendants, except assertions, exceptions and messages, which are no protocol logic."""
+    if not isinstance(node, ast.Assert | ast.Raise | ast.JoinedStr):
+        yield node
+        for child in ast.iter_child_nodes(node):
+            yield from _nodes(child)
+
+
+def _replacements(node: ast.AST) -> Iterator[ast.AST]:
+    match node:
+        case ast.Compare(ops=ops):
+            for index, op in enumerate(ops):
+                for other in SWAPS[type(op)]:
+                    yield _with(node, ops=[*ops[:index], other(), *ops[index + 1 :]])
+        case ast.BoolOp(op=op, values=values):
+            yield _with(node, op=SWAPS[type(op)][0]())
+            for index in range(len(values)):
+                rest = [*values[:index], *values[index + 1 :]]
+                yield _with(node, values=rest) if len(rest) > 1 else rest[0]
+        case ast.BinOp(op=ast.Add() | ast.Sub() as op):
+            yield _with(node, op=SWAPS[type(op)][0]())
+        case ast.UnaryOp(op=ast.Not(), operand=operand):
+            yield operand
+        case ast.If() | ast.IfExp():
+            yield from (_with(node, test=ast.Constant(value)) for value in (False, True))
+        case ast.Constant(value=bool(value)):
+            yield ast.Constant(not value)
+        case ast.Constant(value=int(value)):
+            yield ast.Constant(value + 1)
+        case ast.Call(func=ast.Name(id=name)) if name in OPPOSITE_FUNCTIONS:
+            yield _with(node, func=ast.Name(OPPOSITE_FUNCTIONS[name], ast.Load()))
+        case ast.Expr(value=ast.Call()) | ast.Assign(targets=[ast.Attribute() | ast.Subscript()]):
+            if "super()" not in ast.unparse(node):  # without it, the function would have other free variables
+                yield ast.Pass()
+        case ast.AugAssign() | ast.Delete():
+            yield ast.Pass()
+
+
+def _with(node: ast.AST, **fields: object) -> ast.AST:
+    changed = copy.copy(node)
+    vars(changed).update(fields)
+    return changed
+
+
+def _shown(node: ast.AST) -> str:
+    return f"`{ast.unparse(node).splitlines()[0]}`"
