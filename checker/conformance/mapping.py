@@ -109,7 +109,7 @@ class Budget:
 
 @dataclass(frozen=True, slots=True)
 class Mapping:
-    """A parsed trace mapping file, which relates the names in a trace to a specification.
+    """A parsed mapping, which relates the names in a trace to a specification.
 
     The names of actions and variables are plain strings here. They are looked up in the specification later.
     """

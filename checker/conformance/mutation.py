@@ -35,9 +35,7 @@ class Mutant(NamedTuple):
 
 
 def mutation_score(validator: Validator, trace: Trace, count: int, seed: int = 0) -> dict[str, Any]:
-    """Validate up to `count` altered copies of a conforming trace. Return the counts, and the copies that still
-    conform.
-    """
+    """Validate up to `count` mutants of a conforming trace. Return the counts, and the mutants that still conform."""
     verdicts: Counter[Verdict] = Counter()
     survivors: list[dict[str, Any]] = []
     for mutant in mutants(trace, count, random.Random(seed), validator.mapping):
@@ -143,7 +141,7 @@ def _leaves_of(event: Event, mapping: Mapping) -> Iterator[tuple[tuple[str, ...]
     """Yield each scalar value in a trace event that mutation testing may alter, as (attributes, JSON path, value).
 
     `attributes` lists the attributes of the Event object that hold the value, such as `args` or `obs`. If the event
-    comes from a system's own log, fields that the trace mapping file never mentions are skipped, because validation
+    comes from a system's own log, fields that the mapping never mentions are skipped, because validation
     does not read them.
     """
     log = mapping.log

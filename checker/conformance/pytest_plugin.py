@@ -33,7 +33,7 @@ class DoesNotConform(Exception):
 
 @dataclass(frozen=True)
 class Settings:
-    """The specification, trace mapping file and strictness to validate traces with."""
+    """The specification, mapping and strictness to validate traces with."""
 
     spec: str
     mapping: Path | None
@@ -94,7 +94,7 @@ def _spec_of_configuration(config: pytest.Config) -> str | None:
 
 
 def _judge(config: pytest.Config, settings: Settings) -> Judge:
-    """Return the cached trace validator (a Judge) for `settings`, so that tests load each specification only once."""
+    """Return the cached Judge for `settings`, so that tests load each specification only once."""
     from .batch import Judge
 
     judges = config.stash[JUDGES]

@@ -94,9 +94,7 @@ class Event:
         return f"{name} by {self.node}" if self.node is not None else name
 
     def place(self, path: Path = (), *, key: bool = False) -> Span:
-        """Return the source location of the JSON element at `path` in the event's line, or of its key if `key`
-        is true.
-        """
+        """Return the location of the JSON element at `path` in the event's line; with `key`, of its key."""
         if self.root == ("args",):
             return place_in(self.source, self.line, path, key=key)
         if path[:1] == ("args",) and len(path) > 1:

@@ -84,7 +84,7 @@ class Result:
     gaps: tuple[str, ...] = ()
     """The warnings about things that the trace leaves unchecked, such as a variable that no event observes.
 
-    With `--strict`, any such warning fails the trace. Omissions that the trace mapping file declares as intended are
+    With `--strict`, any such warning fails the trace. Omissions that the mapping declares as intended are
     not listed.
     """
     error: SpecError | None = None
@@ -149,7 +149,7 @@ class Validator:
         self._token: Domain | None = None
 
     def read(self, path: Path) -> Trace:
-        """Read a trace file or log folder, as the trace mapping file specifies. Raises InputError or TraceError."""
+        """Read a trace file or log folder, as the mapping specifies. Raises InputError or TraceError."""
         return read_run(path, self.mapping, self.module.name, self.actions())
 
     def actions(self) -> list[str]:
@@ -160,7 +160,7 @@ class Validator:
         return [name for name in definitions if levels.definition_level(definitions[name]) == Level.ACTION]
 
     def prepared(self, trace: Trace, *, is_beginning: bool) -> Trace:
-        """Derive the events' arguments and observations from their fields, as the trace mapping file specifies.
+        """Derive the events' arguments and observations from their fields, as the mapping specifies.
 
         Raises TraceError if the trace lacks the first events of the system's run.
         """

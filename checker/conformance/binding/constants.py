@@ -1,6 +1,6 @@
 """Finds the values of a specification's constants for replaying a trace.
 
-The sources are, in order of priority: the trace's header line, the trace mapping file, and a `.cfg` file.
+The sources are, in order of priority: the trace's header line, the mapping, and a `.cfg` file.
 """
 
 from __future__ import annotations
@@ -24,7 +24,7 @@ CONFIG = ".cfg"
 
 @dataclass(slots=True)
 class Constants:
-    """The values of the specification's constants, from the trace header, the trace mapping file or a `.cfg` file."""
+    """The values of the specification's constants, from the trace header, the mapping or a `.cfg` file."""
 
     data: dict[str, Any]
     assignments: list[Assignment] = field(default_factory=list)
@@ -105,7 +105,7 @@ def unused_replacements(module: ResolvedModule, name: str, config: ModelConfig) 
 def _config_path(module: ResolvedModule, mapping: Mapping) -> Path | None:
     """Return the path of the `.cfg` file that supplies constants for trace validation, or None if there is none.
 
-    The trace mapping file may name the `.cfg` file, relative to its own folder. The default is the `.cfg` file beside
+    The mapping may name the `.cfg` file, relative to its own folder. The default is the `.cfg` file beside
     the TLA+ module.
     """
     if mapping.constants_from is not None:

@@ -147,7 +147,7 @@ class Binder:
     open: dict[tuple[str, str], Event] = field(default_factory=dict)
     """The action parameters for which the trace gives no value: (action, parameter) → the first event that omits it.
 
-    A parameter is not listed if the trace mapping file explicitly allows any value for it, with `*`.
+    A parameter is not listed if the mapping explicitly allows any value for it, with `*`.
     """
     _state_names: dict[tuple[str, str], Event] = field(default_factory=dict)
     """(action, name) → the first event for which that name in a `where` condition meant a variable."""
@@ -451,7 +451,7 @@ class Binder:
     def _argument(self, event: Event, origin: str, args: dict[str, Value], used: set[str]) -> Value:
         """Return the value that a trace event supplies for one parameter of an action.
 
-        `origin` is the text that the trace mapping file gives as the source of the value. For example, `$node` means
+        `origin` is the text that the mapping gives as the source of the value. For example, `$node` means
         the node that logged the event, and `m.mterm` means the field `mterm` of the event's argument `m`.
         """
         if origin == NODE:

@@ -1,4 +1,4 @@
-"""Supports traces that begin in the middle of a run (`init = "observed"` in the trace mapping file).
+"""Supports traces that begin in the middle of a run (`init = "observed"` in the mapping).
 
 The first event defines the start state. An event may record values of the state before it (`pre`). If the first event
 does, those values give the start state. Otherwise the values recorded after the first event give it, and that event is

@@ -62,7 +62,7 @@ class Nodes:
     ) -> tuple[Given, tuple[Value, ...], bool]:
         """Use the node that logged `event` as an argument of `action`, such as `i` in `Timeout(i)`.
 
-        The trace mapping file says which parameter names the acting node. That parameter is not filled in if the event
+        The mapping says which parameter names the acting node. That parameter is not filled in if the event
         already gives a value for it, or if it is in `left_open`, the parameters that may take any value.
 
         Return (positions of the known arguments, their values, is_consistent). `is_consistent` is False if the event's

@@ -149,7 +149,7 @@ class Subject:
     """The specification that a trace is validated against, compiled with that trace's constants."""
 
     def __init__(self, module: ResolvedModule, mapping: Mapping, trace: Trace) -> None:
-        """Raise TraceError or MappingError if the trace or the trace mapping file does not match the TLA+ module."""
+        """Raise TraceError or MappingError if the trace or the mapping does not match the TLA+ module."""
         self.module = module
         self.mapping = mapping
         _check_spec(module, trace)
@@ -238,7 +238,7 @@ class Subject:
         return ConfigName(name, place or trace.place())
 
     def _check_fixed(self, name: str, value: Value, place: Span) -> None:
-        """Raise TraceError if the trace and the trace mapping file give different values to the constant `name`."""
+        """Raise TraceError if the trace and the mapping give different values to the constant `name`."""
         if name not in self.mapping.constants:
             return
         fixed_place = self.mapping.place(name)
@@ -354,9 +354,7 @@ class Subject:
         return definition if definition is not None and self.occurrences(definition, ()) else None
 
     def unfollowed(self, name: str) -> str | None:
-        """If Next calls the action in a way that trace validation cannot follow, describe that call. Else
-        return None.
-        """
+        """Describe a call of the action in Next that validation cannot follow. Return None if there is none."""
         if name not in self._unfollowed:
             definition = self.module.definitions.get(name)
             self._unfollowed[name] = None if definition is None else unfollowed_call(self.problem, definition)

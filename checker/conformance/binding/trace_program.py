@@ -77,7 +77,7 @@ class _States(InternTable):
             self._remember(domain)
 
     def union(self, a: Value, b: Value) -> Value:
-        r"""Compute `a \cup b`. If an operand is a structurally shared set, the result shares its storage."""
+        r"""Compute `a \cup b`. If an operand is a persistent set, the result shares its storage."""
         if type(b) is PersistentSet and type(a) is not PersistentSet:
             a, b = b, a
         if type(a) is PersistentSet and is_reducible(b):
@@ -87,19 +87,17 @@ class _States(InternTable):
         return union(a, b)
 
     def append(self, value: Value, item: Value) -> Value:
-        """Compute `Append(value, item)`. If `value` is a structurally shared sequence, the result shares its
-        storage.
-        """
+        """Compute `Append(value, item)`. If `value` is a persistent sequence, the result shares its storage."""
         return value.with_items((self[item],)) if type(value) is PersistentSequence else append(value, item)
 
     def concatenate(self, a: Value, b: Value) -> Value:
-        r"""Compute `a \o b`. If `a` is a structurally shared sequence, the result shares its storage."""
+        r"""Compute `a \o b`. If `a` is a persistent sequence, the result shares its storage."""
         if type(a) is PersistentSequence:
             return a.with_items(self[item] for item in as_sequence("`\\o`", spelled(b))[1:])
         return concatenate(a, b)
 
     def difference(self, a: Value, b: Value) -> Value:
-        r"""Compute `a \ b`. If `a` is a structurally shared set, use its storage instead of copying it."""
+        r"""Compute `a \ b`. If `a` is a persistent set, use its storage instead of copying it."""
         if type(a) is PersistentSet:
             changed = a.changed_since(b) if type(b) is PersistentSet else None
             if changed is not None:

@@ -1,6 +1,6 @@
 """Converts a trace's JSON data to TLA+ values, and parses paths into the state such as `log[n1]`.
 
-Values are renamed as the trace mapping file specifies.
+Values are renamed as the mapping specifies.
 """
 
 from __future__ import annotations
@@ -104,9 +104,7 @@ class Reading:
         return self.value(data, place)
 
     def path(self, text: str) -> ObservationPath:
-        """Parse a path into the state, such as `log[n1]`. Raises TraceError, to which the caller must add the
-        location.
-        """
+        """Parse a path into the state, such as `log[n1]`. Raises TraceError without a location."""
         match = NAME.match(text)
         if match is None:
             raise TraceError(f"`{text}` is not a path", expected="a variable, then [key] or .field: currentTerm[n1]")

@@ -35,7 +35,7 @@ MEMBERSHIP = next(row for row in LANGUAGE if row.name == r"\in")
 MAX_STATES = 100
 """Maximum number of states from which a refused event is tried again, to explain why it fails.
 
-States that are reached with fewer unlogged steps are tried first.
+States that are reached with fewer silent steps are tried first.
 """
 MAX_REFUSALS = 5
 MAX_VALUES = 8
@@ -103,7 +103,7 @@ class Refusal:
     done: tuple[Step, ...] = ()
     """If the event stands for several steps: the steps that succeeded before the failing one."""
     after_silent: Taken | None = None
-    """The last silent step (one that the trace does not log) taken before the event, or None if there was none."""
+    """The last silent step taken before the event, or None if there was none."""
     place: Span | None = None
     values: tuple[tuple[str, Value], ...] = ()
     """The values that the failing conjunct uses, each with its source text."""
@@ -112,7 +112,7 @@ class Refusal:
     agreeing: int = 0
     error: SpecError | None = None
     start: State = ()
-    """The state right after the previous trace event, before any silent steps (steps that the trace does not log)."""
+    """The state right after the previous trace event, before any silent steps."""
     locations: tuple[tuple[str, Location], ...] = ()
     """For each state value that the error message shows: its TLA+ source text, and where the state holds it.
 
@@ -121,19 +121,19 @@ class Refusal:
 
     @property
     def silent(self) -> tuple[Step, ...]:
-        """Return the silent steps (steps that the trace does not log) taken before the event."""
+        """Return the silent steps taken before the event."""
         return tuple(taken.step for taken in steps_of(self.after_silent))
 
     @property
     def state(self) -> State:
-        """Return the state just before the event, after any steps that the trace does not log."""
+        """Return the state just before the event, after any silent steps."""
         return self.start if self.after_silent is None else self.after_silent.state
 
     @property
     def key(self) -> tuple[object, ...]:
         """Return a key for detecting duplicate explanations.
 
-        Two refusals have the same key if they differ only in the unlogged steps taken before the event.
+        Two refusals have the same key if they differ only in the silent steps taken before the event.
         """
         differing = tuple(
             show(difference.expected) if difference.expected is not MISSING else "" for difference in self.mismatches
@@ -157,7 +157,7 @@ class _Attempt(NamedTuple):
     start: State
     after_silent: Taken | None
     before: State
-    """The state just before the event, after any steps that the trace does not log."""
+    """The state just before the event, after any silent steps."""
     state: State
     done: tuple[Step, ...]
 
@@ -192,14 +192,14 @@ class Explainer:
                 found.setdefault(refusal.key, refusal)
             if found and self.search.is_late:
                 break
-        # Attempts with fewer unlogged steps were found first. The sort is stable, so they stay first among attempts
+        # Attempts with fewer silent steps were found first. The sort is stable, so they stay first among attempts
         # that come equally close to a match.
         return sorted(found.values(), key=lambda refusal: refusal.rank, reverse=True)[:MAX_REFUSALS]
 
     def _states(self) -> Iterator[tuple[State, Taken | None]]:
-        """Yield the states from which to retry the refused event, each with the unlogged steps that lead to it.
+        """Yield the states from which to retry the refused event, each with the silent steps that lead to it.
 
-        The states right after the previous event come first. The states reached from them by unlogged steps follow.
+        The states right after the previous event come first. The states reached from them by silent steps follow.
         """
         frontier = self.search.findings.frontier[:MAX_STATES]
         yield from ((state, None) for state in frontier)

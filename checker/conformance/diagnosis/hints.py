@@ -144,7 +144,7 @@ class HintFinder:
     def _state(self, at: int) -> State:
         """Return the state just before the trace event `events[at]`.
 
-        Unlogged steps between the previous event and this one have not been taken yet.
+        Silent steps between the previous event and this one have not been taken yet.
         """
         return self.history.states[at - self.refused - 1]
 

@@ -23,7 +23,7 @@ class LastWrite:
     """The step that last set a part of the state. `event` is None if the value comes from the initial state."""
 
     event: Event | None = None
-    """The event that the step belongs to. For a step that the trace does not log, the event that follows the step."""
+    """The event that the step belongs to. For a silent step, the event that follows the step."""
     step: Step | None = None
     is_silent: bool = False
 
@@ -41,7 +41,7 @@ class History:
     order: list[int] = field(default_factory=list)
     """Indices of the matched events, in the order of the behaviour."""
     states: deque[State] = field(default_factory=lambda: deque(maxlen=MAX_KEPT))
-    """The state right after each of the most recent events, before any unlogged steps that follow the event.
+    """The state right after each of the most recent events, before any silent steps that follow the event.
 
     The last entry is the state before the refused event.
     """

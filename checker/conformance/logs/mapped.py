@@ -1,4 +1,4 @@
-"""Derives action arguments and observations from an event's fields, as the trace mapping file specifies."""
+"""Derives action arguments and observations from an event's fields, as the mapping specifies."""
 
 from __future__ import annotations
 

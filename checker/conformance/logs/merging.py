@@ -29,7 +29,7 @@ class Line:
     fields: dict[str, Any]
     message: str | None = None
     time: int = 0
-    """Timestamp in nanoseconds, or 0 if the trace mapping file names no time field."""
+    """Timestamp in nanoseconds, or 0 if the mapping names no time field."""
     clock: dict[str, int] | None = None
 
     @property

@@ -1,4 +1,4 @@
-"""Groups log files into runs of the system, and converts each run to a trace as the trace mapping file specifies."""
+"""Groups log files into runs of the system, and converts each run to a trace as the mapping specifies."""
 
 from __future__ import annotations
 
@@ -121,7 +121,7 @@ def _order(log: Log, files: int) -> str:
 
 
 def _reordered(traces: Sequence[Trace], log: Log) -> Trace:
-    """Apply the `order` setting of the trace mapping file to a trace in Comitia's own format.
+    """Apply the `order` setting of the mapping to a trace in Comitia's own format.
 
     With `order = "nodes"`, only events of the same node stay ordered. In this format a run is always a single file, so
     InputError is raised if `traces` holds more than one trace.

@@ -1,4 +1,4 @@
-"""Reads the `[log]` table of a trace mapping file, which says how to parse the lines of a log."""
+"""Reads the `[log]` table of a mapping, which says how to parse the lines of a log."""
 
 from __future__ import annotations
 
@@ -18,7 +18,7 @@ RUNS = ("file", "folder")
 SKEW = 0.01
 
 ErrorFactory = Callable[[str, str, str], TraceError]
-"""A callback that builds the error for an invalid setting in a trace mapping file.
+"""A callback that builds the error for an invalid setting in a mapping.
 
 Its arguments are the TOML key, the error message, and a description of the expected value.
 """

@@ -61,9 +61,7 @@ class _FieldIndex:
         return node
 
     def affected_by(self, element: Value) -> Iterator[Instances]:
-        """Yield the groups of invariant instances whose value may change if `element` is added to the set or
-        removed.
-        """
+        """Yield the groups of instances whose value may change if `element` is added or removed."""
         yield self.instances
         for (name, kind), nodes in self.by_field.items():
             value = field_of(element, name)

@@ -2,8 +2,8 @@
 
 The search is depth first, with one stack frame per event. A frame holds the state before the event and the successors
 that are still to be tried. The next event of the trace is tried first. If the trace is only partially ordered, the
-other events that may come next are tried second. Last, the search inserts one, two or more silent steps before the
-event. These are steps that the trace does not log.
+other events that may come next are tried second. Last, the search inserts one, two or more silent steps (steps
+that the trace does not log) before the event.
 
 The rest of a search depends only on the state, the events taken and the number of silent steps still allowed. So a
 combination of these that failed once is never tried again.
@@ -47,7 +47,7 @@ class StepLimitReached(Exception):
 
 
 BudgetsLeft = tuple[int, ...]
-"""How many more silent (unlogged) steps may be taken, for each action that has a limit for the whole trace."""
+"""How many more silent steps may be taken, for each action that has a limit for the whole trace."""
 
 
 class Taken(NamedTuple):
@@ -162,7 +162,7 @@ class Findings:
     silent: int = 0
     silent_steps: list[SilentStep] = field(default_factory=list)
     actions: Counter[str] = field(default_factory=Counter)
-    """Number of steps of each action in the behaviour found, including steps that the trace does not log."""
+    """Number of steps of each action in the behaviour found, including silent steps."""
     violation: Violation | None = None
     """The violation that ruled out the longest matching prefix."""
     error: SpecError | None = None
@@ -210,7 +210,7 @@ class Search:
         self.deadline = deadline
         self.precedence = Precedence([event.event for event in events])
         self._limited = [index for index, (_, budget) in enumerate(silent) if budget.total is not None]
-        """Indices of the silent (unlogged) actions whose number of steps is limited for the whole trace."""
+        """Indices of the silent actions whose number of steps is limited for the whole trace."""
         self.budgets: BudgetsLeft = tuple(silent[index][1].total or 0 for index in self._limited)
         """For each silent action with a limit for the whole trace, the number of steps allowed at the start."""
         self._left = self.budgets
@@ -318,7 +318,7 @@ class Search:
     def _is_dead(self, ready: Ready, candidate: Candidate) -> bool:
         """Return True if the search has already failed from the candidate's state, with the same events left to match.
 
-        The earlier attempt counts only if it was allowed at least as many silent (unlogged) steps as this one.
+        The earlier attempt counts only if it was allowed at least as many silent steps as this one.
         """
         states = self._dead.get(ready)
         failed = None if states is None else states.get(candidate.state)
@@ -420,7 +420,7 @@ class Search:
     # --- candidates ---------------------------------------------------------------------------------------------------
 
     def silent_successors(self, state: State) -> Iterator[tuple[State, Taken]]:
-        """Yield the states that silent (unlogged) steps can reach after the last event that the search matched.
+        """Yield the states that silent steps can reach after the last event that the search matched.
 
         States that need fewer steps come first.
         """
@@ -430,7 +430,7 @@ class Search:
     def _silent_successors(
         self, state: State, left: BudgetsLeft, event: int, is_filtered: bool
     ) -> Iterator[tuple[State, Taken, BudgetsLeft]]:
-        """Yield the states that silent (unlogged) steps can reach, breadth first.
+        """Yield the states that silent steps can reach, breadth first.
 
         Each comes with the steps taken and the numbers of silent steps still allowed.
         """

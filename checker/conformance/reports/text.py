@@ -24,7 +24,7 @@ MAX_DIFFERENCES = 8
 MAX_SHOWN = 3
 """Maximum number of reasons that are shown in full for an event that cannot be replayed."""
 MAX_SILENT_STEPS = 10
-"""Maximum number of silent steps (steps that the trace does not log) that the text report lists."""
+"""Maximum number of silent steps that the text report lists."""
 INDENT = "  "
 CONTROL = re.compile("[\x00-\x08\x0a-\x1f\x7f-\x9f\u2028\u2029]")
 
@@ -88,9 +88,7 @@ def _statistics(result: Result) -> str:
 
 
 def _silent_step_lines(result: Result) -> Iterator[str]:
-    """List the unlogged steps that the search had to insert, because the trace conforms only if they really
-    happened.
-    """
+    """List the silent steps that the search inserted. The trace conforms only if they really happened."""
     if result.silent_steps:
         yield f"{INDENT}steps without an event:"
     for step in result.silent_steps[:MAX_SILENT_STEPS]:
@@ -389,7 +387,7 @@ def _refusal_object(refusal: Refusal, origins: _Origins) -> dict[str, Any]:
 def _last_write_object(last_write: LastWrite) -> dict[str, Any]:
     """Describe, as JSON data, the step that last set a value.
 
-    The key `event` is null if Init set the value. For a step that the trace does not log, it is the next event.
+    The key `event` is null if Init set the value. For a silent step, it is the next event.
     """
     event = last_write.event
     return {

@@ -44,9 +44,7 @@ def test_order_matters() -> None:
 
 
 def test_a_silent_step_is_taken_only_where_the_mapping_allows_it() -> None:
-    """The spec has room for only one parcel, so two Send events conform only with an unlogged Lose step between
-    them.
-    """
+    """The spec has room for one parcel, so two Send events conform only with a silent Lose step between them."""
     trace = trace_of(SEND_ANN, SEND_BOB)
     assert not conforms(validate(trace))
     result = validate(trace, "[silent]\nLose = 1")
@@ -177,9 +175,7 @@ def test_a_wildcard_parameter_gives_no_warning() -> None:
 
 
 def test_arguments_must_be_ones_that_next_can_choose() -> None:
-    """The action `Send(c, w)` accepts any arguments, but events may use only those that the quantifiers in Next
-    offer.
-    """
+    """`Send(c, w)` accepts any arguments, but events may use only those that the quantifiers in Next offer."""
     assert not conforms(validate(trace_of(event("Send", c="ann", w=3))))
     assert not conforms(validate(trace_of(event("Send", c="Courier", w=1))))
 
@@ -281,7 +277,7 @@ def test_invariants_are_checked_on_the_behaviour_that_is_found() -> None:
     assert (result.violation.invariant, result.violation.events) == ("Light", 5)
 
 
-def test_invariants_are_not_checked_on_dead_ends() -> None:
+def test_a_violation_on_a_dead_end_does_not_fail_the_trace() -> None:
     """A state that violates an invariant is not reported if the search later backtracks out of it.
 
     The events omit the parcel weights. Guessing 5 twice would violate the invariant, but the last event rules that out.
