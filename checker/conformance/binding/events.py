@@ -20,7 +20,7 @@ from ....model.values import Value, show
 from ...interpreted.program import State
 from ...interpreted.runtime import EVALUATION_FAILURES
 from ..logs.json_places import Path
-from ..mapping import NODE, OPEN, Alternative, Budget, MappingError, Member, Rule
+from ..mapping import MARKED_NODE, NODE, OPEN, Alternative, Budget, MappingError, Member, Rule
 from ..trace import Event, Trace
 from .messages import Messages, check_messages
 from .nodes import Nodes
@@ -491,7 +491,8 @@ class Binder:
                 if expression.has_primes and kind == "pre":
                     message = f"`{text}` cannot be observed before the event"
                     raise TraceError(message, self._key_locator(event, kind, text)(), expected="no prime")
-                yield Observation(text, first, (), read, expression.compute, expression.has_primes)
+                shown = MARKED_NODE.sub(r"\1", text) if "$" in text else text
+                yield Observation(shown, first, (), read, expression.compute, expression.has_primes)
                 continue
             path = self._path(event, kind, text)
             self.observed.add(path.variable)

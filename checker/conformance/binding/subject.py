@@ -21,7 +21,7 @@ from ...interpreted.failures import checked_program, false_assumption, reproduce
 from ...interpreted.program import Program, State
 from ...interpreted.runtime import EVALUATION_FAILURES
 from ...interpreted.startup import create_startup_strings
-from ..mapping import STRING, Mapping, MappingError
+from ..mapping import MARKED_NODE, STRING, Mapping, MappingError
 from ..trace import Trace
 from .constants import Constants, constants_of, model_config, unused_replacements
 from .disjuncts import ARGUMENTS_REGISTER, Occurrence, equality, occurrences, unfollowed_call
@@ -29,6 +29,7 @@ from .trace_program import TraceProgram
 from .values import INTEGER, NAME, Reading
 
 QUOTED_KEY = re.compile(rf"\[({STRING.pattern})\]")
+STRING_OR_NODE = re.compile(f"{STRING.pattern}|{MARKED_NODE.pattern}")
 
 Given = tuple[int, ...]
 """The positions, in an action's parameter list, of the parameters whose values a trace event supplies."""
@@ -309,7 +310,7 @@ class Subject:
         return self._expressions[text]
 
     def _expression(self, text: str) -> Expression:
-        values = {name: self.node(name) for name in NAME.findall(text) if name in self._names}
+        values = {name: self.node(name) for name in NAME.findall(MARKED_NODE.sub("", text)) if name in self._names}
 
         def renamed_key(match: re.Match[str]) -> str:
             meaning = self.reading.meaning(match[1][1:-1])
@@ -319,7 +320,13 @@ class Subject:
             values[name] = from_itf(meaning)
             return f"[{name}]"
 
-        source = Source(text, QUOTED_KEY.sub(renamed_key, text))
+        def node(match: re.Match[str]) -> str:
+            if match[1] is None:  # a string literal
+                return match[0]
+            values[f"observed_node_{match[1]}"] = self.node(match[1])
+            return f"observed_node_{match[1]}"
+
+        source = Source(text, STRING_OR_NODE.sub(node, QUOTED_KEY.sub(renamed_key, text)))
         names = {name: ir.Constant(name) for name in values}
         definition = self.module.define("observation", parse_expression(source), names)
         for name, constant in names.items():

@@ -11,7 +11,8 @@ from typing import Any
 
 from ....model.diagnostics import TraceError, did_you_mean
 from ....model.semantics.resolved import ResolvedModule
-from ..mapping import NODE, NULL, OPEN, PLACEHOLDER, Mapping, Rule
+from ..binding.values import PATH
+from ..mapping import MARKED_NODE, NODE, NULL, OPEN, PLACEHOLDER, Mapping, Rule
 from ..trace import Event, Trace
 from .formats import ABSENT, field_at
 
@@ -78,7 +79,10 @@ def _key(event: Event, path: str, placeholder: re.Match[str]) -> str:
     """Return the text that replaces `$node` or `$field` in an observed path."""
     if placeholder[0] == NODE:
         node = _field(event, NODE, f"which `{path}` needs")
-        return node if PLAIN_KEY.fullmatch(node) else json.dumps(node)
+        if not PLAIN_KEY.fullmatch(node):
+            return json.dumps(node)
+        is_marked = MARKED_NODE.match(path, placeholder.start()) and not PATH.fullmatch(path.replace("$", ""))
+        return f"${node}" if is_marked else node
     value = _field(event, placeholder[1], f"which `{path}` needs")
     return str(value).upper() if isinstance(value, bool) else json.dumps(value, ensure_ascii=False)
 

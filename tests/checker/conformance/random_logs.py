@@ -31,6 +31,7 @@ OBSERVATIONS: dict[tuple[str, str], tuple[str, Callable[[State, State, Line], in
     ("observe", "x"): ("now", lambda s, t, line: t.x),
     ("observe", "f[$node]"): ("own", lambda s, t, line: t.f[line["node"]]),
     ("observe", "Len(log[$key])"): ("size", lambda s, t, line: len(t.log[line["key"]])),
+    ("observe", "f[$node] + x"): ("sum", lambda s, t, line: t.f[line["node"]] + t.x),
     ("observe", "x' - x"): ("change", lambda s, t, line: t.x - s.x),
     ("before", "f[$key]"): ("old", lambda s, t, line: s.f[line["key"]]),
 }
@@ -139,7 +140,7 @@ class Setup:
         ]
         for event, alternatives in self.alternatives.items():
             lines += [f"[events.{event}]", f"any = [{', '.join(map(_alternative, alternatives))}]"]
-            lines.append('ignore = ["val", "key", "now", "own", "size", "change", "old"]')
+            lines.append('ignore = ["val", "key", "now", "own", "size", "sum", "change", "old"]')
             lines += [f'{table}."{path}" = "{OBSERVATIONS[table, path][0]}"' for table, path in self.observed[event]]
         return "\n".join(lines)
 
