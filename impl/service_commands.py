@@ -34,7 +34,7 @@ Result = TypeVar("Result")
 
 @contextmanager
 def _told() -> Iterator[None]:
-    """Turn the errors of services, and a missing extra, into a message and an exit code."""
+    """Turn service errors and a missing extra into a message and an exit code."""
     try:
         from .runtime import NotLeader, OutcomeUnknown, ServiceError
     except ImportError as error:
@@ -65,15 +65,15 @@ def _cluster_option(command: click.decorators.FC) -> click.decorators.FC:
         show_default=True,
         envvar="COMITIA_CLUSTER",
         show_envvar=True,
-        help="The file that says who is in the cluster.",
+        help="The cluster file.",
     )(command)
 
 
 def _tls_options(command: click.decorators.FC) -> click.decorators.FC:
     texts = {
-        "authority": "Use TLS: who signs the certificates of the cluster.",
+        "authority": "Use TLS, with this certificate authority.",
         "key": "The key of the certificate.",
-        "certificate": "The own certificate; a member's is for its name.",
+        "certificate": "This side's certificate; a member's has its name.",
     }
     for name, text in texts.items():
         kind = click.Path(path_type=Path, dir_okay=False, exists=True)
@@ -98,7 +98,7 @@ def _tls(certificate: Path | None, key: Path | None, authority: Path | None) -> 
 @click.argument("name")
 @_cluster_option
 @click.option("--folder", type=click.Path(path_type=Path, file_okay=False), help="Its data.  [default: beside FILE]")
-@click.option("--metrics", metavar="HOST:PORT", help="Answer Prometheus there.")
+@click.option("--metrics", metavar="HOST:PORT", help="Serve Prometheus metrics there.")
 @click.option("--log", "log_kind", type=click.Choice(["text", "json"]), default="text", show_default=True)
 @click.option("--log-level", type=click.Choice(["debug", "info", "warning"]), default="info", show_default=True)
 @click.option("--trace", type=click.Path(path_type=Path, dir_okay=False), help="Write its part of a trace there.")
@@ -107,9 +107,9 @@ def _tls(certificate: Path | None, key: Path | None, authority: Path | None) -> 
     type=click.FloatRange(min=0, min_open=True),
     default=64,
     show_default=True,
-    help="Replace the log by a checkpoint whenever it has grown by so much.",
+    help="Replace the log by a checkpoint whenever it has grown by this much.",
 )
-@click.option("--joining", is_flag=True, help="The cluster runs already, and will add this member.")
+@click.option("--joining", is_flag=True, help="Wait until the running cluster adds this member.")
 @click.option("--stop-with-input", is_flag=True, help="Stop when the standard input ends.")
 @_tls_options
 def node(
@@ -132,7 +132,6 @@ def node(
         from .runtime.cluster import open_replica
         from .runtime.keyvalue import KeyValueStore
         from .runtime.logs import write_logs
-        from .runtime.metrics import serve_metrics
 
         write_logs(log_kind, log_level)
         _prefer_throughput()
@@ -148,25 +147,25 @@ def node(
                 trace=trace,
                 compact_bytes=int(log_megabytes * 2**20),
             )
-            if metrics is not None:
-                serve_metrics(metrics, replica.counters, replica.status)
-            await _serve(replica, stop_with_input)
+            await _serve(replica, metrics, stop_with_input)
 
         _run(serve())
 
 
 def _prefer_throughput() -> None:
-    """Set up this process for many small inputs."""
-    # Entries, sessions and results are many, live long and hold no cycles: to search them for some costs time.
+    """Tune this process for many small inputs."""
+    # Entries, sessions and results are numerous, long-lived and acyclic, so collecting cycles is wasted time.
     gc.set_threshold(50_000, 20, 100)
     if sys.platform == "linux":
-        # Linux does not suspend such a process for each client that it wakes with an answer.
+        # Under this policy, Linux does not preempt the process for each client that an answer wakes.
         with suppress(OSError):
             os.sched_setscheduler(0, os.SCHED_BATCH, os.sched_param(0))
 
 
-async def _serve(replica: Replica, stop_with_input: bool) -> None:
-    """Run the replica until it fails or somebody stops this process."""
+async def _serve(replica: Replica, metrics: str | None, stop_with_input: bool) -> None:
+    """Run the replica until it fails or this process is told to stop."""
+    from .runtime.metrics import serve_metrics
+
     loop = asyncio.get_running_loop()
     stopped = asyncio.Event()
     for number in (signal.SIGINT, signal.SIGTERM):
@@ -174,6 +173,8 @@ async def _serve(replica: Replica, stop_with_input: bool) -> None:
     if stop_with_input:
         loop.add_reader(sys.stdin.fileno(), stopped.set)
     async with replica:
+        if metrics is not None:
+            serve_metrics(metrics, replica)
         running = asyncio.ensure_future(replica.run())
         stopping = asyncio.ensure_future(stopped.wait())
         await asyncio.wait([running, stopping], return_when=asyncio.FIRST_COMPLETED)
@@ -191,20 +192,20 @@ async def _serve(replica: Replica, stop_with_input: bool) -> None:
 @click.option(
     "--nodes",
     type=click.IntRange(1, 9),
-    help="How many members.  [default: 3, or 4 where members may do anything at all]",
+    help="How many members.  [default: 3, or 4 for a Byzantine protocol]",
 )
 @click.option(
     "--folder",
     type=click.Path(path_type=Path, file_okay=False),
     default=DEFAULT_FOLDER,
     show_default=True,
-    help="The data; what is there already is used again.",
+    help="The cluster's data, which is reused if it exists.",
 )
 @click.option(
     "--trace",
     type=click.Path(path_type=Path, dir_okay=False),
     metavar="FILE",
-    help="Write there in the end what the members have done since the first start, for comitia validate.",
+    help="On exit, write a trace of all runs since the first start, for comitia validate.",
 )
 def cluster(protocol: str, nodes: int | None, folder: Path, trace: Path | None) -> None:
     """Run a cluster of PROTOCOL with the key-value store on this machine, until Ctrl-C."""
@@ -230,7 +231,7 @@ def cluster(protocol: str, nodes: int | None, folder: Path, trace: Path | None) 
 @click.argument("traces", type=click.Path(path_type=Path, dir_okay=False), nargs=-1, required=True)
 @click.option("--out", type=click.Path(path_type=Path, dir_okay=False), metavar="FILE", required=True)
 def merge(traces: tuple[Path, ...], out: Path) -> None:
-    """Make one trace, for `comitia validate`, of the TRACES that all members of a cluster have written."""
+    """Merge the TRACES of all members of a cluster into one, for `comitia validate`."""
     _require_writable(out)
     with _told():
         _merge(traces, out)
@@ -251,7 +252,7 @@ def _merge(traces: Sequence[Path], out: Path) -> None:
 
 
 def _prepare(protocol: str, nodes: int | None, folder: Path) -> Any:
-    """The cluster in `folder`, as it is or a new one."""
+    """Return the cluster in `folder`, or a new one."""
     from .runtime.cluster import make_cluster, read_cluster
     from .runtime.processes import CLUSTER_FILE, free_addresses
 
@@ -267,7 +268,7 @@ def _prepare(protocol: str, nodes: int | None, folder: Path) -> Any:
 
 
 async def _introduce(processes: Processes) -> None:
-    """Wait for all members and a leader, and say how to talk to the cluster."""
+    """Wait for all members and a leader, and print how to use the cluster."""
     from .runtime import ServiceError
     from .runtime.cluster import open_client
     from .runtime.processes import CLUSTER_FILE
@@ -302,7 +303,7 @@ async def _introduce(processes: Processes) -> None:
 
 
 def _watch(processes: Processes) -> None:
-    """Tell which member ends, until all have."""
+    """Report each member that ends, until all have."""
     import time
 
     while processes.running:
@@ -330,9 +331,9 @@ def client(
     key: Path | None,
     authority: Path | None,
 ) -> None:
-    """Talk to the key-value store of a cluster.
+    """Use the key-value store of a cluster, or administer the cluster.
 
-    Exit codes: 1 if the answer is no, 3 if no leader answered, 4 if nobody knows whether the command was applied.
+    Exit codes: 1 if the answer is no, 3 if no leader answered, 4 if it is unknown whether the command was applied.
     """
 
     def call(talk: Callable[[ServiceClient], Coroutine[Any, Any, Result]]) -> Result:
@@ -352,7 +353,7 @@ def client(
 
 
 def _store(ctx: click.Context, talk: Callable[[Any], Coroutine[Any, Any, Result]]) -> Result:
-    """Have `talk` talk to the store."""
+    """Call `talk` with a client of the key-value store."""
 
     async def talk_to_store(one: ServiceClient) -> Result:
         from .runtime.keyvalue import KeyValueClient
@@ -363,7 +364,7 @@ def _store(ctx: click.Context, talk: Callable[[Any], Coroutine[Any, Any, Result]
 
 
 def _bytes(text: str) -> bytes:
-    """What was typed, also where it is no UTF-8."""
+    """Return an argument's bytes, even if they are not UTF-8."""
     return text.encode("utf-8", "surrogateescape")
 
 
@@ -388,7 +389,7 @@ def get(ctx: click.Context, key: str) -> None:
 @click.argument("value")
 @click.pass_context
 def put(ctx: click.Context, key: str, value: str) -> None:
-    """Let KEY have VALUE."""
+    """Set KEY to VALUE."""
     _store(ctx, lambda store: store.put(key, _bytes(value)))
 
 
@@ -396,7 +397,7 @@ def put(ctx: click.Context, key: str, value: str) -> None:
 @click.argument("key")
 @click.pass_context
 def delete(ctx: click.Context, key: str) -> None:
-    """Forget KEY."""
+    """Delete KEY."""
     _answer(ctx, _store(ctx, lambda store: store.delete(key)), f"{key}: no such key")
 
 
@@ -405,7 +406,7 @@ def delete(ctx: click.Context, key: str) -> None:
 @click.argument("values", metavar="[OLD] NEW", nargs=-1, required=True)
 @click.pass_context
 def cas(ctx: click.Context, key: str, values: tuple[str, ...]) -> None:
-    """Let KEY have NEW if it has OLD; without OLD, if there is no such key."""
+    """Set KEY to NEW if its value is OLD; without OLD, if it does not exist."""
     *old, new = values
     if len(old) > 1:
         raise click.UsageError(f"cas takes KEY, OLD and NEW, not {' '.join((key, *values))}")
@@ -427,7 +428,7 @@ def keys(ctx: click.Context, prefix: str, limit: int) -> None:
 @client.command()
 @click.pass_context
 def status(ctx: click.Context) -> None:
-    """Print where each member is, as a line of JSON."""
+    """Print each member's status as a line of JSON."""
     import json
 
     async def ask(one: ServiceClient) -> list[dict[str, Any]]:
@@ -446,10 +447,26 @@ def status(ctx: click.Context) -> None:
 
 
 @client.command()
+@click.argument("out", metavar="FILE", type=click.Path(path_type=Path, dir_okay=False))
+@click.pass_context
+def export(ctx: click.Context, out: Path) -> None:
+    """Save the state to FILE, as the initial_state of a new cluster."""
+    if out.exists():
+        raise click.FileError(str(out), hint="it exists already")
+    state = ctx.obj(lambda one: one.export())
+    from .runtime.files import replace
+
+    try:
+        os.close(replace(out, [state]))
+    except OSError as error:
+        raise click.FileError(str(out), hint=error.strerror) from error
+
+
+@client.command()
 @click.argument("name")
 @click.pass_context
 def transfer(ctx: click.Context, name: str) -> None:
-    """Let the member NAME lead."""
+    """Make the member NAME the leader."""
     ctx.obj(lambda one: one.transfer(name))
 
 
@@ -458,7 +475,7 @@ def transfer(ctx: click.Context, name: str) -> None:
 @click.argument("address")
 @click.pass_context
 def add(ctx: click.Context, name: str, address: str) -> None:
-    """Add the member NAME at ADDRESS, which runs already (comitia node NAME --joining)."""
+    """Add the running member NAME (comitia node NAME --joining) at ADDRESS."""
     ctx.obj(lambda one: one.add_member(name, address))
 
 
@@ -466,5 +483,5 @@ def add(ctx: click.Context, name: str, address: str) -> None:
 @click.argument("name")
 @click.pass_context
 def remove(ctx: click.Context, name: str) -> None:
-    """Let the member NAME leave the cluster."""
+    """Remove the member NAME from the cluster."""
     ctx.obj(lambda one: one.remove_member(name))

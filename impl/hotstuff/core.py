@@ -460,7 +460,9 @@ class HotStuffCore(Pacemaker):
 
     def _rules(self) -> tuple[Callable[[], bool], ...]:
         """Return the rules in order of priority. Each rule returns True if it took a step."""
-        return self._count_votes, self._count_timeouts, self._propose, self._vote, self._skip, self._decide
+        rules = self._count_votes, self._count_timeouts, self._propose, self._vote, self._skip
+        # A replica without peers can always take another step, so it would never get to its decisions.
+        return (*rules, self._decide) if self.others else (self._decide, *rules)
 
     def _propose(self) -> bool:
         """Propose a block and vote for it, if this replica leads the view and has not voted in it."""

@@ -1,6 +1,6 @@
-"""Runs a core as a real replicated service: over TCP, with a disk, for clients.
+"""Runs a protocol core as a replicated service, with TCP, a disk and clients.
 
-`Replica` runs one replica of a `StateMachine`, `Client` reaches the replicas from elsewhere.
+`Replica` runs one replica of a `StateMachine`. `Client` reaches the replicas from another program.
 """
 
 from importlib.util import find_spec
@@ -12,6 +12,8 @@ from .client import Client
 from .cluster import create_cluster, open_client, open_replica
 from .errors import (
     CommandFailed,
+    Diverged,
+    MachineFailed,
     NotLeader,
     OutcomeUnknown,
     ServiceError,
@@ -19,17 +21,21 @@ from .errors import (
     StorageFailed,
     StorageRefused,
 )
-from .machine import Keyed, Readable, StateMachine
+from .machine import Digestible, Keyed, Readable, StateMachine
 from .protocol import Raft, Replicated
 from .replica import Replica
-from .storage import Recovered, Storage
+from .storage import Notebook, Recovered, Storage
 from .tls import Tls
 
 __all__ = [
     "Client",
     "CommandFailed",
+    "Digestible",
+    "Diverged",
     "Keyed",
+    "MachineFailed",
     "NotLeader",
+    "Notebook",
     "OutcomeUnknown",
     "Raft",
     "Readable",

@@ -16,7 +16,7 @@ from typing import Any
 
 from ..agreement import DurableState, Effects, Persist, Send
 from ..pbft import Config
-from ..pbft.messages import Request
+from ..pbft.messages import ClientRecord, Request
 from ..signing import Signed
 from ..snapshots import is_checkpoint_message
 from ..trace import Event
@@ -49,9 +49,9 @@ class AgreementMember(ByzantineMember):
         trace: Path | None = None,
     ) -> None:
         self._name = credentials.name
-        super().__init__(protocol.title, self._name, nodes, config.clients, protocol.codec)
+        super().__init__(protocol.title, credentials.authentication(cluster), nodes, config.clients, protocol.codec)
         self._protocol = protocol
-        self._authentication = credentials.authentication(cluster)
+        self._machine = machine
         self.ledger = Ledger(config, self._authentication, machine)
         durable = self._restore(recovered)
         self.core = protocol.make_core(self._name, config.replicas, self._authentication, self.ledger, durable)
@@ -110,6 +110,9 @@ class AgreementMember(ByzantineMember):
         else:
             self._give(lambda: self.core.step(message), done)
 
+    def _last_executed(self, client: str) -> ClientRecord | None:
+        return self.ledger.last_executed(client)
+
     def _give(self, call: Callable[[], Effects[Any, Any, Any]], done: Round) -> None:
         """Give the core one input, collect its effects, and apply all decisions that follow from it.
 
@@ -125,6 +128,7 @@ class AgreementMember(ByzantineMember):
                 self._log.info("loaded a snapshot from another member", extra={"height": self.ledger.height})
             elif effects.decided is not None:
                 self.ledger.decide(effects.decided.height, effects.decided.value)
+                self.results.note_digest(self._machine, effects.decided.height)
             else:
                 return
             self._answer(done)

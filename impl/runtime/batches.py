@@ -21,7 +21,7 @@ _decode = msgspec.msgpack.Decoder(list[bytes]).decode
 
 
 def split_batches(envelopes: Sequence[bytes]) -> Iterator[slice]:
-    """The ranges of `envelopes` that share an entry.
+    """Yield the ranges of `envelopes` that share an entry.
 
     A session is named after the index of the entry that opens it, so an entry opens at most one.
     """
@@ -36,10 +36,10 @@ def split_batches(envelopes: Sequence[bytes]) -> Iterator[slice]:
 
 
 def pack_batch(envelopes: Sequence[bytes]) -> bytes:
-    """The entry for these envelopes. A single one is packed too, or a client could pass it off as a batch."""
+    """Return the entry for these envelopes. A single one is packed too, or a client could pass it off as a batch."""
     return _MARK + _encode(envelopes)
 
 
 def unpack_batch(entry: bytes) -> list[bytes]:
-    """The envelopes in an entry."""
+    """Return the envelopes in an entry."""
     return _decode(memoryview(entry)[len(_MARK) :]) if entry.startswith(_MARK) else [entry]

@@ -1,4 +1,4 @@
-"""The protocols that tolerate f replicas out of 3f + 1 that do anything at all, for replicas and clients."""
+"""Members and clients of the protocols that tolerate f arbitrarily faulty replicas out of 3f + 1."""
 
 from __future__ import annotations
 
@@ -17,7 +17,7 @@ from .machine import StateMachine
 from .member import Member
 from .operations import MAX_STATE_BYTES, service_config
 from .pbft_member import PbftMember
-from .protocol import OVERHEAD_BYTES, ServiceClient
+from .protocol import OVERHEAD_BYTES, ServiceClient, Traits
 from .storage import Recovered
 from .tendermint import TENDERMINT
 from .tls import Tls
@@ -25,15 +25,16 @@ from .tls import Tls
 
 @dataclass(frozen=True, slots=True)
 class ByzantineProtocol:
-    """`asks_all` says whether clients ask all replicas at once, because these propose by turns."""
+    """One protocol. With `asks_all`, clients send to all replicas at once, because these take turns to propose."""
 
     title: str
     make_member: Callable[..., ByzantineMember]
     asks_all: bool
+    max_state_bytes: int = 2**31
 
 
 PROTOCOLS = {
-    "pbft": ByzantineProtocol("PBFT", PbftMember, asks_all=False),
+    "pbft": ByzantineProtocol("PBFT", PbftMember, asks_all=False, max_state_bytes=MAX_STATE_BYTES),
     "tendermint": ByzantineProtocol("Tendermint", partial(AgreementMember, TENDERMINT), asks_all=True),
     "hotstuff": ByzantineProtocol("HotStuff", partial(AgreementMember, HOTSTUFF), asks_all=True),
 }
@@ -41,8 +42,11 @@ PROTOCOLS = {
 
 @dataclass(frozen=True, slots=True)
 class Byzantine:
-    """The protocol called `name` with the keys of one member. `clients` are the names of all clients; `own` are those
-    that this replica uses for its own program. What the member does is written to `trace`; see `trace_file`."""
+    """The protocol `name` with the keys of one member.
+
+    `clients` are the names of all clients, and `own` the credentials that this replica's program uses. The member
+    writes its events to `trace`.
+    """
 
     name: str
     credentials: Credentials
@@ -51,11 +55,22 @@ class Byzantine:
     trace: Path | None = None
 
     @property
+    def traits(self) -> Traits:
+        found = PROTOCOLS[self.name]
+        return Traits(found.max_state_bytes, has_leader=not found.asks_all)
+
+    @property
     def frame_limit(self) -> int:
         return 2 * MAX_STATE_BYTES + OVERHEAD_BYTES
 
     def make_member(
-        self, name: str, nodes: Mapping[str, str], cluster: str, machine: StateMachine, recovered: Recovered
+        self,
+        name: str,
+        nodes: Mapping[str, str],
+        cluster: str,
+        machine: StateMachine,
+        recovered: Recovered,
+        founders: Mapping[str, str] | None = None,
     ) -> Member:
         config = service_config(tuple(nodes), self.clients)
         make = PROTOCOLS[self.name].make_member
@@ -74,7 +89,7 @@ def make_client(
     tls: Tls | None,
     timeout: float = TIMEOUT_SECONDS,
 ) -> ByzantineClient:
-    """A client that asks with the credentials `own`."""
+    """Return a client that signs with the credentials `own`."""
     found = PROTOCOLS[protocol]
     options = {"title": found.title, "asks_all": found.asks_all, "cluster": cluster, "tls": tls, "timeout": timeout}
     return ByzantineClient(nodes, service_config(tuple(nodes), clients), own, **options)

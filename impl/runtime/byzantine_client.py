@@ -1,26 +1,28 @@
-"""A client that trusts no replica by itself: it signs its requests, and believes what f + 1 replicas say alike."""
+"""A client of a Byzantine protocol. It signs its requests, and accepts a result that f + 1 replicas agree on."""
 
 from __future__ import annotations
 
 import asyncio
 import time
 import uuid
-from collections.abc import Mapping, Sequence
+from collections import Counter
+from collections.abc import Awaitable, Callable, Mapping, Sequence
 from functools import partial
 from types import TracebackType
-from typing import Any
+from typing import Any, TypeVar
 
 import msgspec  # pyright: ignore[reportMissingImports]
 
 from ..pbft import ClientCore, ClientEffects, Config
-from ..pbft.messages import Reply, Signed
-from .client import TIMEOUT_SECONDS, Caller
-from .errors import CommandFailed, NotLeader, OutcomeUnknown, ServiceError
-from .handshake import Identity
+from ..pbft.messages import Reply, Signed, fault_of
+from .client import TIMEOUT_SECONDS, Caller, enters_new_loop, require_size
+from .errors import CommandFailed, NotLeader, OutcomeUnknown, ServiceError, reason_of
+from .handshake import OLD_VERSION, Identity
 from .keys import Credentials
+from .limits import Limit
 from .link import Link
 from .logs import Log
-from .operations import COMMAND, MAX_OPERATION_BYTES, QUERY
+from .operations import COMMAND, MAX_OPERATION_BYTES, NO_SUCH_OPERATION, QUERY, TOO_LARGE
 from .requests import Kind, Status
 from .sessions import Verdict
 from .tls import Tls
@@ -29,20 +31,38 @@ from .value_codec import CLIENT_CODEC
 TICK_SECONDS = 0.05
 CONNECT_SECONDS = 1.0
 
+Value = TypeVar("Value")
+
 
 class _Requester:
-    """One client of the protocol: one request at a time."""
+    """One signing client of the protocol, which has one request in flight at a time."""
 
     def __init__(self, credentials: Credentials, config: Config, cluster: str, asks_all: bool) -> None:
         self._make_core = partial(
             ClientCore, credentials.name, config, credentials.authentication(cluster), asks_all=asks_all
         )
-        # "Timestamps for c's requests are totally ordered", also over restarts of this program.
+        # "Timestamps for c's requests are totally ordered", also across restarts of this program.
         self.core = self._make_core(time.time_ns() // 1000)
         self.result: asyncio.Future[bytes] | None = None
+        # The clock may have gone back, so the replicas are asked for the last timestamp at first and after a timeout.
+        self.knows_timestamp = False
+
+    def timestamp_in(self, replica: str, answer: bytes) -> int:
+        """Return the timestamp in a replica's answer to LAST_REPLY, or 0. Raises ValueError if it is not authentic."""
+        if not answer:
+            return 0
+        match CLIENT_CODEC.decode(answer):
+            case Signed(sender, Reply(_, int(timestamp), "", name)) as message if (
+                fault_of(message, self.core.config) is None
+                and (sender, name) == (replica, self.core.client_id.encode())
+                and self.core.authentication.is_authentic(message)
+            ):
+                return timestamp
+            case _:
+                raise ValueError("the answer is not a signed reply")
 
     def begin(self, operation: bytes) -> ClientEffects:
-        """Ask for an operation; the last one has its result, or nobody waits for that any more."""
+        """Start a request. The previous one has its result, or its caller has given up."""
         if self.core.is_waiting:
             view = self.core.view
             self.core = self._make_core(self.core.timestamp)
@@ -67,8 +87,8 @@ class _Replica(Caller):
 class ByzantineClient:
     """A client of the service whose replicas are `nodes`, with the calls and errors of `Client`.
 
-    `credentials` are those of one client of the cluster or more: so many commands may be under way at a time. The
-    replicas run the protocol that is called `title`; with `asks_all` any of them may be the next to propose.
+    It has one command in flight for each of its `credentials`. The replicas run the protocol `title`. With `asks_all`,
+    requests go to all of them at once.
     """
 
     def __init__(
@@ -87,6 +107,7 @@ class ByzantineClient:
         self.timeout = timeout
         self.identity = Identity(cluster, f"client-{uuid.uuid4().hex[:12]}", "client", tls)
         self._title = title
+        self._config = config
         self._credentials = credentials
         self._context = tls.connecting() if tls else None
         self._requesters = {one.name: _Requester(one, config, cluster, asks_all) for one in credentials}
@@ -95,25 +116,29 @@ class ByzantineClient:
         self._links: dict[str, Link[_Replica]] = {}
         self._has_waited = False
         self._log = Log(client=self.identity.name)
+        self._limit = Limit("command bytes", MAX_OPERATION_BYTES - 1, self._log)
         self._ticking: asyncio.Task[None] | None = None
+        self._loop: asyncio.AbstractEventLoop | None = None
 
     async def submit(self, command: bytes, timeout: float | None = None) -> bytes:
-        """Have `command` applied and return its result."""
+        """Apply `command` once, and return its result."""
         if not isinstance(command, bytes):
             raise TypeError(f"a command is bytes, not {type(command).__name__}")
+        require_size("command", command, self._limit)
         return await self._invoke(COMMAND + command, timeout)
 
     async def read(self, query: bytes, timeout: float | None = None) -> bytes:
-        """The answer of the state machine to `query`, which is ordered like a command."""
+        """Return the state machine's answer to `query`, which is ordered like a command."""
+        require_size("query", query, self._limit)
         return await self._invoke(QUERY + query, timeout)
 
     async def find_leader(self, timeout: float | None = None) -> str:
-        """The primary, once a replica knows it."""
+        """Wait until a replica knows the primary, and return its name."""
         deadline = time.monotonic() + (self.timeout if timeout is None else timeout)
         while time.monotonic() < deadline:
             for name in self.nodes:
                 try:
-                    leader = (await self.status(name, CONNECT_SECONDS))["leader"]
+                    leader = (await self.status(name, min(CONNECT_SECONDS, deadline - time.monotonic())))["leader"]
                 except ServiceError:
                     continue
                 if leader is not None:
@@ -122,32 +147,54 @@ class ByzantineClient:
         raise NotLeader(None, self._answers())
 
     async def status(self, name: str, timeout: float | None = None) -> dict[str, Any]:
-        """Where the replica `name` is, as it says. Raises ServiceError if it does not answer."""
-        link = self._connect()[name]
+        """Return the status that the replica `name` claims. Raises ServiceError if it does not answer."""
+        link = self._connect().get(name)
+        if link is None:
+            raise ServiceError(f"{name!r} is none of the nodes {', '.join(self.nodes)}")
         deadline = time.monotonic() + (self.timeout if timeout is None else timeout)
         try:
             async with asyncio.timeout(deadline - time.monotonic()):
                 await link.ready.wait()
                 assert link.connection is not None
-                _, body = await link.connection.call(Kind.STATUS, b"", deadline)
+                status, body = await link.connection.call(Kind.STATUS, b"", deadline, deadline)
         except OSError as error:
-            raise ServiceError(f"{name} does not answer: {link.reason}") from error
+            raise ServiceError(
+                f"{name} does not answer: {reason_of(error) if link.connection else link.reason}"
+            ) from error
+        if status is not Status.DONE:
+            raise ServiceError(f"{name} has stopped")
         return msgspec.json.decode(body)
 
+    async def export(self, timeout: float | None = None) -> bytes:
+        """Return the saved state that a quorum of replicas has. No other client may send commands meanwhile."""
+        deadline = time.monotonic() + (self.timeout if timeout is None else timeout)
+        # The replicas that answer this request have executed all earlier ones.
+        await self._request(b"", deadline - time.monotonic())
+        problems: list[str] = []
+        while time.monotonic() < deadline:
+            states, problems = await self._ask_all(lambda one: one.export(deadline), self._config.quorum, deadline)
+            for state, count in Counter(states).items():
+                if count >= self._config.quorum:
+                    return state
+            await asyncio.sleep(TICK_SECONDS)
+        reasons = ", ".join(problems) or "stop all other clients"
+        raise ServiceError(f"no {self._config.quorum} members have exported the same state ({reasons})")
+
     async def transfer(self, successor: str, timeout: float | None = None) -> None:
-        """Raises ServiceError: the protocol says who leads."""
+        """Raise ServiceError, because the protocol chooses the leader."""
         raise ServiceError(f"in {self._title} the protocol says who leads")
 
     async def add_member(self, name: str, address: str, timeout: float | None = None) -> None:
-        """Raises ServiceError: the members stay the same."""
+        """Raise ServiceError, because the members are fixed."""
         raise ServiceError(f"the members of a {self._title} cluster stay the same")
 
     async def remove_member(self, name: str, timeout: float | None = None) -> None:
-        """Raises ServiceError: the members stay the same."""
+        """Raise ServiceError, because the members are fixed."""
         raise ServiceError(f"the members of a {self._title} cluster stay the same")
 
     async def close(self) -> None:
         """End all connections."""
+        self._enter_loop()
         if self._ticking is not None:
             self._ticking.cancel()
         for link in self._links.values():
@@ -166,38 +213,88 @@ class ByzantineClient:
     # Requests --------------------------------------------------------------------------------------------------------
 
     async def _invoke(self, operation: bytes, timeout: float | None) -> bytes:
+        answer = await self._request(operation, self.timeout if timeout is None else timeout)
+        verdict, result = answer[:1], answer[1:]
+        if verdict == bytes([Verdict.APPLIED]):
+            return result
+        if result == TOO_LARGE:
+            raise CommandFailed(
+                f"the state machine returned {result.decode()}: the limit is {self._limit.maximum} bytes"
+            )
+        if result == NO_SUCH_OPERATION:
+            raise CommandFailed("this service answers no queries")
+        raise CommandFailed(f"the state machine raised {result.decode()}")
+
+    async def _request(self, operation: bytes, timeout: float) -> bytes:
         if not self._requesters:
             raise ServiceError("there is no key of a client here")
-        if len(operation) > MAX_OPERATION_BYTES:
-            raise ServiceError(f"a command has at most {MAX_OPERATION_BYTES - 1} bytes")
+        self._enter_loop()
         try:
-            async with asyncio.timeout(self.timeout if timeout is None else timeout), self._has_free:
+            async with asyncio.timeout(timeout), self._has_free:
                 await self._have_connections()
                 requester = self._free.pop()
                 try:
+                    if not requester.knows_timestamp:
+                        await self._learn_timestamp(requester)
+                    requester.knows_timestamp = False
                     effects = requester.begin(operation)
                     assert requester.result is not None
                     self._send(effects)
                     result = await requester.result
+                    requester.knows_timestamp = True
+                    return result
                 finally:
                     self._free.append(requester)
         except TimeoutError:
             raise OutcomeUnknown(f"no answer in time ({self._answers()})") from None
-        if result[:1] != bytes([Verdict.APPLIED]):
-            raise CommandFailed(f"the state machine raised {result[1:].decode()}")
-        return result[1:]
+
+    async def _learn_timestamp(self, requester: _Requester) -> None:
+        """Raise the requester's timestamp to the highest that f + 1 replicas have executed."""
+        core, deadline = requester.core, time.monotonic() + CONNECT_SECONDS
+
+        async def ask(replica: _Replica) -> int:
+            if replica.version == OLD_VERSION:
+                return 0
+            _, answer = await replica.call(Kind.LAST_REPLY, core.client_id.encode(), deadline, deadline)
+            return requester.timestamp_in(replica.dest, answer)
+
+        timestamps, _ = await self._ask_all(ask, self._config.quorum, deadline)
+        if len(timestamps) >= self._config.witness:
+            core.timestamp = max(core.timestamp, sorted(timestamps)[-self._config.witness])
+
+    async def _ask_all(
+        self, ask: Callable[[_Replica], Awaitable[Value]], enough: int, deadline: float
+    ) -> tuple[list[Value], list[str]]:
+        """Ask the connected replicas until `enough` agree or all have answered. Return the answers and the errors."""
+        tasks = [asyncio.ensure_future(ask(link.connection)) for link in self._links.values() if link.connection]
+        answers: list[Value] = []
+        problems: list[str] = []
+        try:
+            for task in asyncio.as_completed(tasks, timeout=deadline - time.monotonic()):
+                try:
+                    answers.append(await task)
+                except (OSError, ServiceError, ValueError) as error:
+                    problems.append(reason_of(error))
+                if answers and answers.count(answers[-1]) >= enough:
+                    break
+        finally:
+            for task in tasks:
+                task.cancel()
+        return answers, problems
 
     async def _have_connections(self) -> None:
-        """Return when all replicas are connected, or have had the time for it."""
+        """Wait until all replicas are connected, but only briefly and only once."""
         if not self._has_waited:
             waiting = [asyncio.create_task(link.ready.wait()) for link in self._connect().values()]
-            _, pending = await asyncio.wait(waiting, timeout=CONNECT_SECONDS)
-            for task in pending:
-                task.cancel()
+            try:
+                await asyncio.wait(waiting, timeout=CONNECT_SECONDS)
+            finally:
+                for task in waiting:
+                    task.cancel()
             self._has_waited = True
 
     def reply_received(self, message: object) -> None:
-        """A replica has answered a request."""
+        """Handle a replica's reply."""
         if not isinstance(message, Signed) or not isinstance(message.content, Reply):
             raise ValueError("a replica sends replies")
         requester = self._requesters.get(message.content.client)
@@ -216,7 +313,7 @@ class ByzantineClient:
                     connection.tell(Kind.MESSAGE, frame)
 
     async def _tick(self) -> None:
-        """Send again what has no answer, at once to a replica that is there again."""
+        """Retransmit unanswered requests, at once to a replica that has reconnected."""
         known: dict[str, _Replica | None] = {}
         while True:
             await asyncio.sleep(TICK_SECONDS)
@@ -228,14 +325,22 @@ class ByzantineClient:
                 self._send(requester.core.tick())
 
     def _connect(self) -> dict[str, Link[_Replica]]:
-        """The connections to all replicas, which begin with the first call."""
+        """Return the links to all replicas, which the first call creates."""
+        self._enter_loop()
         if not self._links:
             self._ticking = asyncio.create_task(self._tick())
             for name, address in self.nodes.items():
-                self._links[name] = Link(partial(_Replica, self, name), address, self._context, self._log)
+                self._links[name] = Link(name, partial(_Replica, self, name), address, self._context, self._log)
         return self._links
 
+    def _enter_loop(self) -> None:
+        """Drop the connections of an earlier event loop, as after `asyncio.run`."""
+        if enters_new_loop(self._loop):
+            self._loop = asyncio.get_running_loop()
+            self._links, self._ticking, self._has_waited = {}, None, False
+            self._has_free = asyncio.Semaphore(len(self._free))
+
     def _answers(self) -> str:
-        """Why there may have been no answer."""
+        """Return the likely reason for a missing answer."""
         missing = {name: link.reason for name, link in self._links.items() if link.connection is None}
         return ", ".join(f"{name}: {reason}" for name, reason in missing.items()) or "all replicas are connected"

@@ -1,20 +1,22 @@
-"""A replica that clients do not trust by itself: they sign what they ask, and ask all replicas in the end."""
+"""The common part of the members of Byzantine protocols. Clients sign their requests, and trust no single replica."""
 
 from __future__ import annotations
 
+import zlib
 from abc import abstractmethod
 from collections import deque
 from collections.abc import Iterable, Mapping
 from typing import Any, Protocol
 
-from ..pbft.messages import Reply, Request
-from ..signing import Signed
+from ..pbft.messages import ClientRecord, Reply, Request
+from ..signing import Authentication, Signed
 from .member import Member, Round
 from .requests import Answer, Kind, Status
+from .results import Results
 from .value_codec import ValueCodec
 
 MAX_ROUTES = 4
-"""The last connections on which a client's requests came: copies that others send must not lead its answers away."""
+"""Replies go to this many of the connections that last sent a client's request, so that a replay cannot divert them."""
 MAX_MESSAGES_A_ROUND = 256
 MAX_TICKS_AFTER_PAUSE = 2
 
@@ -29,45 +31,55 @@ class Send(Protocol):
 
 
 class ByzantineMember(Member):
-    """The member `name` of a cluster of `title`. A subclass has the core, which judges whatever arrives."""
+    """The member that owns `signer`, in a cluster that runs the protocol `title`. A subclass has the core."""
 
     def __init__(
-        self, title: str, name: str, nodes: Mapping[str, str], clients: Iterable[str], codec: ValueCodec
+        self, title: str, signer: Authentication, nodes: Mapping[str, str], clients: Iterable[str], codec: ValueCodec
     ) -> None:
         self._title = title
         self._codec = codec
-        self._addresses: Mapping[str, str] | None = {node: nodes[node] for node in nodes if node != name}
+        self.signer = self._authentication = signer
+        self.results = Results()
+        self.members = self.voters = frozenset(nodes)
+        self.addresses = {node: nodes[node] for node in nodes if node != signer.keyring.member}
         self._messages: deque[Any] = deque()
-        # For each client of the protocol, by the name of the connection.
+        # For each signing client, the callbacks of its connections, by connection name.
         self._routes: dict[str, dict[str, Answer]] = {client: {} for client in clients}
-        # What the last rounds have to tell clients, once it is durable.
+        # The replies to send once this round is durable.
         self._replies: list[tuple[str, bytes]] = []
         self._is_compacted = False
 
-    # What a protocol brings ------------------------------------------------------------------------------------------
+    # Hooks for protocols ---------------------------------------------------------------------------------------------
 
     @abstractmethod
     def _tick(self, done: Round) -> None:
-        """One unit of time has passed; what it leads to goes to `done`."""
+        """Give the core a tick, and add its effects to `done`."""
 
     @abstractmethod
     def _take(self, message: Any, done: Round) -> None:
-        """A message has arrived, of a replica or a client."""
+        """Give the core a message from a replica or a client, and add its effects to `done`."""
 
     @abstractmethod
     def _take_record(self) -> bytes | None:
-        """What the inputs since the last call want durable."""
+        """Return the log record for the inputs since the last call, if any."""
 
-    # What arrives ----------------------------------------------------------------------------------------------------
+    @abstractmethod
+    def _last_executed(self, client: str) -> ClientRecord | None:
+        """Return the record of the client's last executed request."""
+
+    # Inputs ----------------------------------------------------------------------------------------------------------
 
     def message_received(self, sender: str, frame: bytes) -> None:
-        # Whatever it is: the core judges it.
+        # The core validates the message.
         self._messages.append(self._decode(frame))
 
     def _decode(self, frame: bytes) -> object:
         return self._codec.decode(frame)
 
     def request_received(self, client: str, kind: Kind, body: bytes, answer: Answer) -> None:
+        if kind is Kind.LAST_REPLY:
+            answer(Status.DONE, self._last_reply(body.decode()))
+            return
         if kind is not Kind.MESSAGE:
             answer(Status.REFUSED, f"{self._title} has no requests of the kind {kind.name}".encode())
             return
@@ -84,6 +96,14 @@ class ByzantineMember(Member):
             del routes[next(iter(routes))]
         self._messages.append(message)
 
+    def _last_reply(self, client: str) -> bytes:
+        """Return a signed reply with the timestamp of the client's last request, but without its result."""
+        record = self._last_executed(client)
+        if record is None:
+            return b""
+        # The name goes in place of the result, so that no client can be given this as the reply to its request.
+        return self._codec.encode(self._authentication.sign(Reply(0, record.timestamp, "", client.encode())))
+
     @property
     def has_work(self) -> bool:
         return bool(self._messages) or self._is_compacted
@@ -96,27 +116,30 @@ class ByzantineMember(Member):
 
     def handle(self, ticks: int) -> Round:
         done = Round()
-        # After a pause of this process the others are heard before they are held to be silent.
+        # After a pause of this process, read the queued messages before any timeout can expire.
         for _ in range(min(ticks, MAX_TICKS_AFTER_PAUSE)):
             self._tick(done)
         for _ in range(min(len(self._messages), MAX_MESSAGES_A_ROUND)):
             self._take(self._messages.popleft(), done)
         done.record = self._take_record()
         done.is_compacted, self._is_compacted = self._is_compacted, False
-        done.addresses, self._addresses = self._addresses, None
         return done
 
     def _post(self, sends: Iterable[Send], done: Round) -> None:
-        """Have these messages leave when this round is durable."""
+        """Send these messages once this round is durable."""
         for send in sends:
-            frame = self._codec.encode(send.message)
-            if isinstance(send.message, Signed) and isinstance(send.message.content, Reply):
+            message = send.message
+            frame = self._codec.encode(message)
+            if isinstance(message, Signed) and isinstance(message.content, Reply):
+                reply = message.content
+                key = f"the result of request {reply.timestamp} of {reply.client}"
+                self.results.fresh[key] = zlib.crc32(reply.result)
                 self._replies += [(client, frame) for client in send.dests]
             else:
                 done.send += [(dest, (frame,)) for dest in send.dests]
 
     def apply(self) -> None:
-        """Everything is applied: the core wants the outcome before it goes on."""
+        """Do nothing: `handle` has applied everything, because the core needs the results to continue."""
 
     def saved(self) -> None:
         for client, frame in self._replies:
@@ -128,4 +151,4 @@ class ByzantineMember(Member):
         self._is_compacted = True
 
     def close(self, reason: str) -> None:
-        """Nobody waits here: clients ask all replicas."""
+        """Do nothing: clients ask all replicas, so none depends on this one."""

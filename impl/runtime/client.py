@@ -1,96 +1,118 @@
-"""A client of a service: finds the leader, and sends again what got no answer, which is applied once."""
+"""A client of a service. It finds the leader and retries unanswered requests; each command is applied once."""
 
 from __future__ import annotations
 
 import asyncio
 import math
 import random
+import secrets
 import time
 import uuid
 from collections.abc import Awaitable, Callable, Mapping
+from functools import partial
 from types import TracebackType
 from typing import Any, TypeAlias
 
 import msgspec  # pyright: ignore[reportMissingImports]
 
 from .errors import CommandFailed, NotLeader, OutcomeUnknown, ServiceError, reason_of
-from .handshake import REQUEST_BYTES, Dialled, Identity, dial, parse_address
-from .requests import STATUSES, Answer, ChangeRequest, Kind, Status, pack_head, unpack
+from .handshake import OLD_VERSION, REQUEST_BYTES, Dialled, Identity, dial, parse_address
+from .limits import Limit
+from .logs import Log
+from .requests import EXPORT_PART_BYTES, STATUSES, Answer, ChangeRequest, Kind, Status, pack_head, unpack
 from .sessions import MAX_COMMAND_BYTES, MAX_UNANSWERED, NEW_SESSION, envelope
 from .tls import Tls
 
 TIMEOUT_SECONDS = 10.0
 ATTEMPT_SECONDS = 2.0
-"""A member that has not answered by then is held to be gone."""
+"""The time after which a request is sent again, unless a large frame is crossing the connection."""
 PAUSE_SECONDS = 0.02
 MAX_PAUSE_SECONDS = 0.5
 MAX_ANSWER_BYTES = 2**28
 MAX_QUERY_BYTES = REQUEST_BYTES - 64
-"""A member closes the connection on which a larger request comes."""
+"""A member ends a connection that carries a larger request."""
 
-_NOBODY = None, 0.0
-# Every command reads these, and Python 3.11 is slow to look up a member of an enumeration.
+_NOBODY = None, 0.0, 0.0
+# Python 3.11 is slow to look up enumeration members, and every command needs these.
 _SUBMIT, _DONE = Kind.SUBMIT, Status.DONE
 Reply: TypeAlias = tuple[Status, bytes]
-Call: TypeAlias = Callable[[Kind, bytes, float], Awaitable[Reply]]
+Call: TypeAlias = Callable[[Kind, bytes, float, float], Awaitable[Reply]]
 Local: TypeAlias = tuple[str, Callable[[str, Kind, bytes, Answer], None]]
 
 
 class Caller(Dialled):
-    """A connection to one member, on which answers come in any order."""
+    """A connection to one member. Answers may arrive in any order."""
 
     def __init__(self, identity: Identity, dest: str) -> None:
         super().__init__(identity, dest, MAX_ANSWER_BYTES)
         self._number = 0
-        self._waiting: dict[int, tuple[asyncio.Future[Reply], float]] = {}
-        # One for all calls, since most are answered long before: a timer for each would cost more than the call.
-        self._timer: asyncio.TimerHandle | None = None
-        self._next_deadline = math.inf
+        # The reply, the end of the attempt and the deadline of each call.
+        self._waiting: dict[int, tuple[asyncio.Future[Reply], float, float]] = {}
+        # All calls share one timer, because a timer for each would cost more than the call.
+        self._call_timer: asyncio.TimerHandle | None = None
+        self._next_limit = math.inf
 
-    def call(self, kind: Kind, body: bytes, deadline: float) -> asyncio.Future[Reply]:
-        """Ask the member; the future raises ConnectionError if the connection ends first, and TimeoutError if there is
-        no answer by `deadline`, by `time.monotonic`."""
+    def call(self, kind: Kind, body: bytes, limit: float, deadline: float) -> asyncio.Future[Reply]:
+        """Send a request, and return a future for its answer.
+
+        The future raises ConnectionError if the connection ends, and TimeoutError at `limit`. While a large frame is
+        crossing the connection, the wait is extended up to `deadline`. Both are times of `time.monotonic`.
+        """
         self._number += 1
         reply = self._loop.create_future()
-        self._waiting[self._number] = reply, deadline
+        self._waiting[self._number] = reply, limit, deadline
         self.send(pack_head(self._number, kind), body)
         if not self.is_open:
             self._fail()
-        elif deadline < self._next_deadline:
-            self._wake_at(deadline)
+        elif limit < self._next_limit:
+            self._wake_at(limit)
         return reply
 
-    def _expire(self) -> None:
-        """Give up the calls whose time is over, and wait for the next one."""
-        now = time.monotonic()
-        for number, (reply, deadline) in list(self._waiting.items()):
-            if deadline <= now:
-                del self._waiting[number]
-                if not reply.done():
-                    reply.set_exception(TimeoutError())
-        self._timer = None
-        self._next_deadline = min((deadline for _, deadline in self._waiting.values()), default=math.inf)
-        if self._waiting:
-            self._wake_at(self._next_deadline)
+    async def export(self, deadline: float) -> bytes:
+        """Return the saved state of the member's state machine. Raises OSError or ServiceError."""
+        if self.version == OLD_VERSION:
+            raise ServiceError(f"{self.dest} runs a version that cannot export its state")
+        parts: list[bytes] = []
+        while not parts or len(parts[-1]) == EXPORT_PART_BYTES:
+            status, part = await self.call(Kind.EXPORT, b"%d" % (len(parts) * EXPORT_PART_BYTES), deadline, deadline)
+            if status is not _DONE:
+                raise ServiceError(f"{self.dest}: {part.decode(errors='replace') or 'it has stopped'}")
+            parts.append(part)
+        return b"".join(parts)
 
-    def _wake_at(self, deadline: float) -> None:
-        if self._timer is not None:
-            self._timer.cancel()
-        self._next_deadline = deadline
-        self._timer = self._loop.call_later(deadline - time.monotonic(), self._expire)
+    def _expire(self) -> None:
+        """Fail the calls that have timed out, and set the timer for the next one."""
+        now, extended = time.monotonic(), self.large_frame_at + ATTEMPT_SECONDS
+        self._next_limit = math.inf
+        for number, (reply, limit, deadline) in list(self._waiting.items()):
+            end = min(deadline, max(limit, extended))
+            if end > now:
+                self._next_limit = min(self._next_limit, end)
+                continue
+            del self._waiting[number]
+            if not reply.done():
+                reply.set_exception(TimeoutError())
+        if self._waiting:
+            self._wake_at(self._next_limit)
+
+    def _wake_at(self, limit: float) -> None:
+        if self._call_timer is not None:
+            self._call_timer.cancel()
+        self._next_limit = limit
+        self._call_timer = self._loop.call_later(limit - time.monotonic(), self._expire)
 
     def tell(self, kind: Kind, body: bytes) -> None:
-        """Send what has no answer of its own."""
+        """Send a request that has no answer of its own."""
         self.send(pack_head(0, kind), body)
 
     def told(self, status: Status, body: bytes) -> None:
-        """The member says something that answers no call."""
+        """Handle a frame that answers no call."""
 
     def message_received(self, frame: bytes) -> None:
         number, status, body = unpack(frame, STATUSES)
         if number == 0:
             self.told(status, body)
-        reply, _ = self._waiting.pop(number, _NOBODY)
+        reply, _, _ = self._waiting.pop(number, _NOBODY)
         if reply is not None and not reply.done():
             reply.set_result((status, body))
 
@@ -99,66 +121,72 @@ class Caller(Dialled):
         self._fail()
 
     def _fail(self) -> None:
-        if self._timer is not None:
-            self._timer.cancel()
-        for reply, _ in self._waiting.values():
+        if self._call_timer is not None:
+            self._call_timer.cancel()
+        for reply, _, _ in self._waiting.values():
             if not reply.done():
-                reply.set_exception(ConnectionError(f"{self.dest} has closed the connection"))
+                reply.set_exception(ConnectionError(reason_of(self.failure)))
         self._waiting.clear()
 
 
 class _Session:
-    """The numbers of one session's commands, and which of them have their results."""
+    """Numbers the commands of one session, and tracks which are unanswered.
+
+    The numbers begin at a random value. After a restore from a backup, the replicas may give the session's name to
+    another client. With disjoint numbers, neither gets the other's results: the one with the lower numbers is told that
+    its session has expired, and opens a new one.
+    """
 
     def __init__(self, name: int) -> None:
         self.name = name
-        self._next = 1
-        self._answered = 0
+        self._answered = secrets.randbits(62)
+        self._next = self._answered + 1
         self._under_way: set[int] = set()
-        self._has_room = asyncio.Event()
+        self.has_room = asyncio.Event()
 
     @property
     def is_full(self) -> bool:
-        """Whether the results of so many commands are missing that no other may begin."""
+        """True if too many commands are unanswered for another to begin."""
         return self._next - self._answered > MAX_UNANSWERED
 
     async def wait_for_room(self) -> None:
-        """Return when another command may begin."""
+        """Wait until another command may begin."""
         while self.is_full:
-            self._has_room.clear()
-            await self._has_room.wait()
+            self.has_room.clear()
+            await self.has_room.wait()
 
     def begin(self, command: bytes) -> tuple[int, bytes]:
-        """The number of a new command, and its envelope."""
+        """Return the number and the envelope of a new command."""
         number = self._next
         self._next += 1
         self._under_way.add(number)
         return number, envelope(self.name, number, self._answered, command)
 
     def end(self, number: int) -> None:
-        """The result has come, or nobody waits for it any more."""
+        """Record that a command has its result, or that its caller has given up."""
         self._under_way.discard(number)
         while self._answered + 1 < self._next and self._answered + 1 not in self._under_way:
             self._answered += 1
-        self._has_room.set()
+        self.has_room.set()
 
 
-def _require_size(what: str, body: bytes, limit: int) -> None:
-    if len(body) > limit:
-        raise ServiceError(f"a {what} has at most {limit} bytes")
+def require_size(what: str, body: bytes, limit: Limit) -> None:
+    """Raise ServiceError if a command or query is too large."""
+    if not limit.admits(len(body)):
+        raise ServiceError(f"a {what} has at most {limit.maximum} bytes, not {len(body)}")
 
 
 class Client:
-    """A client of the service whose replicas are `nodes`: names and addresses (`host:port`).
+    """A client of the service whose replicas are `nodes`, a mapping of names to addresses (`host:port`).
 
         async with Client({"n1": "127.0.0.1:7001", …}) as client:
             result = await client.submit(b"command")
 
-    It may have many commands under way at a time. Each is applied once, however often it has to be sent. `timeout`, in
-    seconds, holds for each call that gives none of its own.
+    Many commands may be in flight. Each is applied once, however often it is sent. `timeout`, in seconds, is the
+    default for all calls.
 
-    All calls raise NotLeader if no leader has answered within the timeout, and nothing was changed; OutcomeUnknown if
-    something may have been changed; CommandFailed if the state machine raised; ServiceError if the replicas refuse.
+    A call raises NotLeader if no leader has answered in time and nothing was changed, OutcomeUnknown if something may
+    have been changed, CommandFailed if the state machine raised, and ServiceError if the replicas refuse.
     """
 
     def __init__(
@@ -170,6 +198,8 @@ class Client:
         timeout: float = TIMEOUT_SECONDS,
         local: Local | None = None,
     ) -> None:
+        if not nodes:
+            raise ValueError("a client needs at least one node")
         self.nodes = {name: parse_address(address) for name, address in nodes.items()}
         self.timeout = timeout
         self.leader: str | None = None
@@ -180,17 +210,21 @@ class Client:
         self._dialling: dict[str, asyncio.Lock] = {name: asyncio.Lock() for name in self.nodes}
         self._session: _Session | None = None
         self._opening = asyncio.Lock()
+        self._loop: asyncio.AbstractEventLoop | None = None
+        log = Log(client=self._identity.name)
+        self._command_limit = Limit("command bytes", MAX_COMMAND_BYTES, log)
+        self._query_limit = Limit("query bytes", MAX_QUERY_BYTES, log)
 
     async def submit(self, command: bytes, timeout: float | None = None) -> bytes:
-        """Have `command` applied and return its result."""
+        """Apply `command` once, and return its result."""
         if not isinstance(command, bytes):
             raise TypeError(f"a command is bytes, not {type(command).__name__}")
-        _require_size("command", command, MAX_COMMAND_BYTES)
+        require_size("command", command, self._command_limit)
         deadline = self._deadline(timeout)
         while True:
             session = self._session or await self._open_session(deadline)
             if session.is_full:
-                await session.wait_for_room()
+                await _before(deadline, session.wait_for_room(), f"{MAX_UNANSWERED} earlier commands are unanswered")
             number, body = session.begin(command)
             try:
                 return await self._deliver(_SUBMIT, body, deadline)
@@ -203,17 +237,20 @@ class Client:
                 session.end(number)
 
     async def read(self, query: bytes, timeout: float | None = None) -> bytes:
-        """The answer of the state machine to `query`, from a state not older than this call."""
-        _require_size("query", query, MAX_QUERY_BYTES)
+        """Return the state machine's answer to `query`. The read is linearizable."""
+        require_size("query", query, self._query_limit)
         return await self._deliver(Kind.READ, query, self._deadline(timeout))
 
     async def transfer(self, successor: str, timeout: float | None = None) -> None:
-        """Let the member `successor` lead; returns when it does."""
+        """Make `successor` the leader, and wait until it leads."""
         await self._deliver(Kind.TRANSFER, successor.encode(), self._deadline(timeout))
 
     async def add_member(self, name: str, address: str, timeout: float | None = None) -> None:
-        """Let `name` at `address`, which runs as a joining replica, catch up and then vote."""
+        """Add the joining replica `name`, which votes once it has caught up. For a voter, only set its address."""
         deadline = self._deadline(timeout)
+        if name in (await self._leader_status(deadline)).get("voters", ()):
+            await self._change(ChangeRequest(name, address), deadline)
+            return
         await self._change(ChangeRequest(name, address, is_voter=False), deadline)
         while not await self._has_caught_up(name, deadline):
             if time.monotonic() > deadline:
@@ -222,25 +259,47 @@ class Client:
         await self._change(ChangeRequest(name, address), deadline)
 
     async def remove_member(self, name: str, timeout: float | None = None) -> None:
-        """Let the member `name` leave; it can be stopped then."""
-        await self._change(ChangeRequest(name, ""), self._deadline(timeout))
+        """Remove the member `name`, which can then be stopped."""
+        deadline = self._deadline(timeout)
+        # The leader cannot refuse an unknown name, because a repeated request must succeed.
+        status = await self._leader_status(deadline)
+        if "voters" in status and name not in (members := status["voters"] + status["learners"]):
+            raise ServiceError(f"{name!r} is not a member; the members are {', '.join(members)}")
+        await self._change(ChangeRequest(name, ""), deadline)
+
+    async def export(self, timeout: float | None = None) -> bytes:
+        """Return the saved state of the state machine, with every command that was acknowledged before this call."""
+        deadline = self._deadline(timeout)
+        # The member that answers this command has applied all earlier ones.
+        await self._deliver(_SUBMIT, NEW_SESSION, deadline, changes=False)
+        name = self.leader
+        assert name is not None
+        try:
+            return await (await self._caller(name, deadline)).export(deadline)
+        except (OSError, ValueError) as error:
+            raise ServiceError(f"{name} does not answer: {reason_of(error)}") from error
 
     async def find_leader(self, timeout: float | None = None) -> str:
-        """The member that leads, once there is one."""
+        """Wait for a leader, and return its name."""
         return (await self._leader_status(self._deadline(timeout)))["leader"]
 
     async def status(self, name: str, timeout: float | None = None) -> dict[str, Any]:
-        """Where the member `name` is; see `Replica.status`. Raises ServiceError if it does not answer."""
+        """Return the `Replica.status` of the member `name`. Raises ServiceError if it does not answer."""
+        deadline = self._deadline(timeout)
+        if name not in self.nodes:
+            raise ServiceError(f"{name!r} is none of the nodes {', '.join(self.nodes)}")
         try:
-            deadline = self._deadline(timeout)
-            call = self._open_caller(name) or await self._caller(name, deadline)
-            _, body = await call(Kind.STATUS, b"", deadline)
-        except OSError as error:
+            call = self._open_caller(name) or (await self._caller(name, deadline)).call
+            status, body = await call(Kind.STATUS, b"", deadline, deadline)
+        except (OSError, ValueError) as error:
             raise ServiceError(f"{name} does not answer: {reason_of(error)}") from error
+        if status is not _DONE:
+            raise ServiceError(f"{name} has stopped")
         return msgspec.json.decode(body)
 
     async def close(self) -> None:
         """End all connections."""
+        self._enter_loop()
         for caller in self._callers.values():
             caller.close()
 
@@ -252,17 +311,32 @@ class Client:
     ) -> None:
         await self.close()
 
-    # How it reaches the leader ---------------------------------------------------------------------------------------
+    # Reaching the leader ---------------------------------------------------------------------------------------------
+
+    def _enter_loop(self) -> None:
+        """Drop the connections and locks of an earlier event loop, as after `asyncio.run`."""
+        if enters_new_loop(self._loop):
+            self._loop = asyncio.get_running_loop()
+            self._callers.clear()
+            self._dialling = {name: asyncio.Lock() for name in self.nodes}
+            self._opening = asyncio.Lock()
+            if self._session is not None:
+                self._session.has_room = asyncio.Event()
 
     def _deadline(self, timeout: float | None) -> float:
+        """Begin a call, and return the time at which it must end."""
+        self._enter_loop()
         return time.monotonic() + (self.timeout if timeout is None else timeout)
 
     async def _open_session(self, deadline: float) -> _Session:
-        async with self._opening:
+        await _before(deadline, self._opening.acquire(), "an earlier call is still opening the session")
+        try:
             if self._session is None:
                 name = await self._deliver(Kind.SUBMIT, NEW_SESSION, deadline, changes=False)
                 self._session = _Session(int(name))
             return self._session
+        finally:
+            self._opening.release()
 
     async def _change(self, request: ChangeRequest, deadline: float) -> None:
         await self._deliver(Kind.CHANGE, msgspec.msgpack.encode(request), deadline)
@@ -275,7 +349,7 @@ class Client:
         return status["matched"].get(name, 0) >= status["committed"]
 
     async def _deliver(self, kind: Kind, body: bytes, deadline: float, *, changes: bool = True) -> bytes:
-        """Ask one member after the other until the leader has answered."""
+        """Send a request to one member after another until the leader answers, and return the answer."""
         tried: dict[str, str] = {}
         may_be_taken = is_led = False
         pause = PAUSE_SECONDS
@@ -284,10 +358,10 @@ class Client:
             was_sent = False
             try:
                 limit = min(deadline, time.monotonic() + ATTEMPT_SECONDS)
-                call = self._open_caller(target) or await self._caller(target, limit)
+                call = self._open_caller(target) or (await self._caller(target, limit)).call
                 was_sent = True
-                status, answer = await call(kind, body, limit)
-            except (OSError, ServiceError) as error:
+                status, answer = await call(kind, body, limit, deadline)
+            except (OSError, ServiceError, ValueError) as error:
                 may_be_taken |= was_sent and changes
                 self.leader, tried[target] = None, reason_of(error)
             else:
@@ -314,7 +388,7 @@ class Client:
             pause = min(2 * pause, MAX_PAUSE_SECONDS)
 
     def _learn(self, place: str) -> str | None:
-        """The leader that a member names with its address: it may have joined since this client began."""
+        """Return the leader named in a redirect, and remember its address, because it may have joined recently."""
         name, _, address = place.partition(" ")
         if not address:
             return None
@@ -323,23 +397,22 @@ class Client:
         return name
 
     def _open_caller(self, name: str) -> Call | None:
-        """What asks the member `name`, if there is a connection to it."""
+        """Return the function that calls the member `name`, or None if there is no connection."""
         if self._local is not None and name == self._local[0]:
             return self._ask_here
         caller = self._callers.get(name)
         return caller.call if caller is not None and caller.is_open else None
 
-    async def _caller(self, name: str, deadline: float) -> Call:
-        """The same once there is one. Raises OSError or ServiceError if the member cannot be reached."""
+    async def _caller(self, name: str, deadline: float) -> Caller:
+        """Return a connection to `name`, dialling if necessary. Raises OSError, ServiceError or ValueError."""
         async with asyncio.timeout(deadline - time.monotonic()), self._dialling[name]:
             caller = self._callers.get(name)
             if caller is None or not caller.is_open:
-                caller = Caller(self._identity, name)
-                await dial(caller, self.nodes[name], self._context)
+                caller = await dial(partial(Caller, self._identity, name), self.nodes[name], self._context)
                 self._callers[name] = caller
-            return caller.call
+            return caller
 
-    async def _ask_here(self, kind: Kind, body: bytes, deadline: float) -> Reply:
+    async def _ask_here(self, kind: Kind, body: bytes, limit: float, deadline: float) -> Reply:
         assert self._local is not None
         reply: asyncio.Future[Reply] = asyncio.get_running_loop().create_future()
 
@@ -347,7 +420,7 @@ class Client:
             if not reply.done():
                 reply.set_result((status, result))
 
-        async with asyncio.timeout(deadline - time.monotonic()):
+        async with asyncio.timeout(limit - time.monotonic()):
             self._local[1](self._identity.name, kind, body, answer)
             return await reply
 
@@ -360,8 +433,26 @@ class _SessionOver(Exception):
         self.may_be_taken = may_be_taken
 
 
+def enters_new_loop(loop: asyncio.AbstractEventLoop | None) -> bool:
+    """Return True if a client that last ran in `loop` now runs in another. Raises ServiceError if `loop` still runs."""
+    if loop is asyncio.get_running_loop():
+        return False
+    if loop is not None and loop.is_running():
+        raise ServiceError("this client is in use in another event loop; give each thread a client of its own")
+    return True
+
+
+async def _before(deadline: float, wait: Awaitable[object], reason: str) -> None:
+    """Wait until `deadline` at most, for a command that has not been sent yet. Raises NotLeader with `reason`."""
+    try:
+        async with asyncio.timeout(deadline - time.monotonic()):
+            await wait
+    except TimeoutError:
+        raise NotLeader(None, reason) from None
+
+
 def _raise_final(status: Status, body: bytes) -> None:
-    """Raise what the client's caller has to know of, if the answer is that."""
+    """Raise the exception for an answer that a retry cannot change."""
     if status is Status.FAILED:
         raise CommandFailed(f"the state machine raised {body.decode()}")
     if status is Status.REFUSED:

@@ -1,10 +1,11 @@
-"""The file that says what a cluster consists of, for its members and clients."""
+"""The cluster file, which describes a cluster to its members and clients."""
 
 from __future__ import annotations
 
+import json
 import os
 import secrets
-from collections.abc import Sequence
+from collections.abc import Mapping, Sequence
 from contextlib import suppress
 from dataclasses import asdict, dataclass, field
 from pathlib import Path
@@ -15,7 +16,7 @@ import msgspec  # pyright: ignore[reportMissingImports]
 from ..protocols import BYZANTINE, REGISTERED, find_protocol
 from .client import TIMEOUT_SECONDS, Client
 from .errors import ServiceError, reason_of
-from .files import replace
+from .files import make_folder, replace
 from .handshake import parse_address
 from .machine import StateMachine
 from .protocol import Consensus, Raft, Replicated, ServiceClient
@@ -27,16 +28,18 @@ if TYPE_CHECKING:
 
 PROTOCOLS = ("raft", *BYZANTINE, *REGISTERED)
 KEYS_FOLDER = "keys"
-"""Beside the cluster's file: the private keys of members and clients that sign, a file for each name."""
+"""The folder beside the cluster file with the private keys of signing members and clients, one file for each."""
 SIGNING_CLIENTS = 128
+PUBLIC_KEY_BYTES = 32
 
 
 @dataclass(frozen=True, slots=True)
 class Cluster:
-    """The name of the cluster, its protocol, and its members' addresses.
+    """A cluster's name, its protocol and its members' addresses.
 
-    The protocols that tolerate faulty members need the names of all clients, and everybody's public key,
-    in hexadecimal. `commuting` is the setting of `Replicated`.
+    Byzantine protocols also need the names of all clients, and all public keys in hexadecimal. `administrators` and
+    `initial_state` are the options of `Replica`; the state is a path relative to the cluster file.
+    `commuting` is the option of `Replicated`.
     """
 
     cluster: str
@@ -45,38 +48,68 @@ class Cluster:
     clients: tuple[str, ...] = ()
     public_keys: dict[str, str] = field(default_factory=dict)
     commuting: bool = False
+    administrators: tuple[str, ...] | None = None
+    initial_state: str = ""
 
 
 def read_cluster(path: Path) -> Cluster:
-    """The cluster that the file describes. Raises ServiceError."""
+    """Read a cluster file, in UTF-8, UTF-16 or UTF-32. Raises ServiceError."""
     try:
-        data = msgspec.json.decode(path.read_bytes(), type=dict[str, Any])
+        data = msgspec.convert(json.loads(path.read_bytes(), object_pairs_hook=_without_repeats), dict[str, Any])
         unknown = data.keys() - Cluster.__dataclass_fields__.keys()
         if unknown:
             raise ValueError(f"unknown field {min(unknown)!r}")
         found = msgspec.convert(data, Cluster)
-        for address in found.nodes.values():
-            parse_address(address)
         if found.protocol not in PROTOCOLS:
             raise ValueError(f"no protocol is called {found.protocol!r}")
+        _check_nodes(found.nodes)
         if found.commuting and not _can_commute(found.protocol):
             raise ValueError(f"{found.protocol} orders all commands, so `commuting` cannot be true")
-        _public_keys(found)
+        keys = _public_keys(found)
+        for owner in (*found.nodes, *found.clients) if found.protocol in BYZANTINE else ():
+            if len(keys.get(owner, b"")) != PUBLIC_KEY_BYTES:
+                raise ValueError(f"public_keys has no key of {PUBLIC_KEY_BYTES} bytes for {owner!r}")
     except OSError as error:
         raise ServiceError(f"{path}: {reason_of(error)}") from error
-    except ValueError as error:
+    except (ValueError, RecursionError) as error:
         raise ServiceError(f"{path}: {error}") from error
     return found
 
 
+def _without_repeats(pairs: list[tuple[str, Any]]) -> dict[str, Any]:
+    found: dict[str, Any] = {}
+    for name, value in pairs:
+        if name in found:
+            raise ValueError(f"{name!r} appears twice")
+        found[name] = value
+    return found
+
+
+def _check_nodes(nodes: Mapping[str, str]) -> None:
+    """Raise ValueError unless there are nodes, each with a name and an address of its own."""
+    if not nodes:
+        raise ValueError("a cluster needs at least one node")
+    owners: dict[tuple[str, int], str] = {}
+    for name, address in nodes.items():
+        if not name:
+            raise ValueError(f"the node at {address} has no name")
+        owner = owners.setdefault(parse_address(address), name)
+        if owner != name:
+            raise ValueError(f"{owner!r} and {name!r} have the same address, {address}")
+
+
 def write_cluster(path: Path, cluster: Cluster) -> None:
-    """Write the file, whole or not at all. Raises OSError."""
-    data = {name: value for name, value in asdict(cluster).items() if value}
+    """Write a cluster file atomically. Raises OSError."""
+    data = {
+        name: value
+        for name, value in asdict(cluster).items()
+        if value or (name == "administrators" and value is not None)
+    }
     os.close(replace(path, [msgspec.json.format(msgspec.json.encode(data), indent=1), b"\n"]))
 
 
 def make_cluster(folder: Path, protocol: str, nodes: dict[str, str]) -> Cluster:
-    """A new cluster with a name of its own, and keys in `folder` if its protocol wants them. Raises OSError."""
+    """Return a new cluster with a random name, and write its keys, if any, below `folder`. Raises OSError."""
     name = f"{protocol}-{secrets.token_hex(4)}"
     if protocol not in BYZANTINE:
         return Cluster(name, protocol, nodes, commuting=_can_commute(protocol))
@@ -88,10 +121,10 @@ def make_cluster(folder: Path, protocol: str, nodes: dict[str, str]) -> Cluster:
 
 
 def create_cluster(file: str | Path, protocol: str, nodes: dict[str, str]) -> None:
-    """Write the file that describes a new cluster: names and addresses (`host:port`) of its members.
+    """Write the file for a new cluster. `nodes` maps the members' names to addresses (`host:port`).
 
-    If its protocol wants keys, they go to a folder beside the file. Raises ServiceError if the file exists, or cannot
-    be written.
+    The keys of a Byzantine protocol go to a folder beside the file. Raises ServiceError if the file exists or cannot be
+    written.
     """
     file = Path(file)
     if protocol not in PROTOCOLS:
@@ -99,9 +132,8 @@ def create_cluster(file: str | Path, protocol: str, nodes: dict[str, str]) -> No
     if file.exists():
         raise ServiceError(f"{file}: there is a cluster already")
     try:
-        for address in nodes.values():
-            parse_address(address)
-        file.parent.mkdir(parents=True, exist_ok=True)
+        _check_nodes(nodes)
+        make_folder(file.parent)
         write_cluster(file, make_cluster(file.parent, protocol, nodes))
     except (OSError, ValueError) as error:
         raise ServiceError(f"{file}: {reason_of(error)}") from error
@@ -117,14 +149,24 @@ def open_replica(
     trace: Path | None = None,
     **options: Any,
 ) -> Replica:
-    """The replica `name` of the cluster that `file` describes, with its data in `folder`, or beside the file.
+    """Return the replica `name` of the cluster in `file`, with its data in `folder` or beside the file.
 
-    `options` are those of `Replica`. Raises ServiceError if the file, or a key, is not what it should be.
+    `options` are those of `Replica`. Raises ServiceError if the file or a key is invalid.
     """
     file = Path(file)
     cluster = read_cluster(file)
     if name not in cluster.nodes:
         raise ServiceError(f"{file}: {name!r} is none of the nodes {', '.join(cluster.nodes)}")
+    if cluster.administrators is not None:
+        if options.get("tls") is None:
+            raise ServiceError(f"{file}: administrators are named by their certificates, so they need TLS")
+        options.setdefault("administrators", cluster.administrators)
+    if cluster.initial_state:
+        state = file.parent / cluster.initial_state
+        try:
+            options.setdefault("initial_state", state.read_bytes())
+        except OSError as error:
+            raise ServiceError(f"{state}: {reason_of(error)}") from error
     protocol: Consensus
     if cluster.protocol == "raft":
         protocol = Raft(is_joining=is_joining, trace=trace)
@@ -141,9 +183,9 @@ def open_replica(
 def open_client(
     file: str | Path, *, tls: Tls | None = None, timeout: float = TIMEOUT_SECONDS, parallel: int = 1
 ) -> ServiceClient:
-    """A client of the cluster that `file` describes; for `parallel` commands at a time if clients sign.
+    """Return a client of the cluster in `file`. If clients sign, it can have `parallel` commands in flight.
 
-    Raises ServiceError if the file, or a key, is not what it should be.
+    Raises ServiceError if the file or a key is invalid.
     """
     file = Path(file)
     cluster = read_cluster(file)
@@ -161,10 +203,11 @@ def _byzantine(file: Path, cluster: Cluster, name: str, trace: Path | None) -> C
     from .keys import borrow_credentials, read_credentials
 
     folder, keys = file.parent / KEYS_FOLDER, _public_keys(cluster)
+    credentials = read_credentials(folder, name, keys)
     own: Sequence[Credentials] = ()
-    with suppress(ServiceError):  # A replica runs without the key of a client too; it cannot submit then.
+    with suppress(ServiceError):  # Without a client's key the replica runs, but cannot submit.
         own = borrow_credentials(folder, cluster.clients, keys, 1)
-    return Byzantine(cluster.protocol, read_credentials(folder, name, keys), cluster.clients, own, trace)
+    return Byzantine(cluster.protocol, credentials, cluster.clients, own, trace)
 
 
 def _can_commute(protocol: str) -> bool:

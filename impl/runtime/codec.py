@@ -1,4 +1,4 @@
-"""Messages as frames: a byte says which type it is, then come its fields, as their annotations say."""
+"""Encodes messages as frames: one byte for the type, then the fields according to their annotations."""
 
 from __future__ import annotations
 
@@ -11,7 +11,7 @@ Message = TypeVar("Message")
 
 
 class Codec(Generic[Message]):
-    """Encodes messages of these types, in the same order on all members."""
+    """Encodes messages of the given types, which all members must list in the same order."""
 
     def __init__(self, types: Sequence[type[Message]], first_tag: int = 0) -> None:
         """Number the types from `first_tag`. Codecs whose numbers do not overlap refuse each other's frames."""
@@ -20,11 +20,11 @@ class Codec(Generic[Message]):
         self._decoders = {tag[0]: msgspec.msgpack.Decoder(kind).decode for kind, tag in self._tags.items()}
 
     def encode(self, message: Message) -> tuple[bytes, bytes]:
-        """A message as the parts of a frame."""
+        """Return the parts of a message's frame."""
         return self._tags[type(message)], self._encode(message)
 
     def decode(self, frame: bytes) -> Message:
-        """The message in a frame. Raises ValueError if there is none; the core judges the values of its fields."""
+        """Return the message in a frame. Raises ValueError. The core validates the values of the fields."""
         if not frame or frame[0] not in self._decoders:
             raise ValueError("no message of this protocol")
         return self._decoders[frame[0]](memoryview(frame)[1:])

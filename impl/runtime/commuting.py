@@ -41,7 +41,7 @@ class CommutingSessions(Sessions):
     """
 
     def __init__(self, machine: StateMachine, max_sessions: int = MAX_SESSIONS) -> None:
-        super().__init__(machine, max_sessions)
+        super().__init__(machine, max_sessions, is_ordered=False)
         self._keys_of = machine.keys_of if isinstance(machine, Keyed) else None
         self._begun = 0
         self._last_used: dict[int, int] = {}

@@ -1,77 +1,94 @@
-"""Frames over one TCP connection: a length of four bytes, then as many bytes.
+"""Frames over one TCP connection: a length of four bytes, then the content.
 
-What is sent within one turn of the event loop leaves in one write, at its end or when `flush` is called. Whoever does
-not read what he is sent is not read from either, so that the answers that wait for him are bounded.
+All frames of one turn of the event loop leave in one write, at the end of the turn or when `flush` is called.
 """
 
 from __future__ import annotations
 
 import asyncio
+import math
 import struct
+import time
 from abc import abstractmethod
 from typing import cast
 
 _LENGTH = struct.Struct(">I")
 _LENGTH_BYTES = _LENGTH.size
+LARGE_FRAME_BYTES = 2**14
+"""A frame of this size may take a noticeable time to cross a slow link."""
 
 
 class FrameTooLarge(ValueError):
-    """The other side announces a frame beyond the limit: it is none of ours, or it is damaged."""
+    """The other side has announced a frame above the limit."""
 
 
 class Connection(asyncio.Protocol):
-    """One end of a connection; `frame_limit` is the greatest number of bytes that a frame may have."""
+    """One end of a connection. `frame_limit` is the largest frame that it accepts, in bytes.
+
+    `large_frame_at` is the last time, by `time.monotonic`, at which a large frame was seen to advance in either
+    direction. `has_seen_large_frame` is set when a part of one arrives.
+    """
 
     transport: asyncio.Transport
 
     def __init__(self, frame_limit: int) -> None:
         self.frame_limit = frame_limit
         self.is_open = False
-        # Kept, since asking for it takes a call of the system.
+        self.sent_bytes = self.received_bytes = 0
+        self.large_frame_at = -math.inf
+        self.has_seen_large_frame = False
+        # Cached, because looking it up costs a system call.
         self._loop = asyncio.get_running_loop()
         self._received = bytearray()
         self._unsent: list[bytes] = []
         self._held_by: set[str] = set()
 
-    # What a kind of connection brings --------------------------------------------------------------------------------
+    # Hooks for subclasses ------------------------------------------------------------------------------------------
 
     def opened(self) -> None:
-        """The connection has been made."""
+        """React to the new connection."""
 
     @abstractmethod
     def frame_received(self, frame: bytes) -> None:
-        """A frame has arrived; a ValueError ends the connection."""
+        """Handle a frame. A ValueError ends the connection."""
 
     def closed(self, error: Exception | None) -> None:
-        """The connection is gone, because of `error` if there is one."""
+        """React to the end of the connection, caused by `error` if there is one."""
 
-    # What all have in common -----------------------------------------------------------------------------------------
+    # Sending and receiving -------------------------------------------------------------------------------------------
 
     def send(self, *parts: bytes) -> None:
-        """Send one frame made of `parts`; it is lost if the connection is."""
+        """Send one frame that consists of `parts`. It is dropped if the connection has ended."""
         if not self.is_open:
             return
         if not self._unsent:
             self.will_flush()
         frame = b"".join(parts)
         self._unsent += (_LENGTH.pack(len(frame)), frame)
+        self.sent_bytes += _LENGTH_BYTES + len(frame)
 
     def will_flush(self) -> None:
-        """There is something to send: have `flush` called in this turn of the event loop."""
+        """Have `flush` called in this turn of the event loop."""
         self._loop.call_soon(self.flush)
 
     def flush(self) -> None:
-        """Hand over what waits to be sent."""
+        """Write the pending frames."""
         if self._unsent and self.is_open:
             self.transport.write(b"".join(self._unsent))
         self._unsent.clear()
 
     def close(self, error: Exception | None = None) -> None:
-        """End the connection after what has been sent; `closed` will be told the error."""
+        """End the connection after the pending frames, and pass `error` to `closed`."""
         if self.is_open:
             self.flush()
             self._is_over(error)
             self.transport.close()
+
+    def abort(self, error: Exception | None = None) -> None:
+        """End the connection at once, and drop what is unsent."""
+        if self.is_open:
+            self._is_over(error)
+            self.transport.abort()
 
     def connection_made(self, transport: asyncio.BaseTransport) -> None:
         self.transport = cast(asyncio.Transport, transport)
@@ -79,7 +96,8 @@ class Connection(asyncio.Protocol):
         self.opened()
 
     def data_received(self, data: bytes) -> None:
-        # What is complete is taken from `data` itself; only a frame that lacks its end is kept.
+        self.received_bytes += len(data)
+        # Complete frames are sliced from `data` itself. Only an incomplete one is copied to the buffer.
         buffer: bytes | bytearray = data
         if self._received:
             self._received += data
@@ -92,6 +110,8 @@ class Connection(asyncio.Protocol):
                     raise FrameTooLarge(f"a frame of {length} bytes, where {self.frame_limit} are the limit")
                 begin = at + _LENGTH_BYTES
                 if begin + length > size:
+                    if length >= LARGE_FRAME_BYTES:
+                        self.large_frame_at, self.has_seen_large_frame = time.monotonic(), True
                     break
                 at = begin + length
                 self.frame_received(data[begin:at] if buffer is data else bytes(buffer[begin:at]))
@@ -105,20 +125,19 @@ class Connection(asyncio.Protocol):
     def connection_lost(self, exc: Exception | None) -> None:
         self._is_over(exc)
 
-    def pause_writing(self) -> None:
-        self.hold("unread answers")
-
-    def resume_writing(self) -> None:
-        self.release("unread answers")
+    @property
+    def is_held(self) -> bool:
+        """True while reading is paused."""
+        return bool(self._held_by)
 
     def hold(self, reason: str) -> None:
-        """Read nothing more until `reason` is released."""
+        """Stop reading until `reason` is released."""
         if not self._held_by and self.is_open:
             self.transport.pause_reading()
         self._held_by.add(reason)
 
     def release(self, reason: str) -> None:
-        """Read again, unless there is another reason not to."""
+        """Resume reading, unless the connection is held for another reason."""
         self._held_by.discard(reason)
         if not self._held_by and self.is_open:
             self.transport.resume_reading()

@@ -1,4 +1,4 @@
-"""Any protocol of `comitia.impl.protocols` for a replica: its core with the state machine and the clients' sessions."""
+"""Runs a core of `comitia.impl.replication` with its state machine and client sessions as a member of a service."""
 
 from __future__ import annotations
 
@@ -16,18 +16,20 @@ from ..replication import Compaction, Effects, Input, Proposal, Read, Receipt, T
 from ..trace import Event, Value
 from .codec import Codec
 from .commuting import CommutingSessions
-from .machine import Readable, StateMachine
+from .machine import Readable, StateMachine, require_state_size
 from .member import Member, Round
 from .requests import Answer, Kind, Status
 from .sessions import STATUS_OF, Sessions, check_envelope, read_machine
 from .storage import Recovered
 from .trace_file import TraceFile
 
+MAX_STATE_BYTES = 2**31
+"""The largest checkpoint, which some protocols send in one frame."""
 MAX_WAITING = 20_000
 MAX_INPUTS_A_ROUND = 4096
 MAX_TICKS_AFTER_PAUSE = 2
 TIMEOUT_TICKS = 10, 20
-"""How long a server waits before it takes action."""
+"""The range of the cores' random timeouts."""
 PROPOSED = "Proposed"
 """In a member's trace: a command that a client has asked for, `v`, and its `keys` if commands commute."""
 COMMUTING_TAG = 128
@@ -36,7 +38,7 @@ would take two commuting commands for a conflict, and could replace a committed 
 
 
 class _Checkpoint(NamedTuple):
-    """What is durable after so many records."""
+    """The durable state after `records` records."""
 
     records: int
     durable: msgspec.Raw
@@ -44,14 +46,14 @@ class _Checkpoint(NamedTuple):
 
 @dataclass(frozen=True, slots=True, eq=False)
 class _Request:
-    """What a client waits for: the result of a command, or the answer to a query."""
+    """A client's pending command or query."""
 
     answer: Answer
     query: bytes | None = None
 
 
 class CoreMember(Member):
-    """The member `name` of a cluster that consists of `nodes` for good. See `Replicated` for `commuting`."""
+    """The member `name` of a cluster with the fixed members `nodes`. See `Replicated` for `commuting`."""
 
     def __init__(
         self,
@@ -80,15 +82,18 @@ class CoreMember(Member):
             self._tracer = protocol.make_tracer(self.core, not self._trace.is_new)
             self._trace.write(self._tracer.take(), self._records)
         self._nodes = nodes
-        self._addresses: Mapping[str, str] | None = {node: nodes[node] for node in nodes if node != name}
+        self.results = self.sessions.results
+        self.members = self.voters = frozenset(nodes)
+        self.addresses = {node: nodes[node] for node in nodes if node != name}
         self._inputs: deque[Input] = deque()
-        # Those whose answer is the core's to give.
+        # The requests that the core has taken and not yet answered.
         self._taken: set[_Request] = set()
         self._effects = Effects()
-        self._has_applied = self._is_compacting = False
+        self._has_applied = self._is_replayed = False
+        self._compaction: Compaction | None = None
 
     def _restore(self, recovered: Recovered) -> Any:
-        """What the core had made durable; None at the first start."""
+        """Return the core's durable state, or None at the first start."""
         if recovered == Recovered():
             return None
         durable = self._protocol.durable_type()
@@ -99,7 +104,7 @@ class CoreMember(Member):
         decode = msgspec.msgpack.Decoder(self._protocol.persist_type).decode
         return durable.after(*map(decode, recovered.records))
 
-    # What arrives ----------------------------------------------------------------------------------------------------
+    # Inputs ----------------------------------------------------------------------------------------------------------
 
     def message_received(self, sender: str, frame: bytes) -> None:
         message = self._codec.decode(frame)
@@ -143,7 +148,7 @@ class CoreMember(Member):
 
     @property
     def has_work(self) -> bool:
-        return bool(self._inputs) or self._is_compacting or self.core.has_more
+        return bool(self._inputs) or self._compaction is not None or self.core.has_more
 
     @property
     def leader(self) -> str | None:
@@ -155,9 +160,10 @@ class CoreMember(Member):
 
     def handle(self, ticks: int) -> Round:
         inputs: list[Input] = []
-        if self._is_compacting:
-            inputs.append(Compaction(self.sessions.save()))
-        # After a pause of this process the others are heard before they are held to be silent.
+        compaction, self._compaction = self._compaction, None
+        if compaction is not None:
+            inputs.append(compaction)
+        # After a pause of this process, read the queued messages before any timeout can expire.
         inputs += [Tick()] * min(ticks, MAX_TICKS_AFTER_PAUSE)
         inputs += [self._inputs.popleft() for _ in range(min(len(self._inputs), MAX_INPUTS_A_ROUND))]
         self._taken.update(cast(_Request, one.context) for one in inputs if isinstance(one, Proposal | Read))
@@ -165,12 +171,10 @@ class CoreMember(Member):
         done = Round(send=[(message.dest, self._codec.encode(message)) for message in effects.send])
         if effects.persist is not None:
             self._records += 1
-            if self._is_compacting or effects.restore is not None:
+            if compaction is not None or effects.restore is not None:
                 done.checkpoint = self._encode(_Checkpoint(self._records, self._encoded_state()))
             else:
                 done.record = self._encode(effects.persist)
-        self._is_compacting = False
-        done.addresses, self._addresses = self._addresses, None
         if self._trace is not None:
             events = [self._proposed_event(one.command) for one in inputs if isinstance(one, Proposal)]
             self._trace.write([*events, *self._tracer.take()], self._records)
@@ -186,7 +190,7 @@ class CoreMember(Member):
         return msgspec.Raw(self._encode(self.core.durable_state()))
 
     def apply(self) -> None:
-        """Nothing may be applied before it is durable; see `saved`."""
+        """Do nothing: commands are applied once they are durable, in `saved`."""
 
     def saved(self) -> None:
         effects, self._effects = self._effects, Effects()
@@ -217,13 +221,17 @@ class CoreMember(Member):
     # Checkpoints -----------------------------------------------------------------------------------------------------
 
     def make_checkpoint(self) -> None:
-        """The next round has it: the core is told, and what it makes durable then is the checkpoint."""
-        self._is_compacting, self._has_applied = self._has_applied, False
+        """Save the state for the core. The core's durable state after the next round is then the checkpoint."""
+        # A checkpoint during the replay after a start would keep most of the log.
+        self._is_replayed |= self._has_applied and not self.core.has_more
+        if self._has_applied and self._is_replayed:
+            self._has_applied = False
+            self._compaction = Compaction(require_state_size(self.sessions.save(), MAX_STATE_BYTES))
 
     def checkpoint_written(self) -> None:
-        """No checkpoint is written beside the rounds."""
+        """Do nothing: this member writes no checkpoint in the background."""
 
-    # Where it is -----------------------------------------------------------------------------------------------------
+    # Status ----------------------------------------------------------------------------------------------------------
 
     def status(self) -> dict[str, object]:
         status = self.core.status()

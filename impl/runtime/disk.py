@@ -1,13 +1,14 @@
-"""A storage in a folder of its own: numbered segments of the log, and the checkpoint that stands for older ones.
+"""A storage in a folder: numbered log segments, and a checkpoint that replaces the older ones.
 
-    identity.json   whose folder this is
-    lock            held while a process uses the folder
-    log-N           segment N; the one with the highest number is appended to
-    checkpoint-N    stands for all segments before N
+    identity.json   the cluster and member that own the folder
+    lock            locked while a process uses the folder
+    log-N           segment N; records are appended to the newest
+    last-segment    the number of the newest segment, so that its loss is noticed
+    checkpoint-N    replaces all segments before N
 
-Every file but the segment in use is written under a draft's name, brought to the disk and renamed. At each start the
-last segment is written anew: after a failed fsync the system's cache may hold what the disk does not, and what is
-recovered must be durable before anything is built on it.
+Notes are files with their own names. Every file except the newest segment is written as a draft, synced and renamed.
+Each start rewrites the newest segment: after a failed fsync the page cache may hold data that the disk does not, and
+recovered data must be durable before anything depends on it.
 """
 
 from __future__ import annotations
@@ -20,7 +21,7 @@ from pathlib import Path
 from typing import ParamSpec, TypeVar
 
 from .errors import StorageDamaged, StorageFailed, StorageRefused, reason_of
-from .files import DRAFT_SUFFIX, replace, sync, use_draft, write_all, write_draft
+from .files import DRAFT_SUFFIX, make_folder, replace, sync, use_draft, write_all, write_draft
 from .segments import (
     SEGMENT_HEADER_BYTES,
     SegmentHeader,
@@ -34,7 +35,7 @@ from .storage import Recovered
 FORMAT = 1
 SEGMENT_BYTES = 16 * 2**20
 _LOG, _CHECKPOINT = "log-", "checkpoint-"
-_IDENTITY, _LOCK = "identity.json", "lock"
+_IDENTITY, _LOCK, _LAST_SEGMENT = "identity.json", "lock", "last-segment"
 _NUMBER_DIGITS = 16
 
 Arguments = ParamSpec("Arguments")
@@ -42,10 +43,10 @@ Result = TypeVar("Result")
 
 
 class DiskStorage:
-    """The storage in `folder`, which is made if it does not exist.
+    """The storage in `folder`, which is created if necessary.
 
-    `identity` says whose it is, such as the names of cluster and member: a folder with another one is refused. A new
-    segment begins when one has `segment_bytes`.
+    `identity` names the owner, such as cluster and member; a folder with another owner is refused. A new segment begins
+    when the current one has `segment_bytes`.
     """
 
     def __init__(
@@ -60,15 +61,19 @@ class DiskStorage:
         self._header = SegmentHeader(0, 0, b"")
         self._size = 0
         self._next_batch = 0
+        self.recovered_writes = 0
+        self.location = ""
 
     # Storage ---------------------------------------------------------------------------------------------------------
 
     def recover(self) -> Recovered:
         assert self._lock is None, "a storage is recovered once"
         try:
-            self.folder.mkdir(parents=True, exist_ok=True)
+            make_folder(self.folder)
             self._lock = self._take_lock()
             self._claim()
+            status = (self.folder / _IDENTITY).stat()
+            self.location = f"{status.st_ino} {status.st_ctime_ns}"
             return self._recover()
         except OSError as error:
             self.close()
@@ -94,13 +99,33 @@ class DiskStorage:
     def close(self) -> None:
         try:
             if self._descriptor is not None and self._failure is None:
-                # After an empty batch a damaged last one cannot pass for a torn one.
+                # With an empty batch after it, a damaged last batch cannot be mistaken for a torn one.
                 self._guarded(self._append, ())
         finally:
             for descriptor in (self._descriptor, self._lock):
                 if descriptor is not None:
                     os.close(descriptor)
             self._descriptor = self._lock = None
+
+    # Notebook --------------------------------------------------------------------------------------------------------
+
+    @property
+    def writes(self) -> int:
+        return self._next_batch
+
+    def read_note(self, name: str) -> bytes | None:
+        try:
+            return self.path_of_note(name).read_bytes()
+        except FileNotFoundError:
+            return None
+        except OSError as error:
+            raise StorageRefused(f"{self.path_of_note(name)}: {reason_of(error)}") from error
+
+    def write_note(self, name: str, content: bytes) -> None:
+        self._guarded(lambda: os.close(replace(self.path_of_note(name), [content])))
+
+    def path_of_note(self, name: str) -> Path:
+        return self.folder / name
 
     # Start -----------------------------------------------------------------------------------------------------------
 
@@ -114,9 +139,9 @@ class DiskStorage:
         return descriptor
 
     def _claim(self) -> None:
-        """Write whose folder this is, or compare it with what is written.
+        """Write the identity to a new folder, or check that of an existing one.
 
-        The first segment is there before the identity, so that a folder with an identity and no log has lost its log.
+        The first segment is written before the identity, so a folder with an identity and no log has lost its log.
         """
         path = self.folder / _IDENTITY
         wanted = {"format": FORMAT, **self._identity}
@@ -143,9 +168,9 @@ class DiskStorage:
         checkpoints = self._numbered(_CHECKPOINT)
         first = max(checkpoints, default=1)
         state = read_checkpoint(checkpoints[first], first) if checkpoints else None
-        last = max(self._numbered(_LOG), default=first)
+        last = max(first, self._last_segment(), *self._numbered(_LOG))
         records: list[bytes] = []
-        for number in range(first, max(first, last) + 1):
+        for number in range(first, last + 1):
             path = self._path(_LOG, number)
             if not path.exists():
                 raise StorageDamaged(path, 0, "the file is missing")
@@ -155,9 +180,17 @@ class DiskStorage:
             records += segment.records
             self._header, self._next_batch = segment.header, segment.next_batch
             if number == last:
+                self.recovered_writes = segment.next_batch
                 self._write_again(path, segment.end)
         self._drop_before(first)
         return Recovered(state, tuple(records))
+
+    def _last_segment(self) -> int:
+        """Return the number of the newest segment that was begun. Folders of earlier releases lack this note."""
+        content = self.read_note(_LAST_SEGMENT) or b"0"
+        if not content.strip().isdigit():
+            raise StorageDamaged(self.folder / _LAST_SEGMENT, 0, "not a number")
+        return int(content)
 
     def _write_again(self, path: Path, end: int) -> None:
         content = path.read_bytes()[:end]
@@ -169,10 +202,9 @@ class DiskStorage:
     # Writing ---------------------------------------------------------------------------------------------------------
 
     def _guarded(self, write: Callable[Arguments, Result], *args: Arguments.args, **kwargs: Arguments.kwargs) -> Result:
-        """Call `write`; after an error nothing is ever written again.
+        """Call `write`, unless an earlier write has failed.
 
-        The system reports a page that it could not write once, and then holds it to be clean: a second fsync that
-        succeeds says nothing about it.
+        The system reports a failed page once and then treats it as clean, so a later successful fsync proves nothing.
         """
         if self._failure is None:
             try:
@@ -198,6 +230,7 @@ class DiskStorage:
         before = self._descriptor
         self._open_segment(self._header.number + 1)
         os.close(before)
+        self.write_note(_LAST_SEGMENT, b"%d\n" % self._header.number)
 
     def _open_segment(self, number: int) -> None:
         header = SegmentHeader.draw(number, self._next_batch)
@@ -212,7 +245,7 @@ class DiskStorage:
         self._drop_before(mark)
 
     def _drop_before(self, mark: int) -> None:
-        """Delete what the checkpoint at `mark` stands for, the oldest first, so that no gap can remain."""
+        """Delete the files that the checkpoint at `mark` replaces, oldest first, so that a crash leaves no gap."""
         for prefix in (_CHECKPOINT, _LOG):
             for number, path in sorted(self._numbered(prefix).items()):
                 if number < mark:
@@ -224,7 +257,7 @@ class DiskStorage:
         return self.folder / f"{prefix}{number:0{_NUMBER_DIGITS}}"
 
     def _numbered(self, prefix: str) -> dict[int, Path]:
-        """The files whose names are `prefix` and a number, by number."""
+        """Return the files whose names are `prefix` and a number, by number."""
         found = {}
         for path in self.folder.glob(prefix + "*"):
             number = path.name.removeprefix(prefix)

@@ -1,24 +1,33 @@
-"""What a service's replicas and clients raise."""
+"""The exceptions of replicas and clients."""
 
 from __future__ import annotations
 
 import os
+import socket
+import ssl
 from pathlib import Path
 
 
 def reason_of(error: Exception) -> str:
-    """Why an operation failed, in words: for an error of the system what it stands for, without numbers and paths."""
+    """Return the reason for a failure as text, without error numbers and paths."""
+    # The numbers of TLS and resolver errors are not those of the system.
+    if isinstance(error, ssl.SSLCertVerificationError):
+        return f"its certificate is refused: {error.verify_message}"
+    if isinstance(error, ssl.SSLError):
+        return f"TLS: {(getattr(error, 'reason', None) or str(error)).lower().replace('_', ' ')}"
+    if isinstance(error, socket.gaierror | socket.herror):
+        return error.strerror or str(error)
     if isinstance(error, OSError) and error.errno:
         return os.strerror(error.errno)
-    return str(error) or type(error).__name__
+    return str(error) or ("timed out" if isinstance(error, TimeoutError) else type(error).__name__)
 
 
 class ServiceError(Exception):
-    """The base of all errors of this package; its text is for people."""
+    """The base class of this package's errors. The message is meant for people."""
 
 
 class NotLeader(ServiceError):
-    """No leader has answered, and nothing was changed. `leader` leads, as far as is known."""
+    """No leader has answered, and nothing was changed. `leader` is the last known leader."""
 
     def __init__(self, leader: str | None, answers: str) -> None:
         super().__init__(f"no leader has answered ({answers})")
@@ -26,25 +35,34 @@ class NotLeader(ServiceError):
 
 
 class OutcomeUnknown(ServiceError):
-    """The command may have been applied, or may still be; nobody can tell yet."""
+    """The command may have been applied, or may still be."""
 
 
 class CommandFailed(ServiceError):
-    """The state machine raised an exception while it applied the command; the text names its kind."""
+    """The state machine raised an exception while it applied the command. The message names its class."""
+
+
+class MachineFailed(ServiceError):
+    """The state machine could not save or load its state, or ran out of memory. The stored data is intact."""
+
+
+class Diverged(ServiceError):
+    """This replica has computed another result than a majority of the cluster, and has stopped."""
 
 
 class StorageFailed(ServiceError):
-    """A write did not reach the disk. What the disk holds is unknown, so the storage takes nothing more."""
+    """A write did not reach the disk. The disk's content is unknown, so the storage accepts no more writes."""
 
 
 class StorageDamaged(ServiceError):
-    """The stored data is not what was written: `path` says in which file, `offset` from which byte on."""
+    """The stored data is not what was written. The damage is in the file `path`, from byte `offset` on."""
 
     def __init__(self, path: Path, offset: int, reason: str) -> None:
         super().__init__(f"{path}: damaged at byte {offset}: {reason}")
+        self.reason = reason
         self.path = path
         self.offset = offset
 
 
 class StorageRefused(ServiceError):
-    """The folder cannot be used: another process has it, it belongs to another member, or it is not accessible."""
+    """The folder cannot be used: it is in use, inaccessible, another member's, or outdated."""

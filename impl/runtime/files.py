@@ -1,4 +1,4 @@
-"""Files that survive a crash: what is written reaches the disk, and a file is replaced whole or not at all."""
+"""Durable writes, and atomic replacement of files."""
 
 from __future__ import annotations
 
@@ -21,18 +21,18 @@ def write_all(descriptor: int, data: bytes) -> None:
 if sys.platform == "darwin":
 
     def sync(descriptor: int) -> None:
-        """Return when the content of the file is on the disk: fsync alone leaves it in the drive's cache on macOS."""
+        """Make the file's content durable. On macOS, fsync alone leaves it in the drive's cache."""
         fcntl.fcntl(descriptor, fcntl.F_FULLFSYNC)
 
 else:
 
     def sync(descriptor: int) -> None:
-        """Return when the content of the file is on the disk."""
+        """Make the file's content durable."""
         os.fdatasync(descriptor)
 
 
 def sync_folder(folder: Path) -> None:
-    """Return when the names in `folder` are on the disk."""
+    """Make the names in `folder` durable."""
     descriptor = os.open(folder, os.O_RDONLY)
     try:
         os.fsync(descriptor)
@@ -40,11 +40,16 @@ def sync_folder(folder: Path) -> None:
         os.close(descriptor)
 
 
-def replace(path: Path, parts: Iterable[bytes]) -> int:
-    """Let the file at `path` hold `parts`: after a crash it is the old one or the new one.
+def make_folder(folder: Path) -> None:
+    """Create `folder` and its missing parents, and make their names durable. Raises OSError."""
+    missing = [one for one in (folder, *folder.parents) if not one.exists()]
+    folder.mkdir(parents=True, exist_ok=True)
+    for one in missing:
+        sync_folder(one.parent)
 
-    Returns its descriptor, open for writing at the end.
-    """
+
+def replace(path: Path, parts: Iterable[bytes]) -> int:
+    """Replace the file at `path` by `parts`, atomically. Return its descriptor, open for writing at the end."""
     descriptor = write_draft(path, parts)
     try:
         use_draft(path)
@@ -55,7 +60,7 @@ def replace(path: Path, parts: Iterable[bytes]) -> int:
 
 
 def write_draft(path: Path, parts: Iterable[bytes]) -> int:
-    """Bring `parts` to the disk beside `path`, which stays as it is; returns the draft's descriptor."""
+    """Write `parts` durably to a draft beside `path`, and return the draft's descriptor."""
     descriptor = os.open(_draft_of(path), os.O_RDWR | os.O_CREAT | os.O_TRUNC, 0o600)
     try:
         for part in parts:
@@ -68,7 +73,7 @@ def write_draft(path: Path, parts: Iterable[bytes]) -> int:
 
 
 def use_draft(path: Path) -> None:
-    """Put the draft written for `path` in its place."""
+    """Rename the draft of `path` to `path`, durably."""
     _draft_of(path).replace(path)
     sync_folder(path.parent)
 

@@ -1,7 +1,7 @@
-"""The keys of a cluster whose members and clients sign: everybody's public ones, and a file for each private one.
+"""The keys of a cluster whose members and clients sign. Each private key has its own file.
 
-A client has a name and a key, and one request at a time: two processes must not use one name at once. So the
-file with the key is locked while it is in use.
+A client has one request in flight at a time, so two processes must not use the same name at once. A client's key file
+is therefore locked while it is in use.
 """
 
 from __future__ import annotations
@@ -12,9 +12,11 @@ import secrets
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, replace
 from pathlib import Path
+from typing import BinaryIO
 
 from ..pbft import Authentication, Scheme
 from .errors import ServiceError, reason_of
+from .files import make_folder, sync, sync_folder
 
 try:
     from ..ed25519 import Ed25519Keyring, public_key_of
@@ -26,42 +28,45 @@ KEY_BYTES = 32
 
 @dataclass(frozen=True, slots=True)
 class Credentials:
-    """Who a member or client is, and how it proves that; `lock` is the file that it holds locked, if any."""
+    """The name and keys of a member or client. `lock` is the key file that it holds locked, if any."""
 
     name: str
     private_key: bytes
     public_keys: Mapping[str, bytes]
-    lock: int | None = None
+    lock: BinaryIO | None = None
 
     def authentication(self, cluster: str) -> Authentication:
-        """The seals of its messages. Raises ValueError if the keys do not fit together."""
+        """Return the signer and verifier of its messages. Raises ValueError if the keys do not match."""
         keyring = Ed25519Keyring(self.name, self.private_key, self.public_keys, {})
         return Authentication(keyring, Scheme.SIGNATURES, cluster)
 
     def release(self) -> None:
-        """Let another process use them; to be called once."""
+        """Let another process use the key. May be called again."""
         if self.lock is not None:
-            os.close(self.lock)
+            self.lock.close()
 
 
 def make_keys(folder: Path, names: Sequence[str]) -> dict[str, bytes]:
-    """Write a private key for each name to `folder`; returns the public ones. Raises OSError."""
-    folder.mkdir(parents=True, exist_ok=True)
+    """Write a private key for each name to `folder`, and return the public keys. Raises OSError."""
+    make_folder(folder)
     public = {}
     for name in names:
         private = secrets.token_bytes(KEY_BYTES)
         descriptor = os.open(folder / name, os.O_WRONLY | os.O_CREAT | os.O_TRUNC, 0o600)
         with os.fdopen(descriptor, "w") as file:
             file.write(private.hex() + "\n")
+            file.flush()
+            sync(descriptor)
         public[name] = public_key_of(private)
+    sync_folder(folder)
     return public
 
 
 def read_credentials(folder: Path, name: str, public_keys: Mapping[str, bytes]) -> Credentials:
-    """The credentials of `name`. Raises ServiceError."""
+    """Read the credentials of `name`. Raises ServiceError."""
     path = folder / name
     try:
-        private = bytes.fromhex(path.read_text("ascii"))
+        private = bytes.fromhex(path.read_text("utf-8-sig"))
     except OSError as error:
         raise ServiceError(f"{path}: {reason_of(error)}") from error
     except ValueError as error:
@@ -74,24 +79,21 @@ def read_credentials(folder: Path, name: str, public_keys: Mapping[str, bytes]) 
 def borrow_credentials(
     folder: Path, names: Sequence[str], public_keys: Mapping[str, bytes], count: int
 ) -> list[Credentials]:
-    """Credentials of up to `count` clients that nobody else uses until they are released.
-
-    Raises ServiceError if there are none.
-    """
+    """Lock and return the credentials of up to `count` clients. Raises ServiceError if none are free."""
     found: list[Credentials] = []
     for name in names:
         if len(found) == count:
             break
         if not (folder / name).exists():
-            continue  # On several computers each has the keys of its own clients only.
+            continue  # Each computer has only the keys of its own clients.
         credentials = read_credentials(folder, name, public_keys)
-        descriptor = os.open(folder / name, os.O_RDONLY)
+        lock = (folder / name).open("rb")
         try:
-            fcntl.flock(descriptor, fcntl.LOCK_EX | fcntl.LOCK_NB)
+            fcntl.flock(lock, fcntl.LOCK_EX | fcntl.LOCK_NB)
         except BlockingIOError:
-            os.close(descriptor)
+            lock.close()
         else:
-            found.append(replace(credentials, lock=descriptor))
+            found.append(replace(credentials, lock=lock))
     if not found:
         raise ServiceError(f"{folder}: there is no key of a client that no other process uses")
     return found

@@ -1,4 +1,4 @@
-"""The example service: a store of keys and values, and its client."""
+"""The example service: a key-value store and its client."""
 
 from __future__ import annotations
 
@@ -9,14 +9,14 @@ import msgspec  # pyright: ignore[reportMissingImports]
 
 
 class Operation(IntEnum):
-    """What a command does; the fields that it needs beside the key."""
+    """The kinds of commands, each with the fields that it uses besides the key."""
 
     PUT = 0
     """`value` is the new value."""
     DELETE = 1
     """The result says whether the key was there."""
     SWAP = 2
-    """`value` is the new value if the key has the value `old`, None if it is not there; the result says whether."""
+    """`value` is set if the key has the value `old` (None for no value). The result is True if it was set."""
     GET = 3
     """The result is the value, None if the key is not there."""
     KEYS = 4
@@ -85,34 +85,34 @@ class KeyValueStore:
 
 
 class Submitter(Protocol):
-    """What commands go through: a `Client` or a `Replica`."""
+    """A `Client` or a `Replica`."""
 
     async def submit(self, command: bytes, timeout: float | None = None) -> bytes: ...
     async def read(self, query: bytes, timeout: float | None = None) -> bytes: ...
 
 
 class KeyValueClient:
-    """The store as its users see it; errors are those of `Client`."""
+    """The calls of the store. They raise the errors of `Client`."""
 
     def __init__(self, service: Submitter) -> None:
         self._service = service
 
     async def get(self, key: str) -> bytes | None:
-        """The value of `key`, None if it is not there."""
+        """Return the value of `key`, or None if it does not exist."""
         return _decode_value(await self._service.read(_encode(Command(Operation.GET, key))))
 
     async def keys(self, prefix: str = "", limit: int = 1000) -> list[str]:
-        """The keys that begin with `prefix`, in order."""
+        """Return the keys that begin with `prefix`, in order."""
         return _decode_keys(await self._service.read(_encode(Command(Operation.KEYS, prefix, limit=limit))))
 
     async def put(self, key: str, value: bytes) -> None:
-        """Let `key` have `value`."""
+        """Set `key` to `value`."""
         await self._service.submit(_encode(Command(_PUT, key, value)))
 
     async def delete(self, key: str) -> bool:
-        """Forget `key`; False if it was not there."""
+        """Delete `key`. Return False if it did not exist."""
         return _decode_flag(await self._service.submit(_encode(Command(Operation.DELETE, key))))
 
     async def compare_and_swap(self, key: str, old: bytes | None, new: bytes) -> bool:
-        """Let `key` have `new` if it has `old` (None: if it is not there); False if it has something else."""
+        """Set `key` to `new` if its value is `old`, where None stands for no value. Return True if it was set."""
         return _decode_flag(await self._service.submit(_encode(Command(Operation.SWAP, key, new, old))))

@@ -54,6 +54,10 @@ class Ledger:
         else:
             self._clients.wait_for(message)
 
+    def last_executed(self, client: str) -> ClientRecord | None:
+        """Return the record of the client's last executed request."""
+        return self._clients.last(client)
+
     # The application of the core -------------------------------------------------------------------------------------
 
     def has_work(self) -> bool:

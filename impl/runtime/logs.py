@@ -1,4 +1,4 @@
-"""What a replica logs: a text that stays the same, and what varies as fields of the record."""
+"""Structured logging: each record has a fixed text, and its variable data in fields."""
 
 from __future__ import annotations
 
@@ -7,12 +7,12 @@ from collections.abc import Mapping, MutableMapping
 from typing import Any
 
 LOGGER = logging.getLogger("comitia.runtime")
-# Whoever wants to see these records configures logging; nobody else is shown them.
+# A program sees these records only if it configures logging.
 LOGGER.addHandler(logging.NullHandler())
 
 
 class Log(logging.LoggerAdapter[logging.Logger]):
-    """The log of one member or client: `log.info("connected", extra={"peer": "n2"})` has its own fields as well."""
+    """The log of one member or client, which adds `fields` to the `extra` of every record."""
 
     def __init__(self, **fields: object) -> None:
         super().__init__(LOGGER, fields)
@@ -24,7 +24,7 @@ class Log(logging.LoggerAdapter[logging.Logger]):
 
 
 def write_logs(kind: str, level: str) -> None:
-    """Write what this process logs to its standard error: `kind` is text, for people, or json, an object a line."""
+    """Log to standard error. `kind` is text, or json for one object per line."""
     import structlog  # pyright: ignore[reportMissingImports]
 
     shared: list[structlog.typing.Processor] = [

@@ -1,37 +1,40 @@
-"""What a service is to its replicas: a deterministic state machine."""
+"""The interface of a service's state machine, and a wrapper that keeps its mistakes away from the disk."""
 
 from __future__ import annotations
 
-from collections.abc import Collection
+from collections.abc import Callable, Collection
 from typing import Protocol, runtime_checkable
+
+from .errors import MachineFailed
+from .limits import Limit
 
 
 class StateMachine(Protocol):
-    """The service. Every replica has one of its own, and gives it the same commands in the same order.
+    """A deterministic service. Every replica has its own instance, and applies the same commands in the same order.
 
-    So the same state and command must give the same new state and result: no clock, randomness, files or iteration over
-    sets of texts. An exception that `apply` raises is told to the client as CommandFailed, on all replicas alike.
+    The same state and command must give the same new state and result, so do not use clocks, randomness, files or
+    iteration over sets of strings. An exception in `apply` reaches the client as CommandFailed.
     """
 
     def apply(self, command: bytes) -> bytes:
-        """Carry out a command and return its result."""
+        """Execute a command and return its result."""
         ...
 
     def save(self) -> bytes:
-        """All of the state, for `load`."""
+        """Return the whole state, for `load`."""
         ...
 
     def load(self, state: bytes) -> None:
-        """Replace all of the state by what `save` returned, here or on another replica."""
+        """Replace the whole state by one that `save` returned, here or on another replica."""
         ...
 
 
 @runtime_checkable
 class Readable(Protocol):
-    """A state machine that also answers questions, which change nothing and are not replicated."""
+    """A state machine that also answers queries, which change nothing and are not replicated."""
 
     def read(self, query: bytes) -> bytes:
-        """The answer to `query` from the present state."""
+        """Return the answer to `query` from the current state."""
         ...
 
 
@@ -45,3 +48,60 @@ class Keyed(Protocol):
         The result must depend on `command` alone, and be the same on all replicas.
         """
         ...
+
+
+@runtime_checkable
+class Digestible(Protocol):
+    """A state machine whose state the replicas compare, in addition to its results."""
+
+    def state_digest(self) -> bytes:
+        """Return a summary of the state that is the same on all replicas, also after `load`."""
+        ...
+
+
+class CheckedMachine:
+    """Wraps `machine`, so that failures of `save`, `load` and `state_digest` raise MachineFailed.
+
+    `limit` warns of large states. `saved_bytes` is the size of the last saved state.
+    """
+
+    def __init__(self, machine: StateMachine, limit: Limit) -> None:
+        self.saved_bytes = 0
+        self._machine = machine
+        self._limit = limit
+        # Optional methods must be real attributes, because `isinstance` does not consult `__getattr__` in Python 3.12.
+        self.apply = machine.apply
+        vars(self).update({name: getattr(machine, name) for name in ("read", "keys_of") if hasattr(machine, name)})
+        if isinstance(machine, Digestible):
+            self.state_digest = lambda: _bytes_from("state_digest", machine.state_digest)
+
+    def save(self) -> bytes:
+        """Return the machine's state."""
+        state = _bytes_from("save", self._machine.save)
+        self.saved_bytes = len(state)
+        self._limit.admits(len(state))
+        return state
+
+    def load(self, state: bytes) -> None:
+        """Replace the machine's state."""
+        try:
+            self._machine.load(state)
+        except Exception as error:
+            raise MachineFailed(f"the state machine's `load` raised {error!r}; correct it and start again") from error
+
+
+def require_state_size(state: bytes, maximum: int) -> bytes:
+    """Return `state`. Raises MachineFailed if it is too large for a checkpoint."""
+    if len(state) > maximum:
+        raise MachineFailed(f"the state has {len(state)} bytes, and a checkpoint has at most {maximum}")
+    return state
+
+
+def _bytes_from(name: str, method: Callable[[], object]) -> bytes:
+    try:
+        value = method()
+    except Exception as error:
+        raise MachineFailed(f"the state machine's `{name}` raised {error!r}") from error
+    if not isinstance(value, bytes | bytearray | memoryview):
+        raise MachineFailed(f"the state machine's `{name}` returned {type(value).__name__}, not bytes")
+    return bytes(value)

@@ -1,7 +1,7 @@
-"""What a replica needs of a protocol: an adapter around its core and the state machine.
+"""The interface between a replica and its protocol: an adapter around the core and the state machine.
 
-The replica gives a `Member` what arrives, and then runs rounds: `handle` lets the core take all that waits, and says
-what to send and to store; `apply` changes the state machine and answers clients.
+The replica passes all inputs to a `Member`, and then runs rounds. In a round, `handle` gives the waiting inputs to the
+core and returns what to send and store, and `apply` updates the state machine and answers clients.
 """
 
 from __future__ import annotations
@@ -11,19 +11,20 @@ from collections.abc import Mapping
 from dataclasses import dataclass, field
 from typing import TypeAlias
 
+from ..signing import Authentication
 from .requests import Answer, Kind
+from .results import Results
 
 Letter: TypeAlias = tuple[str, tuple[bytes, ...]]
-"""Whom a frame is for, and its parts."""
+"""The destination of a frame, and its parts."""
 
 
 @dataclass(slots=True)
 class Round:
-    """What one round brings, carried out in this order.
+    """The effects of one round, in the order in which they are carried out.
 
-    `early` leaves at once. Then `record` is appended to the log; or `checkpoint`, which stands for everything up to
-    here, takes its place; with `is_compacted` the checkpoint that was written last comes into force first. When that is
-    durable, `send` leaves. `addresses` is where the other members are, if that is new.
+    `early` is sent at once. Then `record` is appended to the log, or `checkpoint` replaces the whole log. With
+    `is_compacted`, the checkpoint that was written last takes effect first. `send` is sent once all that is durable.
     """
 
     early: list[Letter] = field(default_factory=list)
@@ -31,63 +32,71 @@ class Round:
     checkpoint: bytes | None = None
     is_compacted: bool = False
     send: list[Letter] = field(default_factory=list)
-    addresses: Mapping[str, str] | None = None
 
 
 class Member(ABC):
     """One member of a cluster. Only `handle` and `apply` change the core or the state machine."""
 
+    results: Results
+    """The checksums of the state machine's recent results."""
+    addresses: Mapping[str, str]
+    """The members to keep connections to. It is replaced by a new object whenever the membership changes."""
+    members: frozenset[str]
+    voters: frozenset[str]
+    signer: Authentication | None = None
+    """The member's keys, if other members may be faulty."""
+
     @abstractmethod
     def message_received(self, sender: str, frame: bytes) -> None:
-        """A message waits from now on. Raises ValueError if the frame is none."""
+        """Queue a message. Raises ValueError if the frame is malformed."""
 
     @abstractmethod
     def request_received(self, client: str, kind: Kind, body: bytes, answer: Answer) -> None:
-        """What a client asks waits from now on, or is answered at once. Raises ValueError if the body is none."""
+        """Queue a client's request, or answer it at once. Raises ValueError if the body is malformed."""
 
     @property
     @abstractmethod
     def has_work(self) -> bool:
-        """Whether there is something for `handle` beside the time."""
+        """True if `handle` has work even without ticks."""
 
     @property
     @abstractmethod
     def leader(self) -> str | None:
-        """Who leads, as far as this member knows."""
+        """The member that clients should ask, as far as this one knows."""
 
     @property
     @abstractmethod
     def waiting(self) -> int:
-        """How many inputs wait for `handle`."""
+        """The number of queued inputs."""
 
     @abstractmethod
     def handle(self, ticks: int) -> Round:
-        """Let the core take what waits, after `ticks` units of time."""
+        """Give the core `ticks` ticks and the queued inputs."""
 
     @abstractmethod
     def apply(self) -> None:
-        """Carry out what the last `handle` decided, beside the writing of its record."""
+        """Apply what the last `handle` decided, before its record is written."""
 
     @abstractmethod
     def saved(self) -> None:
-        """What the last `handle` wanted stored and sent, if anything, is durable and has left."""
+        """Continue after the effects of the last `handle` are durable and sent."""
 
     @abstractmethod
     def make_checkpoint(self) -> bytes | None:
-        """All that must be durable now, so that it stands for everything stored so far; None if nothing is new,
-        or if the next `handle` will have it.
+        """Return a checkpoint that replaces everything stored so far. Called between rounds.
 
-        Called between rounds.
+        Returns None if nothing is new, or if the next `handle` will return the checkpoint. Raises MachineFailed if the
+        state cannot be saved.
         """
 
     @abstractmethod
     def checkpoint_written(self) -> None:
-        """The last checkpoint is written. A later `handle` has it come into force."""
+        """Note that the last checkpoint is written, so that a later `handle` can put it into effect."""
 
     @abstractmethod
     def status(self) -> dict[str, object]:
-        """Where this member is, for people and metrics: `role`, `leader`, `applied`, and what its protocol has."""
+        """Return `role`, `leader`, `applied` and protocol-specific values, for operators and metrics."""
 
     @abstractmethod
     def close(self, reason: str) -> None:
-        """Answer whoever waits: this member does nothing more."""
+        """Answer all waiting clients, because this member has stopped."""

@@ -1,4 +1,4 @@
-"""A storage that survives its replica and not its process: for tests, and as the shortest example of a backend."""
+"""A storage in memory, for tests and as the shortest example of a backend."""
 
 from __future__ import annotations
 
@@ -8,10 +8,10 @@ from .storage import Recovered
 
 
 class MemoryStorage:
-    """The storage in `disk`, a list that whoever starts the replica again hands in again."""
+    """The storage in the list `disk`. Pass the same list again to restart a replica."""
 
     def __init__(self, disk: list[bytes | tuple[int, bytes]] | None = None) -> None:
-        # Records, and a checkpoint in place of those that it stands for: how many they were, and the state.
+        # The records. The first item may be a checkpoint: the number of records that it replaces, and the state.
         self._disk = [] if disk is None else disk
         self._drafts: dict[int, bytes] = {}
 
@@ -34,7 +34,7 @@ class MemoryStorage:
         self._disk[: mark - covered + (old is not None)] = [(mark, self._drafts.pop(mark))]
 
     def close(self) -> None:
-        """Nothing is held open."""
+        """Do nothing: no resource is held."""
 
     def _checkpoint(self) -> tuple[int, bytes | None]:
         first = self._disk[0] if self._disk else b""

@@ -1,9 +1,10 @@
-"""What a replica counts, and how Prometheus is told."""
+"""A replica's counters, and their Prometheus endpoint."""
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterator, Mapping
+from collections.abc import Iterator, Mapping
 from dataclasses import dataclass
+from typing import Protocol
 
 from .errors import ServiceError, reason_of
 from .handshake import parse_address
@@ -11,7 +12,7 @@ from .handshake import parse_address
 
 @dataclass(slots=True)
 class Counters:
-    """What has happened since the replica started."""
+    """Totals since the replica started."""
 
     rounds: int = 0
     writes: int = 0
@@ -19,6 +20,17 @@ class Counters:
     write_seconds: float = 0.0
     sent: int = 0
     dropped: int = 0
+
+
+class Measured(Protocol):
+    """The parts of a started replica that the metrics read."""
+
+    name: str
+    counters: Counters
+
+    @property
+    def leader(self) -> str | None: ...
+    def status(self) -> Mapping[str, object]: ...
 
 
 _GAUGES = {
@@ -29,8 +41,8 @@ _GAUGES = {
 }
 
 
-def serve_metrics(address: str, counters: Counters, status: Callable[[], Mapping[str, object]]) -> None:
-    """Answer Prometheus at `address` from now on. Raises ServiceError if that cannot be."""
+def serve_metrics(address: str, replica: Measured) -> None:
+    """Serve Prometheus metrics at `address` from now on. Raises ServiceError."""
     from prometheus_client import CollectorRegistry, start_http_server  # pyright: ignore[reportMissingImports]
     from prometheus_client.core import (  # pyright: ignore[reportMissingImports]
         CounterMetricFamily,
@@ -40,15 +52,15 @@ def serve_metrics(address: str, counters: Counters, status: Callable[[], Mapping
     )
 
     class Collector:
-        """Reads the figures when they are asked for."""
+        """Reads the values at each scrape."""
 
         def collect(self) -> Iterator[Metric]:
-            now = status()
+            now, counters = replica.status(), replica.counters
             for name, text in _GAUGES.items():
                 value = now.get(name)
                 if isinstance(value, int):
                     yield GaugeMetricFamily(f"comitia_{name}", text, value)
-            yield GaugeMetricFamily("comitia_is_leader", "1 while this member leads", now["leader"] == now["name"])
+            yield GaugeMetricFamily("comitia_is_leader", "1 while this member leads", replica.leader == replica.name)
             seconds = "Writes to the disk, and how long they took"
             yield SummaryMetricFamily("comitia_write_seconds", seconds, counters.writes, counters.write_seconds)
             yield CounterMetricFamily("comitia_written_bytes", "Bytes written to the log", counters.written_bytes)
@@ -58,8 +70,8 @@ def serve_metrics(address: str, counters: Counters, status: Callable[[], Mapping
 
     registry = CollectorRegistry()
     registry.register(Collector())  # pyright: ignore[reportArgumentType]
-    host, port = parse_address(address)
     try:
+        host, port = parse_address(address)
         start_http_server(port, host, registry)
-    except OSError as error:
+    except (OSError, ValueError) as error:
         raise ServiceError(f"cannot serve metrics at {address}: {reason_of(error)}") from error

@@ -1,4 +1,4 @@
-"""Messages and durable records of PBFT as bytes."""
+"""The encoding of PBFT's messages and durable records."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""PBFT for a replica: the core with the state machine."""
+"""Runs a PBFT core with its state machine as a member of a service."""
 
 from __future__ import annotations
 
@@ -7,7 +7,7 @@ from pathlib import Path
 
 from ..pbft import Config, DurableState, Effects, Execution, Outcome, PbftCore, Persist
 from ..pbft.inputs import Executed, Input, Receipt, Tick, give
-from ..pbft.messages import Message
+from ..pbft.messages import ClientRecord, Message
 from .byzantine_member import ByzantineMember
 from .keys import Credentials
 from .machine import StateMachine
@@ -40,7 +40,7 @@ def restore(recovered: Recovered) -> tuple[int, DurableState]:
 
 
 class PbftMember(ByzantineMember):
-    """The member of a PBFT cluster that `credentials` are of."""
+    """The cluster member that owns `credentials`."""
 
     def __init__(
         self,
@@ -53,12 +53,12 @@ class PbftMember(ByzantineMember):
         trace: Path | None = None,
     ) -> None:
         name = credentials.name
-        super().__init__("PBFT", name, nodes, config.clients, PBFT_CODEC)
+        super().__init__("PBFT", credentials.authentication(cluster), nodes, config.clients, PBFT_CODEC)
         self._records, self._durable = restore(recovered)
         self._machine = machine
         if self._durable.state is not None:
             machine.load(self._durable.state.service)
-        self.core = PbftCore(name, config, credentials.authentication(cluster), self._durable)
+        self.core = PbftCore(name, config, self._authentication, self._durable)
         self._persists: list[Persist] = []
         self._trace: TracedCore | None = None
         if trace is not None:
@@ -85,13 +85,16 @@ class PbftMember(ByzantineMember):
             self._durable = self._durable.after(persist)
         return PBFT_CODEC.encode(persists) if persists else None
 
+    def _last_executed(self, client: str) -> ClientRecord | None:
+        return self.core.clients.last(client)
+
     def _give(self, cause: Input) -> Effects:
         return give(self.core, cause) if self._trace is None else self._trace.give(cause)
 
     def _carry_out(self, effects: Effects, done: Round) -> None:
-        """Collect what an input has led to; executing a batch is an input again.
+        """Collect the effects of an input, and execute all batches that follow from it.
 
-        The state machine may run ahead of the disk: a crash takes it back to what the disk has.
+        The state machine may run ahead of the disk, because a restart rebuilds it from the disk.
         """
         while True:
             if effects.persist is not None:
@@ -105,6 +108,7 @@ class PbftMember(ByzantineMember):
 
     def _execute(self, execution: Execution) -> Outcome:
         results = tuple([execute(self._machine, request.operation) for request in execution.requests])
+        self.results.note_digest(self._machine, execution.sequence)
         return Outcome(results, self._machine.save() if execution.is_checkpoint else None)
 
     # Checkpoints -----------------------------------------------------------------------------------------------------
@@ -112,7 +116,7 @@ class PbftMember(ByzantineMember):
     def make_checkpoint(self) -> bytes | None:
         return PBFT_CODEC.encode((CHECKPOINT_FORMAT, self._records, self._durable))
 
-    # Where it is -----------------------------------------------------------------------------------------------------
+    # Status ----------------------------------------------------------------------------------------------------------
 
     def status(self) -> dict[str, object]:
         core = self.core

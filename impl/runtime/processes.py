@@ -1,4 +1,4 @@
-"""Members of a cluster as processes of this machine, for trying it out, for tests and for measurements."""
+"""Runs the members of a cluster as local processes, for trials, tests and measurements."""
 
 from __future__ import annotations
 
@@ -15,13 +15,13 @@ from .errors import ServiceError
 
 HOST = "127.0.0.1"
 PORTS = 10_000, 32_000
-"""Below those that the system gives to outgoing connections, which could take the port of a member that is down."""
+"""These ports are below the ephemeral ones, so no outgoing connection takes the port of a member that is down."""
 CLUSTER_FILE = "cluster.json"
 _COMMAND = (sys.executable, "-c", "from comitia.checker.start import main; main()", "node")
 
 
 def free_addresses(count: int) -> list[str]:
-    """Addresses of this machine that nobody listens at."""
+    """Return local addresses that nobody listens at."""
     found: set[int] = set()
     while len(found) < count:
         port = random.randint(*PORTS)
@@ -32,10 +32,10 @@ def free_addresses(count: int) -> list[str]:
 
 
 class Processes:
-    """The members of `cluster`, each a process with a folder in `folder`; `options` go to each `comitia node`.
+    """The members of `cluster`, each a process with its data below `folder`. `options` go to each `comitia node`.
 
-    They stop when this process does, however it ends. With `is_traced` each writes a trace, at `trace_of`, from its
-    first start on: raises ServiceError if they have run without.
+    They stop when this process ends, however it does. With `is_traced` each writes a trace to `trace_of`. Raises
+    ServiceError if they have already run without one.
     """
 
     def __init__(self, folder: Path, cluster: Cluster, options: Sequence[str] = (), *, is_traced: bool = False) -> None:
@@ -51,37 +51,37 @@ class Processes:
         write_cluster(folder / CLUSTER_FILE, cluster)
 
     def program(self, name: str) -> Sequence[str]:
-        """What runs this member; `command` follows."""
+        """Return the start of a member's command line; `command` has the rest."""
         return _COMMAND
 
     def command(self, name: str) -> list[str]:
-        """What follows `comitia node` to run this member."""
+        """Return the arguments of `comitia node` for this member."""
         trace = ["--trace", str(self.trace_of(name))] if self._is_traced else []
         places = ["--cluster", str(self.folder / CLUSTER_FILE), "--folder", str(self.folder / name)]
         return [name, *places, *trace, *self._options]
 
     def trace_of(self, name: str) -> Path:
-        """Where the trace of this member is."""
+        """Return the path of this member's trace."""
         return self.folder / f"{name}.trace"
 
     def start(self, *names: str) -> None:
-        """Start these members, or all. What they log goes to a file each."""
+        """Start these members, or all. Each logs to its own file."""
         for name in names or self.cluster.nodes:
             with (self.folder / f"{name}.log").open("ab") as log:
                 line = [*self.program(name), *self.command(name), "--stop-with-input"]
-                # They get a session of their own, so that Ctrl-C goes to this process alone, which then stops them.
+                # In its own session a member does not get Ctrl-C. This process does, and then stops it.
                 self.running[name] = subprocess.Popen(
                     line, stdin=subprocess.PIPE, stdout=log, stderr=log, start_new_session=True
                 )
 
     def kill(self, name: str) -> None:
-        """End a member as a crash does (SIGKILL)."""
+        """Crash a member with SIGKILL."""
         process = self.running.pop(name)
         process.kill()
         process.communicate()
 
     def stop(self) -> None:
-        """End all members in good order."""
+        """Stop all members gracefully."""
         for process in self.running.values():
             process.terminate()
         for process in self.running.values():

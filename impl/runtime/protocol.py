@@ -1,4 +1,4 @@
-"""What a replica needs to know of the protocol that it runs: how to make a member, and a client."""
+"""The protocols as a replica sees them: each makes a member and a client."""
 
 from __future__ import annotations
 
@@ -10,7 +10,7 @@ from typing import Any, Protocol
 from ..protocols import ReplicationProtocol
 from ..raft import Config
 from .client import Client, Local
-from .core_member import CoreMember
+from .core_member import MAX_STATE_BYTES, CoreMember
 from .machine import StateMachine
 from .member import Member
 from .raft_member import RaftMember
@@ -19,12 +19,20 @@ from .storage import Recovered
 from .tls import Tls
 
 OVERHEAD_BYTES = 2**16
-MAX_STATE_BYTES = 2**31
-"""What `save` of a state machine may return, where members send it in one piece."""
+
+
+@dataclass(frozen=True, slots=True)
+class Traits:
+    """The properties of a protocol that a replica must know. With `is_joining`, the member is not a founder."""
+
+    max_state_bytes: int
+    has_leader: bool = True
+    has_fixed_members: bool = True
+    is_joining: bool = False
 
 
 class ServiceClient(Protocol):
-    """What every client of a service can do; see `Client`."""
+    """The calls of every client of a service; see `Client`."""
 
     @property
     def nodes(self) -> Iterable[str]: ...
@@ -35,6 +43,7 @@ class ServiceClient(Protocol):
     async def remove_member(self, name: str, timeout: float | None = None) -> None: ...
     async def find_leader(self, timeout: float | None = None) -> str: ...
     async def status(self, name: str, timeout: float | None = None) -> dict[str, Any]: ...
+    async def export(self, timeout: float | None = None) -> bytes: ...
     async def close(self) -> None: ...
 
 
@@ -45,26 +54,38 @@ class Consensus(Protocol):
     def name(self) -> str: ...
 
     @property
+    def traits(self) -> Traits: ...
+
+    @property
     def frame_limit(self) -> int:
-        """The greatest number of bytes that a message between members may have."""
+        """The largest message between members, in bytes."""
         ...
 
     def make_member(
-        self, name: str, nodes: Mapping[str, str], cluster: str, machine: StateMachine, recovered: Recovered
+        self,
+        name: str,
+        nodes: Mapping[str, str],
+        cluster: str,
+        machine: StateMachine,
+        recovered: Recovered,
+        founders: Mapping[str, str] | None = None,
     ) -> Member:
-        """The member `name`, from what it has stored."""
+        """Return the member `name`, restored from its stored data.
+
+        `founders` are the first members of the cluster. They differ from `nodes` only if the membership can change.
+        """
         ...
 
     def make_client(self, nodes: Mapping[str, str], cluster: str, tls: Tls | None, local: Local) -> ServiceClient:
-        """The client that a replica has for its own program; `local` asks that replica."""
+        """Return the client for a replica's own program. `local` calls that replica directly."""
         ...
 
 
 @dataclass(frozen=True, slots=True)
 class Raft:
-    """Raft: tolerates the crash of any minority.
+    """Raft, which tolerates the crash of any minority.
 
-    With `is_joining` the member waits until a cluster adds it. What it does is written to `trace`; see `trace_file`.
+    With `is_joining`, a new member waits until a cluster adds it. The member writes its events to `trace`.
     """
 
     config: Config = field(default_factory=Config.service)
@@ -73,14 +94,25 @@ class Raft:
     name: str = "raft"
 
     @property
+    def traits(self) -> Traits:
+        return Traits(self.config.max_snapshot_bytes, has_fixed_members=False, is_joining=self.is_joining)
+
+    @property
     def frame_limit(self) -> int:
         return self.config.max_bytes_per_message + MAX_COMMAND_BYTES + OVERHEAD_BYTES
 
     def make_member(
-        self, name: str, nodes: Mapping[str, str], cluster: str, machine: StateMachine, recovered: Recovered
+        self,
+        name: str,
+        nodes: Mapping[str, str],
+        cluster: str,
+        machine: StateMachine,
+        recovered: Recovered,
+        founders: Mapping[str, str] | None = None,
     ) -> Member:
-        options = {"is_joining": self.is_joining, "trace": self.trace}
-        return RaftMember(name, nodes, machine, recovered, self.config, **options)
+        if founders is None:
+            founders = {} if self.is_joining else nodes
+        return RaftMember(name, nodes, machine, recovered, self.config, founders=founders, trace=self.trace)
 
     def make_client(self, nodes: Mapping[str, str], cluster: str, tls: Tls | None, local: Local) -> ServiceClient:
         return Client(nodes, cluster=cluster, tls=tls, local=local)
@@ -88,7 +120,7 @@ class Raft:
 
 @dataclass(frozen=True, slots=True)
 class Replicated:
-    """Any protocol that `comitia.impl.protocols` describes. What the member does is written to `trace`.
+    """Any protocol that `comitia.impl.protocols` describes. The member writes its events to `trace`.
 
     With `commuting`, replicas may apply commands of a `Keyed` state machine in different orders if they share no key.
     All members of a cluster must have the same setting from their first start. Raises ValueError if the protocol always
@@ -109,11 +141,21 @@ class Replicated:
         return f"{self.protocol.name}-commuting" if self.commuting else self.protocol.name
 
     @property
+    def traits(self) -> Traits:
+        return Traits(MAX_STATE_BYTES, self.protocol.has_leader)
+
+    @property
     def frame_limit(self) -> int:
         return MAX_STATE_BYTES + MAX_COMMAND_BYTES + OVERHEAD_BYTES
 
     def make_member(
-        self, name: str, nodes: Mapping[str, str], cluster: str, machine: StateMachine, recovered: Recovered
+        self,
+        name: str,
+        nodes: Mapping[str, str],
+        cluster: str,
+        machine: StateMachine,
+        recovered: Recovered,
+        founders: Mapping[str, str] | None = None,
     ) -> Member:
         return CoreMember(self.protocol, name, nodes, machine, recovered, self.trace, self.commuting)
 

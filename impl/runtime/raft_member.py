@@ -1,4 +1,4 @@
-"""Raft for a replica: the core with the state machine, its clients' sessions and what they wait for."""
+"""Runs a Raft core with its state machine and client sessions as a member of a service."""
 
 from __future__ import annotations
 
@@ -13,13 +13,13 @@ import msgspec  # pyright: ignore[reportMissingImports]
 
 from ..raft import Config, DurableState, Effects, Entry, Membership, Message, Persist, Position, RaftCore, Refusal, Role
 from ..raft.effects import MachineSnapshot
-from ..raft.inputs import Change, Compaction, Input, Proposals, Read, Receipt, Tick, Transfer
+from ..raft.inputs import Compaction, Input, Proposals, Read, Receipt, Tick, Transfer
 from ..raft.messages import MESSAGE_TYPES
 from ..raft.tracing import Tracer
 from .batches import MAX_BATCH_COMMANDS, pack_batch, split_batches, unpack_batch
+from .changes import Changes, addresses_in
 from .codec import Codec
-from .handshake import parse_address
-from .machine import Readable, StateMachine
+from .machine import Readable, StateMachine, require_state_size
 from .member import Letter, Member, Round
 from .requests import Answer, ChangeRequest, Kind, Status
 from .sessions import STATUS_OF, Sessions, check_envelope, read_machine
@@ -44,11 +44,11 @@ class _Checkpoint(NamedTuple):
     entries: tuple[Entry, ...]
     snapshot: MachineSnapshot | None
     records: int = 0
-    """How many were durable before it."""
+    """The number of records that were durable before it."""
 
 
 class _Count(NamedTuple):
-    """A checkpoint of which only the last field matters."""
+    """A checkpoint, decoded only for its last field."""
 
     term: msgspec.Raw
     voted_for: msgspec.Raw
@@ -61,17 +61,16 @@ _encode = msgspec.msgpack.Encoder().encode
 _decode_record = msgspec.msgpack.Decoder(_Record).decode
 _decode_checkpoint = msgspec.msgpack.Decoder(_Checkpoint).decode
 _decode_change = msgspec.msgpack.Decoder(ChangeRequest).decode
-_decode_addresses = msgspec.msgpack.Decoder(dict[str, str]).decode
 _CODEC: Codec[Message] = Codec(MESSAGE_TYPES)
 encode_message, decode_message = _CODEC.encode, _CODEC.decode
 
-# Every command reads these, and Python 3.11 is slow to look up a member of an enumeration.
+# Python 3.11 is slow to look up enumeration members, and every command needs these.
 _LEADER, _SUBMIT = Role.LEADER, Kind.SUBMIT
 _Reading: TypeAlias = tuple[Answer, bytes]
 
 
 def restore(recovered: Recovered) -> DurableState:
-    """What the core had made durable."""
+    """Return the core's durable state."""
     durable = DurableState()
     if recovered.checkpoint is not None:
         saved = _decode_checkpoint(recovered.checkpoint)
@@ -83,13 +82,16 @@ def restore(recovered: Recovered) -> DurableState:
 
 
 def count_records(recovered: Recovered) -> int:
-    """How many records have ever been durable."""
+    """Return the number of records that have ever been durable."""
     before = 0 if recovered.checkpoint is None else msgspec.msgpack.decode(recovered.checkpoint, type=_Count).records
     return before + len(recovered.records)
 
 
 class RaftMember(Member):
-    """The member `name` of a Raft cluster, which starts with the members `nodes`, or joins one that runs."""
+    """The member `name` of a Raft cluster. `nodes` has the addresses of members.
+
+    `founders` are the first members of the cluster, by default `nodes`. It is empty for a member that joins later.
+    """
 
     def __init__(
         self,
@@ -99,50 +101,57 @@ class RaftMember(Member):
         recovered: Recovered,
         config: Config,
         *,
-        is_joining: bool = False,
+        founders: Mapping[str, str] | None = None,
         trace: Path | None = None,
     ) -> None:
         durable = restore(recovered)
+        founders = nodes if founders is None else founders
         self.sessions = Sessions(machine)
+        self.results = self.sessions.results
         if durable.snapshot is not None:
             self.sessions.load(durable.snapshot.data)
         self.core = RaftCore(
             name,
-            () if is_joining else [node for node in nodes if node != name],
+            [node for node in founders if node != name],
             replace(config, max_entries_per_apply=max(1, config.max_entries_per_apply // MAX_BATCH_COMMANDS)),
             lambda: random.randint(config.election_ticks, 2 * config.election_ticks),
             durable,
-            Membership(frozenset()) if is_joining else None,
+            None if founders else Membership(frozenset()),
         )
         self._trace: TraceFile | None = None
         self._records = count_records(recovered)
         if trace is not None:
-            head = {"protocol": "raft", "node": name, "voters": [] if is_joining else sorted(nodes)}
+            head = {"protocol": "raft", "node": name, "voters": sorted(founders)}
             self._trace = TraceFile(trace, head, records=self._records, may_begin=recovered == Recovered())
             self._tracer = Tracer(self.core, is_restart=not self._trace.is_new)
-        self._nodes = nodes
+        self._nodes = {**founders, **nodes}
+        self._changes = Changes(self.core, self._nodes)
+        self._is_replayed = False
         self._inputs: deque[tuple[Input, Answer | None]] = deque()
-        # Commands, which the core takes together, and who waits for each.
+        # The queued commands, which the core gets as one input, and the callback for each.
         self._commands: list[bytes] = []
         self._answers: list[Answer] = []
         self._effects = Effects()
         self._connected: tuple[tuple[str, ...], Membership] | None = None
-        # Who waits for an entry, by its index: the entry's term, and an answer for each of its commands.
+        # For each proposed entry, by index: its term, and a callback for each of its commands.
         self._proposed: dict[int, tuple[int, list[Answer]]] = {}
         self._unanswered = 0
-        # Who waits for a change of the membership that has begun.
+        # The callbacks of the membership change in progress.
         self._changing: list[Answer] = []
         # The checkpoint that is being written, and its input once it is.
         self._checkpoint: MachineSnapshot | None = None
         self._compaction: Compaction | None = None
+        self._follow_membership()
 
-    # What arrives ----------------------------------------------------------------------------------------------------
+    # Inputs ----------------------------------------------------------------------------------------------------------
 
     def message_received(self, sender: str, frame: bytes) -> None:
         message = decode_message(frame)
         if message.source != sender:
             raise ValueError(f"{sender} sends a message of {message.source}")
         self._inputs.append((Receipt(message), None))
+        if self._changes.waiting:
+            self._changes.heard(sender)
 
     def request_received(self, client: str, kind: Kind, body: bytes, answer: Answer) -> None:
         if self.core.role is not _LEADER:
@@ -152,10 +161,12 @@ class RaftMember(Member):
         elif kind is Kind.LEADER_STATUS:
             answer(Status.DONE, msgspec.json.encode(self.status()))
         elif kind is Kind.TRANSFER and body.decode() in (self.core.node_id, self.core.transferring_to):
-            # Whoever asks again until it is done learns it from the new leader.
+            # The client repeats the request until the new leader confirms it.
             answer(Status.DONE if body.decode() == self.core.node_id else Status.BUSY, b"")
         elif self._is_full():
             answer(Status.BUSY, b"")
+        elif kind is Kind.CHANGE:
+            self._changes.request(_decode_change(body), answer)
         else:
             try:
                 self._inputs.append((self._input_of(kind, body, answer), answer))
@@ -185,28 +196,7 @@ class RaftMember(Member):
                 return Read((answer, body))
             case Kind.TRANSFER:
                 return Transfer(body.decode())
-            case Kind.CHANGE:
-                return Change(self._changed_membership(_decode_change(body)))
         raise ValueError(f"Raft has no requests of kind {kind}")
-
-    def _changed_membership(self, request: ChangeRequest) -> Membership:
-        now = self.core.membership
-        others, learners = now.voters - {request.name}, now.learners - {request.name}
-        addresses = self._changed_addresses()
-        addresses.pop(request.name, None)
-        if request.address:
-            parse_address(request.address)
-            addresses[request.name] = request.address
-            member = frozenset({request.name})
-            others, learners = (others | member, learners) if request.is_voter else (others, learners | member)
-        if not others:
-            raise ValueError("the last voter cannot leave")
-        return Membership(others, learners, data=_encode(addresses))
-
-    def _changed_addresses(self) -> dict[str, str]:
-        """Where those members are that have come or moved since the cluster began."""
-        data = self.core.membership.data
-        return _decode_addresses(data) if data else {}
 
     # Rounds ----------------------------------------------------------------------------------------------------------
 
@@ -223,14 +213,17 @@ class RaftMember(Member):
         return len(self._inputs) + len(self._commands)
 
     def handle(self, ticks: int) -> Round:
-        # First, so that no snapshot of a leader can come between: then it would cover what is gone already.
+        # The compaction comes first, so that no snapshot from a leader can supersede it within the round.
         first: list[Input] = [] if self._compaction is None else [self._compaction]
         self._compaction = None
         taken = [self._inputs.popleft() for _ in range(min(len(self._inputs), MAX_INPUTS_A_ROUND))]
         if not self.core.config.lease_ticks:
-            # After a pause of this process the others are heard before they are held to be silent.
+            # After a pause of this process, read the queued messages before any timeout can expire.
             ticks = min(ticks, MAX_TICKS_AFTER_PAUSE)
         first += [Tick()] * ticks
+        if self._changes.waiting:
+            # A change comes before the messages, which could alter the membership that it was derived from.
+            taken[:0] = self._changes.take(ticks)
         inputs = first + [cause for cause, _ in taken]
         submitted, self._commands = self._commands[:MAX_INPUTS_A_ROUND], self._commands[MAX_INPUTS_A_ROUND:]
         answers, self._answers = self._answers[:MAX_INPUTS_A_ROUND], self._answers[MAX_INPUTS_A_ROUND:]
@@ -240,7 +233,7 @@ class RaftMember(Member):
         effects = self._effects = self.core.handle(inputs)
         self._records += effects.persist is not None
         if self._trace is not None:
-            # What has happened stays so, whatever becomes of the record: it may leave before that is durable.
+            # These events stand even if the record is lost, because their messages may be sent before it is durable.
             self._trace.write(self._tracer.take())
             if effects.persist is not None or effects.send:
                 self._trace.write(self._tracer.saved(), self._records)
@@ -254,7 +247,7 @@ class RaftMember(Member):
         return self._round(effects)
 
     def _note(self, batches: Sequence[list[Answer]], outcome: Position | Refusal | None) -> None:
-        """Keep who waits for the entries that begin at a position, or tell them of a refusal."""
+        """Remember the callbacks for the entries that begin at a position, or report a refusal to them."""
         match outcome:
             case None:
                 return
@@ -281,17 +274,22 @@ class RaftMember(Member):
         elif persist is not None:
             done.record = _encode(_Record(persist.term, persist.voted_for, persist.truncate_from, persist.entries))
             done.is_compacted = persist.snapshot is not None
-        if (self.core.peers, self.core.membership) != self._connected:
-            self._connected = self.core.peers, self.core.membership
-            known = self._addresses()
-            done.addresses = {peer: known[peer] for peer in self.core.peers if peer in known}
+        self._follow_membership()
         return done
 
+    def _follow_membership(self) -> None:
+        peers, membership = self.core.peers, self.core.membership
+        if (peers, membership) != self._connected:
+            self._connected = peers, membership
+            known = self._addresses()
+            self.addresses = {peer: known[peer] for peer in peers if peer in known}
+            self.members, self.voters = membership.members, membership.voters
+
     def _addresses(self) -> dict[str, str]:
-        return {**self._nodes, **self._changed_addresses()}
+        return {**self._nodes, **addresses_in(self.core.membership)}
 
     def _place_of(self, member: str | None) -> bytes:
-        """Name and address of the leader, which a client may not know of yet."""
+        """Return a member's name and address for a redirect, because the client may not know it yet."""
         address = None if member is None else self._addresses().get(member)
         return b"" if address is None else f"{member} {address}".encode()
 
@@ -311,7 +309,7 @@ class RaftMember(Member):
             answer, _ = cast(_Reading, context)
             answer(Status.NOT_LEADER, self._place_of(self.core.leader))
         if self.core.role is not _LEADER and (self._proposed or self._changing):
-            # Another leader may still commit them, and will tell whoever asks in the same session.
+            # Another leader may still commit them, and then answers a retry in the same session.
             self._give_up(0)
 
     def _apply_entries(self, first: int, entries: Sequence[Entry]) -> None:
@@ -347,13 +345,16 @@ class RaftMember(Member):
     # Checkpoints -----------------------------------------------------------------------------------------------------
 
     def saved(self) -> None:
-        """Nothing waits for it: the core counts it with the next inputs."""
+        """Do nothing: the core counts its own entries with the next inputs."""
 
     def make_checkpoint(self) -> bytes | None:
         log, index = self.core.log, self.core.last_applied
-        if index <= log.snapshot_index:
+        # A checkpoint during the replay after a start would keep most of the log.
+        backlog = self.core.commit_index - index
+        self._is_replayed |= index > log.snapshot_index and backlog <= self.core.config.max_entries_per_apply
+        if index <= log.snapshot_index or not self._is_replayed:
             return None
-        data = self.sessions.save()
+        data = require_state_size(self.sessions.save(), self.core.config.max_snapshot_bytes)
         self._checkpoint = MachineSnapshot(index, log.term_at(index), log.membership_at(index), data)
         return self._encoded_state(self._checkpoint)
 
@@ -363,12 +364,12 @@ class RaftMember(Member):
             self._checkpoint = None
 
     def _encoded_state(self, snapshot: MachineSnapshot) -> bytes:
-        """All that is durable once the effects of the last inputs are, with `snapshot` in place of what it covers."""
+        """Encode the durable state after the last effects, with `snapshot` in place of the entries that it covers."""
         core = self.core
         entries = core.log.slice(snapshot.index + 1, core.log.last_index)
         return _encode(_Checkpoint(core.current_term, core.voted_for, entries, snapshot, self._records))
 
-    # Where it is -----------------------------------------------------------------------------------------------------
+    # Status ----------------------------------------------------------------------------------------------------------
 
     def status(self) -> dict[str, object]:
         core, members = self.core, self.core.membership
@@ -388,6 +389,7 @@ class RaftMember(Member):
 
     def close(self, reason: str) -> None:
         self._give_up(0)
+        self._changes.cancel()
         _tell([answer for _, answer in self._inputs if answer is not None] + self._answers, Status.UNDECIDED)
         self._answers.clear()
         self._inputs.clear()

@@ -1,17 +1,18 @@
 """A replica of a service: drives a member over a disk and a network, in rounds.
 
-A round takes everything that has arrived, so that one write to the disk serves many inputs. What need not wait for the
-disk comes first: a leader's new entries leave, the state machine applies what is decided, and clients are answered. The
-write itself holds up the event loop, which costs less than handing it to a thread; checkpoints, which may be large, are
-written by one.
+A round takes all inputs that have arrived, so that they share one disk write. Work that need not wait for the disk
+comes first: a leader sends its new entries, the state machine applies what is decided, and clients are answered. The
+write blocks the event loop, which is cheaper than handing it to a thread. Checkpoints may be large, so a thread writes
+them.
 """
 
 from __future__ import annotations
 
 import asyncio
+import hashlib
 import random
 import time
-from collections.abc import Callable, Mapping
+from collections.abc import Callable, Collection, Mapping
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 from types import TracebackType
@@ -20,48 +21,59 @@ from typing import TypeVar
 import msgspec  # pyright: ignore[reportMissingImports]
 
 from .disk import DiskStorage
-from .errors import ServiceError
+from .errors import MachineFailed, ServiceError, StorageDamaged, StorageRefused
 from .handshake import Identity
+from .limits import Limit
 from .logs import Log
-from .machine import StateMachine
+from .machine import CheckedMachine, StateMachine
 from .member import Letter, Member
 from .metrics import Counters
+from .peers import Peers
 from .protocol import Consensus, Raft
-from .requests import KINDS, Answer, Kind, Status, pack_head, unpack
-from .storage import Storage
+from .requests import EXPORT_PART_BYTES, KINDS, MAX_RESULT_BYTES, Answer, Kind, Status, pack_head, unpack
+from .roster import MANUAL, Origin, Roster, listed
+from .storage import Notebook, Recovered, Storage
 from .tls import Tls
 from .transport import Incoming, Receiver, Transport
 
 TICK_SECONDS = 0.05
 MAX_TICKS_A_ROUND = 100
-"""After a pause, such as a suspended machine, more ticks than any timeout has would say nothing new."""
+"""After a pause, such as a suspended machine, ticks beyond the longest timeout would have no effect."""
 BUSY_INPUTS = 4
-"""After a round with so many inputs, the next one waits a moment for more: few rounds cost less than many."""
+"""After a round with this many inputs, the next one waits briefly for more, because large rounds are cheaper."""
 GATHERING_TURNS = 4
 MAX_WAITING = 10_000
-"""With more inputs than that nothing is read from anybody until half of them are handled."""
+"""Above this number of queued inputs, reading stops until half of them are handled."""
 COMPACT_BYTES = 64 * 2**20
-# A clock that goes on while the machine is suspended, as the leases of a core want it.
+SMALLEST_TOLERANT_CLUSTER = 3
+REPORT_SECONDS = 0.2
+SIGHTINGS_SECONDS = 2.0
+"""The interval at which the progress of other members is stored."""
+# Leases need a clock that keeps running while the machine is suspended.
 _CLOCK = getattr(time, "CLOCK_BOOTTIME", time.CLOCK_MONOTONIC)
-# Every request reads this, and Python 3.11 is slow to look up a member of an enumeration.
-_STATUS = Kind.STATUS
+# Python 3.11 is slow to look up enumeration members, and every request needs these.
+_STATUS, _EXPORT = Kind.STATUS, Kind.EXPORT
+_ADMINISTRATIVE = frozenset({Kind.TRANSFER, Kind.CHANGE, Kind.EXPORT})
 
 Result = TypeVar("Result")
 
 
 class Replica(Receiver):
-    """The replica `name` of the service `machine`, whose replicas are `nodes`: names and addresses (`host:port`).
-
-    What must survive a crash is in `folder`, or in a `storage` of your own. All replicas give the same `cluster`, a
-    name that tells clusters apart, and start with the same `nodes`; one that is added later has the `protocol`
-    Raft(is_joining=True). `listen` is where this one takes connections, if that is not the address by which others
-    reach it.
+    """The replica `name` of the service `machine`. `nodes` maps the replicas' names to addresses (`host:port`).
 
         async with Replica("n1", nodes, machine, folder="data/n1") as replica:
             result = await replica.submit(b"command")
 
-    Entering raises ServiceError if the storage or the address cannot be used. After a failure of the disk the replica
-    stops for good, and `run` raises StorageFailed; commands go to the others then.
+    Durable data goes to `folder`, or to a `storage` of your own. All replicas have the same `cluster` name, and first
+    start with the same `nodes`. One that is added later has `protocol=Raft(is_joining=True)`. `listen` is the address
+    to bind, if others reach the replica at another.
+
+    With `administrators`, only members and clients with one of these names in their certificate may transfer
+    leadership, change the membership or export the state. `initial_state` is a saved state that the cluster begins
+    with; every replica needs it at every start.
+
+    Starting raises ServiceError if the storage or the address cannot be used. The replica stops if its disk fails, its
+    folder turns out to be outdated or it diverges, and `run` raises the reason. Its calls then go to the others.
     """
 
     def __init__(
@@ -78,16 +90,24 @@ class Replica(Receiver):
         listen: str | None = None,
         tick_seconds: float = TICK_SECONDS,
         compact_bytes: int = COMPACT_BYTES,
+        administrators: Collection[str] | None = None,
+        initial_state: bytes | None = None,
     ) -> None:
         if name not in nodes:
             raise ValueError(f"{name!r} is none of the nodes {', '.join(nodes)}")
         if (folder is None) == (storage is None):
             raise ValueError("a replica needs a folder or a storage, and not both")
+        if administrators is not None and tls is None:
+            raise ValueError("administrators are named by their certificates, so they need TLS")
         self.name = name
         self.nodes = dict(nodes)
         self.machine = machine
         self.log = Log(member=name)
         self._protocol: Consensus = protocol or Raft()
+        self._checked = CheckedMachine(machine, Limit("state bytes", self._protocol.traits.max_state_bytes, self.log))
+        self._result_limit = Limit("result bytes", MAX_RESULT_BYTES, self.log)
+        self._administrators = None if administrators is None else frozenset(administrators)
+        self._initial_state = initial_state
         identity = {"cluster": cluster, "member": name, "protocol": self._protocol.name}
         self._storage: Storage = storage or DiskStorage(folder or "", identity)
         self._listen_at = listen or nodes[name]
@@ -97,49 +117,58 @@ class Replica(Receiver):
         self._client = self._protocol.make_client(nodes, cluster, tls, (name, self._request))
         self._writer = ThreadPoolExecutor(1, f"{name}-disk")
         self._is_awake = asyncio.Event()
-        # One timer serves all waits until the next tick.
+        # All waits for the next tick share one timer.
         self._timer: asyncio.TimerHandle | None = None
         self._is_stopping = False
-        self._stored_bytes = self._bytes_after_checkpoint(b"")
+        self._failure: ServiceError | None = None
+        self._is_serving = False
+        self._connected: Mapping[str, str] | None = None
+        self._reported_at = self._sightings_saved_at = 0.0
+        self._stored_bytes = 0
         self._told_leader: str | None = None
         self.counters = Counters()
         self._written_mark: int | None = None
         self._checkpointing: asyncio.Task[None] | None = None
         self._running: asyncio.Task[None] | None = None
 
-    # For the program that has the replica ----------------------------------------------------------------------------
+    # Public calls ----------------------------------------------------------------------------------------------------
 
     async def submit(self, command: bytes, timeout: float | None = None) -> bytes:
-        """Have `command` applied on all replicas, once, and return its result; see `Client.submit`."""
+        """Apply `command` once on all replicas, and return its result; see `Client.submit`."""
         return await self._client.submit(command, timeout)
 
     async def read(self, query: bytes, timeout: float | None = None) -> bytes:
-        """The answer of the state machine to `query`, not older than this call; see `Client.read`."""
+        """Return the state machine's answer to `query`; see `Client.read`."""
         return await self._client.read(query, timeout)
 
     async def transfer(self, successor: str, timeout: float | None = None) -> None:
-        """Let the replica `successor` lead."""
+        """Make the replica `successor` the leader."""
         await self._client.transfer(successor, timeout)
 
     async def add_member(self, name: str, address: str, timeout: float | None = None) -> None:
-        """Add a replica, which runs already; see `Client.add_member`."""
+        """Add a running replica; see `Client.add_member`."""
         await self._client.add_member(name, address, timeout)
 
     async def remove_member(self, name: str, timeout: float | None = None) -> None:
-        """Let a replica leave."""
+        """Remove a replica from the cluster."""
         await self._client.remove_member(name, timeout)
 
     @property
     def leader(self) -> str | None:
-        """The replica that leads, as far as this one knows; once it is started."""
-        return self._member.leader
+        """The leader, as far as this started replica knows. It is always None if the protocol has no leader."""
+        return self._member.leader if self._protocol.traits.has_leader else None
 
     def status(self) -> dict[str, object]:
-        """Where this replica is: `role`, `leader`, `applied` and more, as JSON has it; once it is started."""
-        return {"name": self.name, **self._member.status()}
+        """Return `role`, `leader`, `applied` and more of this started replica, as JSON values."""
+        status = {"name": self.name, **self._member.status()}
+        if self._peers.mismatch is not None:
+            status["disagrees"] = {"on": self._peers.mismatch.place, "with": list(self._peers.mismatch.peers)}
+        if self._peers.awaited:
+            status["waits_for"] = self._peers.awaited
+        return status
 
     async def run(self) -> None:
-        """Return when the replica is closed. Raises what stopped it."""
+        """Wait until the replica is closed. Raises the error that stopped it."""
         assert self._running is not None, "the replica has not been started"
         await asyncio.shield(self._running)
 
@@ -153,26 +182,28 @@ class Replica(Receiver):
         await self.close()
 
     async def start(self) -> None:
-        """Recover what is stored, take connections and take part."""
+        """Recover the stored data, accept connections and join the protocol."""
         loop = asyncio.get_running_loop()
         try:
             recovered = await loop.run_in_executor(self._writer, self._storage.recover)
-            self._member: Member = self._protocol.make_member(
-                self.name, self.nodes, self._identity.cluster, self.machine, recovered
-            )
-            self._transport = Transport(self._identity, self, self._protocol.frame_limit)
+            self._restore(recovered)
+            self._transport = Transport(self._identity, self, self._peers, self._protocol.frame_limit)
             await self._transport.listen(self._listen_at)
-        except BaseException:
+        except BaseException as error:
             self._storage.close()
             self._writer.shutdown()
+            await self._client.close()
+            if isinstance(error, StorageDamaged):
+                raise StorageDamaged(error.path, error.offset, f"{error.reason}. To repair, {self._repair}") from None
             raise
         self.log.info("started", extra={"address": self._listen_at, "records": len(recovered.records)})
         self._started_at = time.clock_gettime(_CLOCK)
         self._ticks = 0
+        self._is_serving = not self._roster.is_copy
         self._running = loop.create_task(self._run())
 
     async def close(self) -> None:
-        """Stop taking part, and release network and disk."""
+        """Stop, and release the network and the disk."""
         if self._running is None:
             return
         self._is_stopping = True
@@ -182,28 +213,127 @@ class Replica(Receiver):
             self._running.exception()  # It has been logged; `run` raises it.
         await self._client.close()
 
-    # What arrives ----------------------------------------------------------------------------------------------------
+    # Starting --------------------------------------------------------------------------------------------------------
+
+    @property
+    def _repair(self) -> str:
+        """The steps that replace this member's folder."""
+        if len(self.nodes) < SMALLEST_TOLERANT_CLUSTER:
+            return f"restore all folders from a backup, since so small a cluster tolerates no loss; {MANUAL}"
+        if self._protocol.traits.has_fixed_members:
+            return (
+                f"leave {self.name} stopped, save the state with `comitia client export FILE`, and start a new cluster"
+                f' with "initial_state": "FILE"; {MANUAL}'
+            )
+        return (
+            f"run `comitia client remove {self.name}`, delete its folder, start it with --joining, and run"
+            f" `comitia client add {self.name} {self.nodes[self.name]}`; {MANUAL}"
+        )
+
+    def _restore(self, recovered: Recovered) -> None:
+        """Rebuild the member from its stored data. Raises ServiceError if the data does not fit the settings."""
+        traits, state, is_new = self._protocol.traits, self._initial_state, recovered == Recovered()
+        notebook = self._storage if isinstance(self._storage, Notebook) else None
+        origin = Origin(
+            {} if traits.is_joining else self.nodes,
+            "" if state is None else hashlib.sha256(state).hexdigest(),
+            is_certain=traits.has_fixed_members or (is_new and notebook is not None),
+        )
+        roster = self._roster = Roster(notebook, origin, is_new=is_new)
+        if roster.origin.state != origin.state:
+            raise StorageRefused(f"{self.name} began with another initial state; start it with the same one; {MANUAL}")
+        founders = roster.origin.founders
+        if traits.has_fixed_members and founders.keys() != self.nodes.keys():
+            raise StorageRefused(
+                f"{self.name} began with the members {listed(founders)}, not {listed(self.nodes)}, and the members of"
+                f" a {self._protocol.name} cluster are fixed. Restore the node list; {MANUAL}"
+            )
+        if state is not None:
+            self._checked.load(state)
+        if is_new:
+            self._try_save(self._checked.save)
+        self._member: Member = self._protocol.make_member(
+            self.name, self.nodes, self._identity.cluster, self._checked, recovered, founders
+        )
+        self._check_node_list()
+        self._peers = Peers(self.name, self.nodes, self._member, roster, self._repair, self._stop)
+        roster.begin_run()
+        logged_bytes = sum(map(len, recovered.records))
+        self._stored_bytes = self._bytes_after_checkpoint(len(recovered.checkpoint or b"")) + logged_bytes
+        if self._peers.awaited:
+            advice = f"if it is the member's latest data, you may delete {roster.location_note} and start again"
+            self.log.warning(
+                "the folder is a copy, so the member waits for others to confirm it", extra={"advice": advice}
+            )
+
+    def _check_node_list(self) -> None:
+        """Refuse a node list whose strangers could elect a leader of their own. Warn of any other difference."""
+        members, founders = self._member.members, self._roster.origin.founders
+        if not founders or members == self.nodes.keys():
+            return
+        strangers = self.nodes.keys() - members - founders.keys()
+        if 2 * len(strangers) > len(self.nodes):
+            raise StorageRefused(
+                f"the cluster of {self.name} has the members {listed(members)}, and editing the node list does not add"
+                f" {listed(strangers)}. Restore the list, start each new member with an empty folder and --joining,"
+                f" and run `comitia client add`; {MANUAL}"
+            )
+        fields = {"members": sorted(members), "nodes": sorted(self.nodes)}
+        self.log.warning("the node list differs from the membership, which only add and remove change", extra=fields)
+
+    # Inputs ----------------------------------------------------------------------------------------------------------
 
     def message_received(self, sender: str, frame: bytes) -> None:
-        self._member.message_received(sender, frame)
-        self._has_input()
+        if self._is_serving:
+            self._member.message_received(sender, frame)
+            self._has_input()
 
     def request_received(self, connection: Incoming, frame: bytes) -> None:
         number, kind, body = unpack(frame, KINDS)
 
         def answer(status: Status, result: bytes) -> None:
+            if len(result) >= self._result_limit.warning_at and not self._result_limit.admits(len(result)):
+                reason = (
+                    f"the request was executed, but a result has at most {MAX_RESULT_BYTES} bytes, not {len(result)}"
+                )
+                status, result = Status.REFUSED, reason.encode()
             connection.send(pack_head(number, status), result)
 
-        self._request(connection.sender, kind, body, answer)
+        if kind in _ADMINISTRATIVE and not self._may_administer(connection.certified):
+            answer(Status.REFUSED, b"this needs the certificate of an administrator or a member")
+        elif kind is _EXPORT and self._is_serving:
+            self._export(connection, int(body), answer)
+        else:
+            self._request(connection.sender, kind, body, answer)
+
+    def _may_administer(self, names: frozenset[str]) -> bool:
+        return self._administrators is None or bool(names & (self._administrators | self._member.members))
+
+    def _export(self, connection: Incoming, offset: int, answer: Answer) -> None:
+        """Answer with one part of the saved state. The request for the first part saves it."""
+        try:
+            state = connection.export if offset else self._checked.save()
+        except MachineFailed as error:
+            answer(Status.REFUSED, str(error).encode())
+            return
+        part = state[offset : offset + EXPORT_PART_BYTES]
+        connection.export = state if len(part) == EXPORT_PART_BYTES else b""
+        answer(Status.DONE, part)
 
     def _request(self, client: str, kind: Kind, body: bytes, answer: Answer) -> None:
-        if self._running is None or self._running.done():
-            answer(Status.NOT_LEADER, b"")
-        elif kind is _STATUS:
+        if kind is _STATUS and self._running is not None and not self._running.done():
             answer(Status.DONE, msgspec.json.encode(self.status()))
-        else:
+        elif self._is_serving:
             self._member.request_received(client, kind, body, answer)
             self._has_input()
+        elif kind is not Kind.MESSAGE:
+            answer(Status.NOT_LEADER, b"")
+
+    def _stop(self, error: ServiceError) -> None:
+        """Stop before the next round, and have `run` raise `error`."""
+        self._failure = self._failure or error
+        self._is_serving = False
+        self._is_awake.set()
 
     def _has_input(self) -> None:
         self._is_awake.set()
@@ -215,6 +345,7 @@ class Replica(Receiver):
     async def _run(self) -> None:
         member, reason, is_busy = self._member, "closed", False
         try:
+            await self._await_confirmation()
             while not self._is_stopping:
                 # Other tasks get at least one turn of the event loop between two rounds, and more inputs may arrive.
                 turns = GATHERING_TURNS if is_busy else 1
@@ -225,11 +356,14 @@ class Replica(Receiver):
                     await asyncio.sleep(0)
                 is_busy = member.waiting >= BUSY_INPUTS
                 await self._round()
+            self._report()
+            self._roster.save()
         except Exception as error:
             reason = str(error)
             self.log.critical("stopped", extra={"reason": reason}, exc_info=not isinstance(error, ServiceError))
             raise
         finally:
+            self._is_serving = False
             if self._timer is not None:
                 self._timer.cancel()
             member.close(reason)
@@ -238,8 +372,35 @@ class Replica(Receiver):
             self._storage.close()
             self._writer.shutdown()
 
+    async def _await_confirmation(self) -> None:
+        """Connect to the other members, and stay passive while the folder is an unconfirmed copy."""
+        await self._follow_membership()
+        while self._peers.awaited and self._failure is None and not self._is_stopping:
+            await asyncio.sleep(self._tick_seconds)
+        if self._failure is None and not self._is_stopping:
+            self._roster.accept_location()
+            self._is_serving = True
+
+    async def _follow_membership(self) -> None:
+        self._connected = self._member.addresses
+        if self._member.members:
+            self._roster.retire_all_but(self._member.members)
+        await self._transport.connect(self._connected)
+
+    def _report(self) -> None:
+        """Compare results with the other members, and tell them of this member's progress."""
+        self._reported_at = time.monotonic()
+        report = self._peers.next_report()
+        if report is not None:
+            self._transport.send_report(report)
+        if self._failure is not None:
+            raise self._failure
+        if self._reported_at - self._sightings_saved_at > SIGHTINGS_SECONDS:
+            self._sightings_saved_at = self._reported_at
+            self._roster.save()
+
     async def _wait(self) -> None:
-        """Return when something has arrived or a tick is due."""
+        """Wait until an input arrives or a tick is due."""
         self._is_awake.clear()
         if self._timer is None:
             due = self._started_at + (self._ticks + 1) * self._tick_seconds - time.clock_gettime(_CLOCK)
@@ -257,6 +418,8 @@ class Replica(Receiver):
 
     async def _round(self) -> None:
         member = self._member
+        if self._failure is not None or time.monotonic() - self._reported_at > REPORT_SECONDS:
+            self._report()
         done = member.handle(self._due_ticks())
         self.counters.rounds += 1
         if member.waiting < MAX_WAITING // 2:
@@ -264,7 +427,7 @@ class Replica(Receiver):
         if member.leader != self._told_leader:
             self._told_leader = member.leader
             self.log.info("the leader has changed", extra={"leader": member.leader})
-        # What is sent and answered leaves before the state machine or the disk holds it up.
+        # Messages and answers leave before the state machine or the disk can delay them.
         self._post(done.early)
         member.apply()
         self._transport.flush()
@@ -279,8 +442,8 @@ class Replica(Receiver):
                 self._store(done.record)
         self._post(done.send)
         member.saved()
-        if done.addresses is not None:
-            await self._transport.connect(done.addresses)
+        if member.addresses is not self._connected:
+            await self._follow_membership()
         if self._checkpointing is not None and self._checkpointing.done():
             self._checkpointing.result()
         if self._stored_bytes > self._compact_bytes and self._checkpointing is None:
@@ -310,8 +473,9 @@ class Replica(Receiver):
         self.counters.writes += 1
 
     async def _install(self, state: bytes) -> None:
-        """Let `state`, which comes from another member, stand for everything stored so far."""
+        """Replace everything stored so far by the checkpoint `state`, before the round continues."""
         await self._finish_checkpoint()
+        self._member.results.note_checkpoint()
 
         def replace() -> None:
             mark = self._storage.mark()
@@ -319,14 +483,15 @@ class Replica(Receiver):
             self._storage.use_checkpoint(mark)
 
         await self._in_writer(replace)
-        self._stored_bytes = self._bytes_after_checkpoint(state)
+        self._stored_bytes = self._bytes_after_checkpoint(len(state))
 
     async def _begin_checkpoint(self) -> None:
-        """Write the state as it is now, beside the following rounds; then the log before it can go."""
-        state = self._member.make_checkpoint()
+        """Start to write a checkpoint in the background, while rounds continue."""
+        state = self._try_save(self._member.make_checkpoint)
         if state is None:
             return
-        self._stored_bytes = self._bytes_after_checkpoint(state)
+        self._member.results.note_checkpoint()
+        self._stored_bytes = self._bytes_after_checkpoint(len(state))
         mark = await self._in_writer(self._storage.mark)
 
         async def write() -> None:
@@ -337,10 +502,23 @@ class Replica(Receiver):
 
         self._checkpointing = asyncio.create_task(write())
 
-    def _bytes_after_checkpoint(self, state: bytes) -> int:
-        """A large state is written less often, so that writing it costs no more than the log does. Members write at
-        different times, although their logs grow alike."""
-        return min(0, self._compact_bytes - len(state)) - int(self._compact_bytes * random.uniform(0, 0.25))
+    def _try_save(self, save: Callable[[], bytes | None]) -> bytes | None:
+        """Return the result of `save`. If the state cannot be saved, log why, and keep the log until the next try."""
+        try:
+            return save()
+        except MachineFailed as error:
+            extra = {"reason": str(error)}
+            self.log.error("cannot write checkpoints, so the log grows", extra=extra, exc_info=error.__cause__)
+            self._stored_bytes = self._bytes_after_checkpoint(self._checked.saved_bytes)
+            return None
+
+    def _bytes_after_checkpoint(self, state_bytes: int) -> int:
+        """Return the value at which to restart the count of logged bytes.
+
+        A large state is written less often, so that it costs no more than the log. A random part keeps the members from
+        writing their checkpoints at the same time.
+        """
+        return min(0, self._compact_bytes - state_bytes) - int(self._compact_bytes * random.uniform(0, 0.25))
 
     async def _finish_checkpoint(self) -> None:
         if self._checkpointing is not None:

@@ -1,4 +1,4 @@
-"""What a client asks of a member, and what it is told: a number that pairs them, one byte, and the rest."""
+"""Requests of clients and their answers. Each has a number that pairs them, a one-byte code and a body."""
 
 from __future__ import annotations
 
@@ -9,55 +9,62 @@ from typing import NamedTuple, TypeAlias, TypeVar
 
 
 class ChangeRequest(NamedTuple):
-    """The member `name` is to be at `address`, voting or not; without an address it is to leave."""
+    """A request to add or move the member `name`, or to remove it if `address` is empty."""
 
     name: str
     address: str
     is_voter: bool = True
 
 
+MAX_RESULT_BYTES = 2**28 - 64
+EXPORT_PART_BYTES = 2**22
+
 _HEAD = struct.Struct(">QB")
 _HEAD_BYTES = _HEAD.size
 
 
 class Kind(IntEnum):
-    """What is asked; what the body is."""
+    """The kinds of requests, each with its body."""
 
     SUBMIT = 0
     """A command, in the envelope of its session."""
     READ = 1
     """A query for the state machine."""
     STATUS = 2
-    """Nothing; any member answers, with JSON."""
+    """No body. Any member answers with JSON."""
     TRANSFER = 3
     """The name of the member that is to lead."""
     CHANGE = 4
     """A `ChangeRequest`."""
     LEADER_STATUS = 5
-    """Nothing; the leader answers, with JSON."""
+    """No body. The leader answers with JSON."""
     MESSAGE = 6
-    """A message of a protocol in which clients take part; what answers it comes with number 0."""
+    """A signed request of a Byzantine protocol. The replies have the number 0."""
+    EXPORT = 7
+    """An offset in decimal. Any member answers with that part of its saved state. Since version 3."""
+    LAST_REPLY = 8
+    """The name of a signing client. The answer is the last signed reply to it, or empty. Since version 3."""
 
 
 class Status(IntEnum):
-    """How it went; what the body is."""
+    """The kinds of answers, each with its body."""
 
     DONE = 0
     """The result."""
     FAILED = 1
-    """The kind of the exception that the state machine raised."""
+    """The class of the exception that the state machine raised."""
     NOT_LEADER = 2
-    """The leader's name and address, with a space between; empty if it is not known. Nothing was taken."""
+    """Nothing was accepted. The body has the leader's name, a space and its address, or is empty."""
     LOST = 3
-    """The command was taken, and is certainly not applied: send it again."""
+    """The command was accepted, but will never be applied. Send it again."""
     UNDECIDED = 4
-    """The command was taken, and this member will not learn what became of it: send it again in its session."""
+    """The command was accepted, and this member will not learn its outcome. Send it again in the same session."""
     BUSY = 5
-    """Too much waits here already. Nothing was taken."""
+    """The member is overloaded, and nothing was accepted."""
     EXPIRED = 6
-    """The session is over."""
+    """The session has ended."""
     REFUSED = 7
-    """Why this can never be done, in words."""
+    """The request is refused; the body has the reason."""
 
 
 Answer: TypeAlias = Callable[[Status, bytes], None]
@@ -68,11 +75,11 @@ STATUSES = {status.value: status for status in Status}
 
 
 pack_head: Callable[[int, Kind | Status], bytes] = _HEAD.pack
-"""The head of a request or an answer, from its number and its code."""
+"""Packs the head of a request or an answer from its number and its code."""
 
 
 def unpack(frame: bytes, codes: Mapping[int, Code]) -> tuple[int, Code, bytes]:
-    """Number, code (one of `codes`, which are KINDS or STATUSES) and body. Raises ValueError."""
+    """Return the number, code and body of a frame. `codes` is KINDS or STATUSES. Raises ValueError."""
     if len(frame) < _HEAD_BYTES:
         raise ValueError("a frame without a head")
     number, code = _HEAD.unpack_from(frame)

@@ -1,15 +1,15 @@
-"""The format of the log's segments and of checkpoints, and how a torn tail is told from damage.
+"""The format of log segments and checkpoints, and the difference between a torn tail and damage.
 
     segment     "CMTLOG01"  number: u64  first batch: u64  salt: 8 bytes  CRC-32 of these: u32, then batches
     batch       salt: 8 bytes  batch number: u64  length: u32  CRC-32 of the batch without it: u32, then records
     record      length: u32, then its bytes
     checkpoint  "CMTCHK01"  number: u64  length: u64  CRC-32 of the file without it: u32, then the state
 
-All numbers are little-endian. A batch is what one `append` wrote, and the next one is written only when it is on the
-disk. So a crash can leave at most the last batch incomplete, in any of its parts: if a batch is bad and no good one
-follows, it was torn, never acknowledged, and is cut off. If a good one follows, the bad one had been durable, and the
-disk has lost it: that is damage. The salt, drawn for each segment, marks where a batch may begin; no client knows it,
-so that none can store bytes that look like a batch.
+All numbers are little-endian. One `append` writes one batch, and the next is written only once it is durable. So a
+crash can leave only the last batch incomplete, in any of its parts. A bad batch with no good one after it was torn and
+never acknowledged, and is cut off. A bad batch with a good one after it had been durable, so that is damage. Each
+segment has a random salt that marks where a batch may begin. No client knows it, so none can store bytes that look like
+a batch.
 """
 
 from __future__ import annotations
@@ -38,7 +38,7 @@ MAX_BATCH_BYTES = 2**32 - 1
 
 @dataclass(frozen=True, slots=True)
 class SegmentHeader:
-    """What a segment begins with: its number, that of its first batch, and the mark of its batches."""
+    """The start of a segment: its number, the number of its first batch, and its salt."""
 
     number: int
     first_batch: int
@@ -46,7 +46,7 @@ class SegmentHeader:
 
     @classmethod
     def draw(cls, number: int, first_batch: int) -> SegmentHeader:
-        """The header of a new segment."""
+        """Return the header of a new segment."""
         return cls(number, first_batch, os.urandom(SALT_BYTES))
 
     def to_bytes(self) -> bytes:
@@ -56,7 +56,7 @@ class SegmentHeader:
 
 @dataclass(frozen=True, slots=True)
 class Segment:
-    """What a segment holds: `end` is where its last complete batch ends, `next_batch` the number of the one after."""
+    """The content of a segment. Its last complete batch ends at `end`, and `next_batch` is the next number."""
 
     header: SegmentHeader
     records: list[bytes]
@@ -65,7 +65,7 @@ class Segment:
 
 
 def encode_batch(salt: bytes, number: int, records: Sequence[bytes]) -> bytes:
-    """The bytes of one batch. Raises ValueError if they are more than a batch can have."""
+    """Encode one batch. Raises ValueError if it is too large."""
     payload = b"".join([part for record in records for part in (_LENGTH.pack(len(record)), record)])
     if len(payload) > MAX_BATCH_BYTES:
         raise ValueError(f"a batch has at most {MAX_BATCH_BYTES} bytes, not {len(payload)}")
@@ -74,9 +74,9 @@ def encode_batch(salt: bytes, number: int, records: Sequence[bytes]) -> bytes:
 
 
 def read_segment(path: Path, number: int, *, is_last: bool) -> Segment:
-    """The content of the segment at `path`; only the last one may have a torn tail.
+    """Read the segment at `path`. Only the last segment may have a torn tail.
 
-    Raises OSError, and StorageDamaged where the content is not what was written.
+    Raises OSError, or StorageDamaged if the content is not what was written.
     """
     data = path.read_bytes()
     header = _read_segment_header(path, data)
@@ -100,13 +100,13 @@ def read_segment(path: Path, number: int, *, is_last: bool) -> Segment:
 
 
 def encode_checkpoint(number: int, state: bytes) -> tuple[bytes, bytes]:
-    """The bytes of a checkpoint in two parts, so that a large state is not copied."""
+    """Encode a checkpoint in two parts, so that a large state is not copied."""
     fields = _CHECKPOINT.pack(_CHECKPOINT_MAGIC, number, len(state))
     return fields + _CHECKSUM.pack(zlib.crc32(state, zlib.crc32(fields))), state
 
 
 def read_checkpoint(path: Path, number: int) -> bytes:
-    """The state in the checkpoint at `path`. Raises OSError, and StorageDamaged if it is not what was written."""
+    """Return the state in the checkpoint at `path`. Raises OSError or StorageDamaged."""
     data = path.read_bytes()
     begin = _CHECKPOINT.size + _CHECKSUM.size
     if len(data) < begin:
@@ -122,7 +122,7 @@ def read_checkpoint(path: Path, number: int) -> bytes:
 
 
 def _read_segment_header(path: Path, data: bytes) -> SegmentHeader:
-    # A segment gets its name when its header is on the disk: a bad one cannot come from a crash.
+    # A segment gets its name only once its header is durable, so a crash cannot explain a bad header.
     if len(data) < SEGMENT_HEADER_BYTES:
         raise StorageDamaged(path, len(data), "the file ends within its header")
     magic, number, first_batch, salt = _SEGMENT.unpack_from(data)
@@ -133,7 +133,7 @@ def _read_segment_header(path: Path, data: bytes) -> SegmentHeader:
 
 
 def _read_batch(data: bytes, at: int, salt: bytes) -> tuple[int, bytes] | None:
-    """Number and payload of the batch that begins at `at`; None if there is no complete one."""
+    """Return the number and payload of the batch at offset `at`, or None if it is incomplete."""
     payload_at = at + _BATCH_HEADER_BYTES
     if payload_at > len(data):
         return None

@@ -1,7 +1,7 @@
-"""What a replica needs of its storage, as an interface that any backend can implement.
+"""The interface between a replica and its storage backend.
 
 A storage holds a log of records and the latest checkpoint, both opaque. The records of one `append` become durable
-together or not at all. A checkpoint stands for all records before its mark. `storage_suite` has the tests that every
+together or not at all. A checkpoint replaces all records before its mark. `storage_suite` has the tests that every
 backend must pass.
 """
 
@@ -9,12 +9,13 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 from dataclasses import dataclass
-from typing import Protocol
+from pathlib import Path
+from typing import Protocol, runtime_checkable
 
 
 @dataclass(frozen=True, slots=True)
 class Recovered:
-    """What was durable: the latest checkpoint, None if there is none, and the records after its mark, oldest first."""
+    """The durable data: the latest checkpoint, if any, and the records after its mark, oldest first."""
 
     checkpoint: bytes | None = None
     records: tuple[bytes, ...] = ()
@@ -24,31 +25,63 @@ class Storage(Protocol):
     """A log of records with checkpoints. Every method raises `StorageFailed` once a write has failed."""
 
     def recover(self) -> Recovered:
-        """What is durable; called once, before anything else.
+        """Return the durable data. Called once, before any other method.
 
-        Raises StorageRefused if the storage cannot be used, StorageDamaged if it holds something else than was written.
+        Raises StorageRefused if the storage cannot be used, and StorageDamaged if its content is not what was written.
         """
         ...
 
     def append(self, records: Sequence[bytes]) -> None:
-        """Add records to the log; they are durable, as one unit, when this returns."""
+        """Add records to the log. They are durable, as one unit, when this returns."""
         ...
 
     def mark(self) -> int:
-        """The present end of the log, for a checkpoint that stands for all records before it."""
+        """Return the current end of the log, for a checkpoint that replaces all records before it."""
         ...
 
     def write_checkpoint(self, mark: int, state: bytes) -> None:
-        """Write a checkpoint, which counts for nothing until it is used. May run in another thread, beside `append`."""
+        """Write a checkpoint, which has no effect until it is used. May run in another thread, during `append`."""
         ...
 
     def use_checkpoint(self, mark: int) -> None:
-        """Let the checkpoint written for `mark` stand for all records before it.
-
-        It does, durably, when this returns; a crash before leaves what was there.
-        """
+        """Replace all records before `mark` by the checkpoint written for it, atomically and durably."""
         ...
 
     def close(self) -> None:
         """Release the storage. May be called again."""
+        ...
+
+
+@runtime_checkable
+class Notebook(Protocol):
+    """The optional part of a storage, which lets a cluster recognise a wiped or restored member.
+
+    A note is a small named value that is stored beside the log. The methods are called after `recover`.
+    """
+
+    @property
+    def writes(self) -> int:
+        """A durable counter that grows with every `append`, and never falls."""
+        ...
+
+    @property
+    def recovered_writes(self) -> int:
+        """The value of `writes` that `recover` found."""
+        ...
+
+    @property
+    def location(self) -> str:
+        """A value that changes when the storage is copied."""
+        ...
+
+    def read_note(self, name: str) -> bytes | None:
+        """Return a note, or None if it was never written."""
+        ...
+
+    def write_note(self, name: str, content: bytes) -> None:
+        """Replace a note, atomically and durably."""
+        ...
+
+    def path_of_note(self, name: str) -> Path:
+        """Return where an operator finds a note."""
         ...

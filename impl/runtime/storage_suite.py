@@ -18,21 +18,21 @@ from .storage import Recovered, Storage
 
 
 class StorageSuite(ABC):
-    """`open` gives a storage that holds what the one before it held; each test begins with an empty one."""
+    """The tests of a storage. Each begins with an empty one, and `open` must keep the content within a test."""
 
     @abstractmethod
     def open(self) -> Storage:
-        """A storage that has not been recovered yet."""
+        """Return a storage that has not been recovered yet."""
 
     def recovered(self) -> Recovered:
-        """What a storage holds when it is opened now."""
+        """Open the storage and return its content."""
         storage = self.open()
         found = storage.recover()
         storage.close()
         return found
 
     def checkpoint(self, storage: Storage, state: bytes) -> None:
-        """Let `state` stand for all that `storage` holds."""
+        """Replace the whole content of `storage` by the checkpoint `state`."""
         mark = storage.mark()
         storage.write_checkpoint(mark, state)
         storage.use_checkpoint(mark)
@@ -98,7 +98,7 @@ class StorageSuite(ABC):
         assert self.recovered().records == (b"one",)
 
     def test_any_run_comes_back(self) -> None:
-        """Runs of appends, checkpoints and restarts, drawn from a fixed seed, beside a list that does the same."""
+        """Compare a seeded random run of appends, checkpoints and restarts with a list."""
         draw = random.Random(1)
         checkpoint: bytes | None = None
         records: list[bytes] = []

@@ -1,4 +1,4 @@
-"""Mutual TLS: each side shows a certificate of the cluster's authority, and a member's names the member."""
+"""Mutual TLS. Both sides show a certificate from the cluster's authority, and a member's certificate has its name."""
 
 from __future__ import annotations
 
@@ -11,10 +11,10 @@ from .errors import ServiceError
 
 @dataclass(frozen=True, slots=True)
 class Tls:
-    """The files, in PEM, that one member or client proves itself with.
+    """The PEM files that authenticate one member or client.
 
-    `certificate` is signed by `authority`, the same for all of the cluster. That of a member has the member's name as a
-    subject alternative name of the kind DNS; that of a client may have any. `key` has no passphrase.
+    `certificate` is signed by `authority`, which the whole cluster shares. A member's certificate has its name as a DNS
+    subject alternative name; a client's may have any other. `key` has no passphrase.
     """
 
     certificate: str | Path
@@ -22,13 +22,13 @@ class Tls:
     authority: str | Path
 
     def accepting(self) -> ssl.SSLContext:
-        """For connections that others make. Raises ServiceError if a file is none of its kind."""
+        """Return the context for incoming connections. Raises ServiceError if a file is invalid."""
         context = self._load(ssl.PROTOCOL_TLS_SERVER)
         context.verify_mode = ssl.CERT_REQUIRED
         return context
 
     def connecting(self) -> ssl.SSLContext:
-        """For own connections; the name of the member is to be given as `server_hostname`."""
+        """Return the context for outgoing connections. Pass the member's name as `server_hostname`."""
         return self._load(ssl.PROTOCOL_TLS_CLIENT)
 
     def _load(self, side: int) -> ssl.SSLContext:
@@ -44,11 +44,11 @@ class Tls:
 
 
 def names_in(certificate: object) -> frozenset[str]:
-    """The DNS names in what `SSLObject.getpeercert` gives."""
+    """Return the DNS names in a result of `SSLObject.getpeercert`."""
     found = certificate.get("subjectAltName", ()) if isinstance(certificate, dict) else ()
     return frozenset(value for kind, value in found if kind == "DNS")
 
 
 def _no_passphrase() -> str:
-    """Instead of a question at the terminal, which would stop a member that nobody watches."""
+    """Refuse an encrypted key, because a prompt on the terminal would block an unattended member."""
     raise ValueError("the key has a passphrase")

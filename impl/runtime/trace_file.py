@@ -1,11 +1,11 @@
-"""The part of a trace that one member writes.
+"""One member's part of a trace.
 
-The first line says of which member and protocol. Then comes an event a line, as in `comitia.impl.trace`, with the time
-at which it was written, before anything that follows from it could leave: so nothing is received before it was sent.
-The clock is the machine's monotonic one, which all members must share.
+The first line names the member and the protocol. Each further line is an event, as in `comitia.impl.trace`, with a
+timestamp. It is written before any message that follows from it is sent, so nothing is received before it was sent. The
+timestamps come from the machine's monotonic clock, which all members must share.
 
-A member writes an event before the record that makes it durable. Each line has the number of that record, so that a
-restart can take back what a crash has prevented.
+An event is written before the record that makes it durable. Each line has the number of that record, so that a restart
+can remove the events that a crash has undone.
 """
 
 from __future__ import annotations
@@ -25,10 +25,10 @@ FORMAT = 1
 
 
 class TraceFile:
-    """The file at `path`, which begins with `head`; a restart goes on in it. `is_new` says whether it was empty.
+    """The trace file at `path`, which begins with `head` and is continued after a restart.
 
-    `records` is how many records the member has ever made durable: events of later ones have not happened. Raises
-    ServiceError if the file cannot be written, or if it is empty and `may_begin` is not true.
+    `is_new` is True if it was empty. `records` is the number of records that have ever been durable; events of later
+    ones are removed. Raises ServiceError if the file cannot be written, or if it is empty without `may_begin`.
     """
 
     def __init__(self, path: Path, head: Mapping[str, object], *, records: int = 0, may_begin: bool = True) -> None:
@@ -46,7 +46,7 @@ class TraceFile:
             write_all(self._descriptor, json.dumps({"kind": KIND, "format": FORMAT, **head}).encode() + b"\n")
 
     def write(self, events: Sequence[Event], record: int = 0) -> None:
-        """Add events that have just happened, if the record of that number becomes durable."""
+        """Append events, which count once the record with the number `record` is durable."""
         if events:
             stamp = f'{{"at":{time.monotonic_ns()},"record":{record},'
             write_all(self._descriptor, "".join(f"{stamp}{event.to_json(0)[1:]}\n" for event in events).encode())
@@ -56,8 +56,8 @@ class TraceFile:
 
 
 def _length_that_happened(content: bytes, records: int) -> int:
-    """Where the part ends that counts when so many records are durable."""
-    # A crash may have torn the last line; nothing has followed from it.
+    """Return the length of the part of a file that counts when `records` records are durable."""
+    # A crash may have torn the last line. Its event has had no effect.
     end = content.rfind(b"\n") + 1
     while end > 0:
         begin = content.rfind(b"\n", 0, end - 1) + 1

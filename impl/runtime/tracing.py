@@ -1,4 +1,4 @@
-"""Makes one trace, for `comitia validate`, of the files that the members of a cluster have written."""
+"""Merges the trace files of a cluster's members into one trace for `comitia validate`."""
 
 from __future__ import annotations
 
@@ -20,7 +20,7 @@ from .trace_file import FORMAT, KIND
 
 
 def merge(paths: Sequence[Path]) -> list[str]:
-    """The lines of the trace. Raises ServiceError."""
+    """Return the lines of the merged trace. Raises ServiceError."""
     parts = [_read(path) for path in paths]
     heads = [head for head, _ in parts]
     protocols = {head["protocol"] for head in heads}
@@ -50,7 +50,7 @@ def _complete_raft(
 
 
 def _complete(heads: Sequence[dict[str, Any]], events: Iterable[dict[str, Any]]) -> tuple[Header, list[dict[str, Any]]]:
-    """The same for any protocol of `comitia.impl.protocols`."""
+    """Return the header and events of a merged trace, for any protocol of `comitia.impl.protocols`."""
     events = list(events)
     nodes = _require_all(heads, heads[0]["nodes"])
     proposed = {event["args"]["v"].encode("latin-1"): event["args"] for event in events if event["action"] == PROPOSED}
@@ -61,7 +61,7 @@ def _complete(heads: Sequence[dict[str, Any]], events: Iterable[dict[str, Any]])
 
 
 def _require_all(heads: Sequence[dict[str, Any]], members: Iterable[str]) -> set[str]:
-    """The members that have traces. Raises ServiceError if one of `members` has none."""
+    """Return the members that have traces. Raises ServiceError if one of `members` has none."""
     nodes = {head["node"] for head in heads}
     missing = set(members) - nodes
     if missing:
@@ -70,7 +70,7 @@ def _require_all(heads: Sequence[dict[str, Any]], members: Iterable[str]) -> set
 
 
 def _read(path: Path) -> tuple[dict[str, Any], list[dict[str, Any]]]:
-    """Head and events of one member's file."""
+    """Return the head and events of one member's file."""
     try:
         lines = [json.loads(line) for line in path.read_bytes().splitlines()]
     except OSError as error:

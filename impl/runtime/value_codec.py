@@ -1,7 +1,7 @@
-"""Messages and durable records of protocols with signatures as bytes.
+"""Encodes the messages and durable records of Byzantine protocols.
 
-Each dataclass is a MessagePack map of one entry: the number of its class, and its fields in their order. Tuples are
-arrays. The core judges what is decoded.
+A dataclass is a MessagePack map with one entry, from the number of its class to its fields. Tuples are arrays. The core
+validates the decoded values.
 """
 
 from __future__ import annotations
@@ -16,7 +16,7 @@ from ..pbft.messages import Reply, Request
 from ..signing import Authenticator, Signature, Signed, Votes
 
 CLIENT_CLASSES: tuple[type, ...] = (Signature, Authenticator, Signed, Votes, Request, Reply)
-"""What clients and replicas say to each other, under the same numbers in every protocol."""
+"""The classes that clients and replicas exchange. They have the same numbers in every protocol."""
 
 
 def _refuse_extension(code: int, _data: memoryview) -> object:
@@ -28,9 +28,9 @@ _decode = msgspec.msgpack.Decoder(ext_hook=_refuse_extension).decode
 
 
 class ValueCodec:
-    """Encodes the messages of clients, and those that consist of `classes` too.
+    """Encodes the messages of clients, and values that consist of `classes`.
 
-    The order of the classes is part of the format: new ones go to the end.
+    The order of the classes is part of the format, so new ones go at the end.
     """
 
     def __init__(self, classes: Sequence[type] = ()) -> None:
@@ -41,11 +41,11 @@ class ValueCodec:
         }
 
     def encode(self, value: object) -> bytes:
-        """The bytes of a message, of a part of one, or of a tuple of them."""
+        """Encode a message, a part of one, or a tuple of these."""
         return _encode(self._plain(value))
 
     def decode(self, data: bytes) -> object:
-        """What `encode` made the bytes from. Raises ValueError if they are from nothing."""
+        """Decode what `encode` returned. Raises ValueError for other bytes."""
         try:
             return self._value(_decode(data))
         except (TypeError, IndexError, RecursionError) as error:

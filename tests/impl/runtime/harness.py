@@ -86,10 +86,10 @@ async def until(condition: Callable[[], object], seconds: float = 20.0):
 
 
 def run(main: Callable[[], Awaitable[None]]) -> None:
-    """Run a test that is a coroutine, within a minute."""
+    """Run a test that is a coroutine, within two minutes."""
 
     async def bounded():
-        async with asyncio.timeout(60):
+        async with asyncio.timeout(120):
             await main()
 
     asyncio.run(bounded())

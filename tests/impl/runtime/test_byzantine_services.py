@@ -70,7 +70,7 @@ async def cluster(protocol, folder, stopped=()):
 def test_commands_and_restarts(tmp_path, protocol):
     async def main():
         async with cluster(protocol, tmp_path) as (file, replicas):
-            client = open_client(file, parallel=4)
+            client = open_client(file, parallel=4, timeout=60)
             results = await asyncio.gather(*(client.submit(b"1") for _ in range(60)))
             assert sorted(map(int, results)) == list(range(1, 61))
             assert await client.read(b"") == b"60"

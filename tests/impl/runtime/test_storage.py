@@ -139,6 +139,17 @@ def test_damage_in_an_older_segment_or_a_missing_one_is_refused(tmp_path):
         DiskStorage(folder).recover()
     second.write_bytes(content)
     assert len(recovered(folder)) == 20
+    last = max(folder.glob("log-*"))
+    last.unlink()
+    with pytest.raises(StorageDamaged, match=f"{last.name}: damaged at byte 0: the file is missing"):
+        DiskStorage(folder).recover()
+
+
+def test_the_names_of_new_folders_are_synced(tmp_path, monkeypatch):
+    synced = set()
+    monkeypatch.setattr(files, "sync_folder", synced.add)
+    recovered(tmp_path / "data" / "n1")
+    assert synced == {tmp_path, tmp_path / "data", tmp_path / "data" / "n1"}
 
 
 def test_a_damaged_checkpoint_is_refused(tmp_path):

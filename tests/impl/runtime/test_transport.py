@@ -12,7 +12,7 @@ import trustme
 from comitia.impl.raft import VoteRequest
 from comitia.impl.runtime import Client, NotLeader, Tls
 from comitia.impl.runtime import handshake as handshake_module
-from comitia.impl.runtime.handshake import MAGIC, VERSION, Hello, Welcome, parse_address
+from comitia.impl.runtime.handshake import MAGIC, OLD_VERSION, Hello, Welcome, parse_address
 from comitia.impl.runtime.raft_member import encode_message
 
 from .harness import Service, run, service
@@ -26,7 +26,14 @@ async def frame(reader) -> bytes:
 async def greet(address, **changes) -> tuple[str, asyncio.StreamReader, asyncio.StreamWriter]:
     """What the member at `address` answers to a greeting that is right but for `changes`."""
     reader, writer = await asyncio.open_connection(*parse_address(address))
-    hello = {"magic": MAGIC, "version": VERSION, "cluster": "default", "sender": "n2", "dest": "n1", "role": "member"}
+    hello = {
+        "magic": MAGIC,
+        "version": OLD_VERSION,
+        "cluster": "default",
+        "sender": "n2",
+        "dest": "n1",
+        "role": "member",
+    }
     data = msgspec.msgpack.encode(Hello(**{**hello, "address": "", **changes}))
     writer.write(struct.pack(">I", len(data)) + data)
     return msgspec.msgpack.decode(await frame(reader), type=Welcome).refusal, reader, writer
@@ -36,7 +43,7 @@ async def greet(address, **changes) -> tuple[str, asyncio.StreamReader, asyncio.
     ("changes", "refusal"),
     [
         ({"cluster": "other"}, "it is of the cluster 'other', not of 'default'"),
-        ({"version": 99}, "it speaks comitia 99, not comitia 2"),
+        ({"version": 99}, "it speaks comitia 99, not comitia 2 or 3"),
         ({"dest": "n3"}, "it wants 'n3', and this is 'n1'"),
     ],
 )

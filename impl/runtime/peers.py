@@ -1,0 +1,206 @@
+"""The checks that members make on each other, outside the consensus protocol.
+
+Members exchange a report at the start of every connection, and several times a second while they make progress. It has
+the sender's origin and lineage, its sightings of the others, and the checksums of its results. No message passes
+between members of different origins, or to or from a member whose folder has lost something. A member stops itself if
+others show that its folder has lost something, or that it has diverged.
+
+With a Byzantine protocol reports are signed, and a member believes only what f + 1 others say.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Collection
+from typing import NamedTuple
+
+import msgspec  # pyright: ignore[reportMissingImports]
+
+from ..quorum import majority, tolerated_byzantine_faults
+from ..signing import Authentication
+from .errors import Diverged, ServiceError, StorageFailed, StorageRefused
+from .lineage import Lineage, Sighting
+from .logs import Log
+from .member import Member
+from .results import Checksums, Mismatch
+from .roster import MANUAL, Origin, Roster, listed
+
+MAX_REPORT_BYTES = 2**22
+
+
+class _Report(msgspec.Struct, frozen=True):
+    origin: Origin
+    lineage: Lineage | None
+    sightings: dict[str, Sighting]
+    members: frozenset[str]
+    results: Checksums
+    is_copy: bool
+
+
+class _Sealed(NamedTuple):
+    report: bytes
+    signature: bytes
+
+
+_encode = msgspec.msgpack.Encoder().encode
+_decode_report = msgspec.msgpack.Decoder(_Report).decode
+_decode_sealed = msgspec.msgpack.Decoder(_Sealed).decode
+
+
+class Peers:
+    """Writes the reports of the member `name`, and judges those of the others.
+
+    `nodes` are the names in its node list. `repair` tells an operator how to replace it. `stop` is called with the
+    error that must stop it.
+    """
+
+    def __init__(
+        self,
+        name: str,
+        nodes: Collection[str],
+        member: Member,
+        roster: Roster,
+        repair: str,
+        stop: Callable[[ServiceError], None],
+    ) -> None:
+        self.mismatch: Mismatch | None = None
+        self._name = name
+        self._nodes = frozenset(nodes)
+        self._member = member
+        self._roster = roster
+        self._repair = repair
+        self._stop = stop
+        self._log = Log(member=name)
+        self._signer: Authentication | None = member.signer
+        self._tolerated = tolerated_byzantine_faults(len(nodes)) if self._signer else 0
+        self._accusers: set[str] = set()
+        self._confirmers: set[str] = set()
+        self._members_of: dict[str, frozenset[str]] = {}
+        self._reported: Lineage | None = None
+        self._has_news = False
+
+    @property
+    def awaited(self) -> list[str]:
+        """The members that a copied folder still waits for; empty once the member may take part.
+
+        A copy may be old. Every quorum that it was in has a member that can tell, so it must hear from enough members
+        to meet every quorum.
+        """
+        if not self._roster.is_copy:
+            return []
+        voters = self._member.voters
+        others = voters - {self._name}
+        needed = min(len(others), len(voters) - majority(len(voters)) + 1 + self._tolerated)
+        return sorted(others - self._confirmers) if len(others & self._confirmers) < needed else []
+
+    def is_member(self, name: str) -> bool:
+        """Return True if the node list, the log or another member names `name` as a member."""
+        return any(name in names for names in (self._nodes, self._member.members, *self._members_of.values()))
+
+    def first_report(self) -> bytes:
+        """Return the report for a new connection."""
+        return self._report(self._member.results.recent)
+
+    def next_report(self) -> bytes | None:
+        """Compare results, and return a report if there is progress to report. Called between rounds."""
+        fresh, lineage = self._member.results.take(), self._roster.lineage
+        if fresh or self._has_news:
+            self._has_news = False
+            self._compare()
+        if not fresh and lineage == self._reported:
+            return None
+        self._reported = lineage
+        return self._report(fresh)
+
+    def report_received(self, sender: str, data: bytes) -> None:
+        """Handle a report. Raises ValueError if the connection must end."""
+        report = self._open(sender, data)
+        difference = self._roster.origin.difference(report.origin)
+        if difference is not None:
+            raise ValueError(f"{sender} is of another cluster: {difference}; {MANUAL}")
+        # The sender's folder comes first: a stranger from a cluster with the same names must not stop this member.
+        seen = self._roster.sightings.get(sender)
+        if seen is not None and report.lineage is not None and (loss := report.lineage.loss(seen)) is not None:
+            raise ValueError(f"the folder of {sender} {loss}, so it must not vote; {MANUAL}")
+        try:
+            self._check_own_folder(sender, report.sightings.get(self._name))
+            # An unconfirmed copy is not remembered, because it may yet be refused and the original put back.
+            if report.lineage is not None and not report.is_copy:
+                self._remember(sender, report.lineage)
+        except StorageFailed as error:
+            self._stop(error)
+            raise ValueError(str(error)) from error
+        self._confirmers.add(sender)
+        if self._signer is None:
+            self._members_of[sender] = report.members
+        if sender in self._member.voters:
+            self._member.results.hear(sender, report.results)
+            self._has_news = True
+
+    def _report(self, results: Checksums) -> bytes:
+        roster = self._roster
+        report = _encode(
+            _Report(roster.origin, roster.lineage, roster.sightings, self._member.members, results, roster.is_copy)
+        )
+        signature = self._signer.keyring.sign(self._signed_part(report)) if self._signer else b""
+        return _encode(_Sealed(report, signature))
+
+    def _open(self, sender: str, data: bytes) -> _Report:
+        if len(data) > MAX_REPORT_BYTES:
+            raise ValueError(f"a report has at most {MAX_REPORT_BYTES} bytes")
+        report, signature = _decode_sealed(data)
+        if self._signer is not None and not (
+            sender in self._nodes and self._signer.keyring.verifies(sender, self._signed_part(report), signature)
+        ):
+            raise ValueError(f"the report is not signed with the key of the member {sender}")
+        return _decode_report(report)
+
+    def _signed_part(self, report: bytes) -> bytes:
+        """Return a report with a prefix that no signed message of a protocol begins with."""
+        assert self._signer is not None
+        return b"report:" + _encode(self._signer.cluster) + report
+
+    def _check_own_folder(self, sender: str, seen: Sighting | None) -> None:
+        lineage = self._roster.lineage
+        if seen is None or lineage is None:
+            return
+        loss = lineage.loss(seen)
+        if loss is None:
+            if self._signer is None:
+                self._roster.adopt_generation(seen)
+            return
+        self._accusers.add(sender)
+        reason = (
+            f"the folder of {self._name} {loss}: {listed(self._accusers)} saw it further on, and acknowledged writes"
+            f" could be lost if it voted. Put back its current folder, or {self._repair}"
+        )
+        # A joining member waits, because the accuser may only have missed the removal of its predecessor.
+        is_joining = not self._roster.origin.founders and lineage.mark != seen.mark
+        if len(self._accusers) > self._tolerated and not is_joining:
+            self._stop_for_good(StorageRefused(reason))
+        raise ValueError(reason)
+
+    def _remember(self, sender: str, lineage: Lineage) -> None:
+        seen = self._roster.sightings.get(sender)
+        if seen is None or seen.run.id != lineage.runs[-1].id:
+            self._member.results.forget(sender)
+        members = self._member.members
+        self._roster.sight(sender, lineage, is_member=sender in members or not members)
+
+    def _compare(self) -> None:
+        mismatch = self._member.results.compare()
+        if mismatch is not None and self.mismatch is None:
+            self._log.error("members disagree on a result", extra={"place": mismatch.place, "peers": mismatch.peers})
+        self.mismatch = mismatch
+        witnesses = self._tolerated + 1 if self._signer else majority(len(self._member.voters))
+        if mismatch is None or len(mismatch.peers) < witnesses:
+            return
+        reason = f"{self._name} has diverged: {mismatch.place} differs from that of {listed(mismatch.peers)}. "
+        if self._member.results.is_in_checkpoint(mismatch.key):
+            reason += f"Its checkpoint may contain the wrong state, so correct the state machine and {self._repair}"
+        else:
+            reason += f"Correct the state machine, delete the file `stopped` in its folder and start it; {MANUAL}"
+        self._stop_for_good(Diverged(reason))
+
+    def _stop_for_good(self, error: ServiceError) -> None:
+        self._stop(error)
+        self._roster.forbid_start(str(error))

@@ -1,0 +1,77 @@
+"""Clusters of any protocol with real folders and a cluster file, in one process, for tests of operators' actions."""
+
+from __future__ import annotations
+
+import asyncio
+import dataclasses
+import shutil
+from contextlib import asynccontextmanager
+from unittest import mock
+
+import pytest
+from comitia.impl.protocols import BYZANTINE
+from comitia.impl.runtime import cluster as cluster_module
+from comitia.impl.runtime import create_cluster, open_client, open_replica
+from comitia.impl.runtime.cluster import read_cluster, write_cluster
+from comitia.impl.runtime.processes import free_addresses
+
+from .harness import Counter, until
+
+PATIENCE_SECONDS = 50
+
+
+class Deployment:
+    """A cluster in `folder`, with the smallest size that tolerates one fault unless `size` is given."""
+
+    def __init__(self, folder, protocol, size=None, machine=Counter, **options):
+        self.folder, self.file, self.machine = folder, folder / "cluster.json", machine
+        self.options = {"tick_seconds": 0.05 if protocol in BYZANTINE else 0.02, **options}
+        self.names = [f"n{number + 1}" for number in range(size or 3 + (protocol in BYZANTINE))]
+        self.nodes = dict(zip(self.names, free_addresses(len(self.names)), strict=True))
+        self.replicas = {}
+        with mock.patch.object(cluster_module, "SIGNING_CLIENTS", 6):
+            create_cluster(self.file, protocol, self.nodes)
+        self.client = open_client(self.file, timeout=PATIENCE_SECONDS)
+
+    def edit(self, **changes):
+        write_cluster(self.file, dataclasses.replace(read_cluster(self.file), **changes))
+
+    async def start(self, *names, machine=None, **options):
+        for name in names or self.names:
+            replica = open_replica(self.file, name, (machine or self.machine)(), **{**self.options, **options})
+            await replica.start()
+            self.replicas[name] = replica
+
+    async def stop(self, *names):
+        for name in names or list(self.replicas):
+            await self.replicas.pop(name).close()
+
+    def wipe(self, name):
+        shutil.rmtree(self.folder / name)
+
+    async def level(self, total):
+        """Wait until all running replicas have `total`, and have exchanged reports."""
+
+        def is_level():
+            running = self.replicas.values()
+            met = all(self.replicas.keys() - {one.name} <= one._roster.sightings.keys() for one in running)
+            return met and {one.machine.total for one in running} == {total}
+
+        await until(is_level, PATIENCE_SECONDS)
+
+    async def stops(self, name, error, match):
+        """Wait until the replica `name` stops with `error`."""
+        with pytest.raises(error, match=match):
+            await asyncio.wait_for(self.replicas[name].run(), PATIENCE_SECONDS)
+        await self.stop(name)
+
+
+@asynccontextmanager
+async def deployed(folder, protocol, *, started=(), **options):
+    cluster = Deployment(folder, protocol, **options)
+    try:
+        await cluster.start(*started)
+        yield cluster
+    finally:
+        await cluster.client.close()
+        await cluster.stop()
