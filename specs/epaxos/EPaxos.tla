@@ -1,14 +1,14 @@
 ------------------------------- MODULE EPaxos -------------------------------
 (*****************************************************************************)
-(* This is EPaxos*, by which replicas order commands without a leader. A     *)
-(* replica that is given a command proposes it by itself, with the commands  *)
-(* that it has to follow: its dependencies. The others add what they know of *)
-(* besides. If enough of them add nothing, the command is committed at once, *)
-(* on the fast path; otherwise their answers are put together, and a second  *)
-(* round commits that. Commands are executed in the order of dependencies.   *)
+(* EPaxos*: replicas order commands without a leader. A replica proposes its *)
+(* own commands, each with its dependencies: the commands that it must       *)
+(* follow. The other replicas add the interfering commands that they know.   *)
+(* If enough of them add nothing, the command is committed on the fast path. *)
+(* Otherwise a second round commits the union of their answers. Commands are *)
+(* executed in dependency order.                                             *)
 (*                                                                           *)
-(* Whatever is not committed in time may be recovered by anybody, in a       *)
-(* ballot. If nobody can have committed it, a no-op takes its place.         *)
+(* Any replica may start a ballot to recover a command that is not committed *)
+(* in time. If the command cannot have been committed, a no-op replaces it.  *)
 (*                                                                           *)
 (* Sources:                                                                  *)
 (*                                                                           *)
@@ -21,53 +21,52 @@
 (*   [S]  P. Sutra.  On the Correctness of Egalitarian Paxos.  Information   *)
 (*        Processing Letters 156, 2020.                                      *)
 (*                                                                           *)
-(* As in Paxos.tla there is no network: what was said is never unsaid, and   *)
-(* may have reached anybody or nobody. What can no longer make a difference  *)
-(* is forgotten. A replica that has learnt what is committed takes no part   *)
-(* in a recovery: it says what it knows.                                     *)
+(* The network is implicit, as in Paxos.tla, and messages that can no longer *)
+(* matter are discarded. A replica that has learnt a command's outcome takes *)
+(* no part in its recovery, and reports the outcome instead.                 *)
 (*                                                                           *)
-(* All commands interfere, so that any two have to be ordered. [R] writes    *)
-(* dependencies as sets; here, as in [M], they are the number of the last    *)
-(* command of each replica, and contain all those before. This adds          *)
-(* dependencies, which does no harm.                                         *)
+(* Only commands that interfere need an order; the others commute. [R]       *)
+(* writes dependencies as sets. Here, as in [M], they are a vector with the  *)
+(* last command of each replica, which stands for all its earlier ones too.  *)
+(* That only adds dependencies, which is safe.                               *)
 (*                                                                           *)
-(* Not modelled: how a replica finds a ballot that nobody else uses, and     *)
-(* time. This is a specification of safety; no fairness is assumed.          *)
+(* Not modelled: how a replica picks a unique ballot, and time.              *)
+(* EPaxosReads.tla adds reads. Spec assumes no fairness.                     *)
 (*****************************************************************************)
 EXTENDS Naturals, FiniteSets
 -----------------------------------------------------------------------------
 CONSTANTS
   Replica,       \* The set of replicas.
-  Command,       \* The set of commands that clients may ask for.
+  Command,       \* The set of commands that clients may submit.
   Keys,          \* Keys[c] is the set of keys of command c, if it has any.
-  NoOp,          \* Takes the place of a command that was given up.
-  None,          \* The command of which a replica has not heard yet.
-  Executes,      \* Whether replicas execute what is committed.
-  DroppedGuards  \* The guards to be left out: the empty set, for EPaxos*.
+  NoOp,          \* The value that replaces an abandoned command.
+  None,          \* The command of an entry that has none yet.
+  Executes,      \* TRUE if replicas execute committed commands.
+  DroppedGuards  \* The guards to leave out; normally empty.
 
 (*****************************************************************************)
-(* Each rule that prevents an error bears a name, and a model may drop it by *)
-(* naming it in DroppedGuards.                                               *)
+(* Each safety rule has a name. A model can drop a rule by listing it in     *)
+(* DroppedGuards, to show that a property below then fails.                  *)
 (*****************************************************************************)
 Guards ==
   { \* Commitment
     "DependOnSharedKey",  \* Commands with a common key need an order.
-    "FastIfAgreed",       \* The fast path is for answers that add nothing.
-    "UniteAnswers",       \* The slow path takes all that was added.
-    "RefuseOldAccept",    \* No vote in a ballot below what was joined.
-    "PersistFastCommit",  \* Who commits on the fast path remembers it.
+    "FastIfAgreed",       \* The fast path needs answers that add nothing.
+    "UniteAnswers",       \* The slow path proposes the union of the answers.
+    "RefuseOldAccept",    \* No vote below the joined ballot.
+    "PersistFastCommit",  \* A fast commit survives the owner's crash.
     \* Recovery
-    "KeepVotedBallot",    \* To join a ballot is not to vote in it.
-    "OwnerMeansNoOp",     \* Who answers a recovery has committed nothing.
-    "Validate",           \* What may be committed must fit the others.
+    "KeepVotedBallot",    \* Joining a ballot is not voting in it.
+    "OwnerMeansNoOp",     \* An owner that joins has not committed.
+    "Validate",           \* A recovery checks for conflicting commands.
     \* Execution
-    "AwaitDependencies" } \* What a command depends on is executed first.
+    "AwaitDependencies" } \* Dependencies are executed first.
 
 Max(a, b) == IF a >= b THEN a ELSE b
 
 (*****************************************************************************)
-(* F replicas may crash; up to E, the fast path is still open ([R] section   *)
-(* 2: N >= Max(2E + F - 1, 2F + 1)).                                         *)
+(* The protocol tolerates F crashes, and the fast path E of them ([R]        *)
+(* section 2: N >= Max(2E + F - 1, 2F + 1)).                                 *)
 (*****************************************************************************)
 N == Cardinality(Replica)
 F == (N - 1) \div 2
@@ -94,9 +93,9 @@ Interfere(c, d) ==
 NoKeys == [c \in {} |-> {}]
 
 (*****************************************************************************)
-(* A command is known by its owner, the replica that proposes it, and its    *)
-(* number there. Ballots are numbered from 1; the owner itself acts in       *)
-(* ballot 0. A model gives these sets bounds.                                *)
+(* A command's id is its owner, the replica that proposes it, and a sequence *)
+(* number. The owner acts in ballot 0, and recoveries in later ballots. A    *)
+(* model bounds these sets.                                                  *)
 (*****************************************************************************)
 Id     == [owner : Replica, number : Nat \ {0}]
 Ballot == Nat \ {0}
@@ -116,30 +115,30 @@ Union(d, e)        == [r \in Replica |-> Max(d[r], e[r])]
 DepsOf(id, deps) == [deps EXCEPT ![id.owner] = id.number - 1]
 -----------------------------------------------------------------------------
 (*****************************************************************************)
-(* The variables. The first two are in the stable storage of a replica,      *)
-(* executed[r] need not be; the others are what has been sent.               *)
+(* The first two variables are a replica's stable storage, and a crash may   *)
+(* lower `executed'. The others are the messages sent.                       *)
 (*                                                                           *)
-(* log[r] is what r has of each command, a set of records:                   *)
+(* log[r] is a set of entries, at most one for each command:                 *)
 (*                                                                           *)
-(*   id       which command;                                                 *)
-(*   phase    "heard" of at most, "preaccepted", "accepted" or "committed";  *)
+(*   id       the command's id;                                              *)
+(*   phase    "heard", "preaccepted", "accepted" or "committed";             *)
 (*   ballot   r takes part in no ballot below this one;                      *)
 (*   voted    the ballot of its last vote;                                   *)
-(*   command  the command, or what r has accepted in its place;              *)
-(*   deps     the dependencies that go with it;                              *)
-(*   offered  whether r knows what the owner has proposed.                   *)
+(*   command  the command, or the no-op that r has accepted in its place;    *)
+(*   deps     the dependencies of that value;                                *)
+(*   offered  TRUE if r knows the owner's proposal.                          *)
 (*****************************************************************************)
 VARIABLES
   log,
   seen,       \* seen[r][q] is the last command of q that r has heard of.
   executed,   \* r has executed the commands of q up to executed[r][q].
-  offers,     \* The set of all [id, command, deps] proposed by owners,
-  answers,    \*   and of [id, replica, deps]: what others make of these.
-  proposals,  \* The set of all [id, ballot, command, deps] to be accepted,
-  votes,      \*   and of [id, ballot, replica]: votes for these.
+  offers,     \* The set of all owners' proposals [id, command, deps].
+  answers,    \* The set of all answers to them, [id, replica, deps].
+  proposals,  \* The set of all [id, ballot, command, deps] to vote on.
+  votes,      \* The set of all votes [id, ballot, replica].
   fast,       \* The set of [id, command, deps] committed on the fast path.
-  promises,   \* The set of all answers to a recovery: what a replica had of
-              \*   the command when it joined the ballot.
+  promises,   \* The set of all answers to a recovery: a replica's entry when
+              \*   it joined the ballot.
   checks      \* The set of all validations; see below.
 
 replicaVars  == <<log, seen, executed>>
@@ -161,7 +160,7 @@ Init ==
   /\ checks = {}
 
 (*****************************************************************************)
-(* What r has of the command id, and the step that changes it to `entry'.    *)
+(* Reading and writing the entry of replica r for the command `id'.          *)
 (*****************************************************************************)
 Blank(id) == [id |-> id, phase |-> "heard", ballot |-> 0, voted |-> 0,
               command |-> None, deps |-> NoDeps, offered |-> FALSE]
@@ -210,7 +209,7 @@ DepsFor(r, id, c, given) ==
 -----------------------------------------------------------------------------
 (*****************************************************************************)
 (* The first round ([R] figure 3). The owner proposes command c under its    *)
-(* next number, depending on all that it has heard of.                       *)
+(* next number, with the dependencies that it knows.                         *)
 (*****************************************************************************)
 SubmitWith(id, c, deps) ==
   LET r == id.owner
@@ -226,14 +225,14 @@ Submit(id, c) ==
   \E deps \in DepsFor(id.owner, id, c, NoDeps) : SubmitWith(id, c, deps)
 
 (*****************************************************************************)
-(* Whether the owner still waits for answers.                                *)
+(* The owner still waits for answers.                                        *)
 (*****************************************************************************)
 IsOpen(id) ==
   LET entry == Entry(id.owner, id)
   IN  entry.phase = "preaccepted" /\ entry.ballot = 0
 
 (*****************************************************************************)
-(* Another replica adds what it has heard of.                                *)
+(* Another replica adds the dependencies that it knows.                      *)
 (*****************************************************************************)
 PreAcceptWith(r, id, deps) ==
   LET offer == Offer(id)
@@ -259,7 +258,7 @@ AnswersTo(id) == {a \in answers : a.id = id}
 Agree(A, offer) == \A a \in A : a.deps = offer.deps
 
 (*****************************************************************************)
-(* The fast path: with its owner, N - E replicas have added nothing.         *)
+(* The fast path: N - E replicas, including the owner, have added nothing.   *)
 (*****************************************************************************)
 CommitFast(id) ==
   LET offer == Offer(id)
@@ -288,8 +287,9 @@ Vote(r, p) ==
   /\ votes' = votes \cup {[id |-> p.id, ballot |-> p.ballot, replica |-> r]}
 
 (*****************************************************************************)
-(* The slow path: N - F replicas have answered, and do not agree. The owner  *)
-(* proposes all that they have added, and votes for it.                      *)
+(* The slow path: N - F replicas have answered, and the fast path does not   *)
+(* apply. The owner proposes the union of their dependencies, and votes for  *)
+(* it.                                                                       *)
 (*****************************************************************************)
 ProposeSlow(id) ==
   /\ IsOffered(id)
@@ -310,8 +310,8 @@ ProposeSlow(id) ==
   /\ UNCHANGED <<executed, offers, fast, recoveryVars>>
 
 (*****************************************************************************)
-(* The second round, and that of recoveries: a replica votes for a proposal, *)
-(* unless it takes part in a later ballot.                                   *)
+(* The second round, also of recoveries: a replica votes for a proposal,     *)
+(* unless it has joined a later ballot.                                      *)
 (*****************************************************************************)
 Accept(r, p) ==
   LET entry == Entry(r, p.id)
@@ -324,8 +324,8 @@ Accept(r, p) ==
       /\ UNCHANGED <<executed, offers, proposals, fast, recoveryVars>>
 
 (*****************************************************************************)
-(* What is committed under an identifier: on the fast path, or by the votes  *)
-(* of N - F replicas in one ballot.                                          *)
+(* The values committed for an id: on the fast path, or by the votes of N -  *)
+(* F replicas in one ballot.                                                 *)
 (*****************************************************************************)
 VotesFor(p) == {v \in votes : v.id = p.id /\ v.ballot = p.ballot}
 
@@ -336,7 +336,7 @@ CommittedAs(id) ==
                               /\ Cardinality(VotesFor(p)) >= N - F}}
 
 (*****************************************************************************)
-(* A replica learns what is committed.                                       *)
+(* A replica learns the committed value.                                     *)
 (*****************************************************************************)
 Learn(r, id) ==
   /\ ~ IsCommittedAt(r, id)
@@ -348,8 +348,9 @@ Learn(r, id) ==
   /\ UNCHANGED <<executed, offers, proposals, votes, fast, recoveryVars>>
 -----------------------------------------------------------------------------
 (*****************************************************************************)
-(* Recovery ([R] figure 5). A replica joins ballot b for a command, and says *)
-(* what it has of it. Once the ballot has its proposal nobody needs to know. *)
+(* Recovery ([R] figure 5). A replica joins ballot b for a command and       *)
+(* reports its entry. A report that comes after the ballot's proposal is     *)
+(* useless, and is not recorded.                                             *)
 (*****************************************************************************)
 Join(r, id, b) ==
   LET entry == Entry(r, id)
@@ -375,7 +376,7 @@ Join(r, id, b) ==
 PromisesFor(id, b) == {p \in promises : p.id = id /\ p.ballot = b}
 
 (*****************************************************************************)
-(* A ballot gets its proposal.                                               *)
+(* Ballot b makes its proposal.                                              *)
 (*****************************************************************************)
 Propose(id, b, command, deps) ==
   /\ proposals' = proposals \cup {[id |-> id, ballot |-> b,
@@ -386,19 +387,18 @@ ProposeNoOp(id, b)  == Propose(id, b, NoOp, DepsOf(id, NoDeps))
 ProposeOffer(id, b) == Propose(id, b, Offer(id).command, Offer(id).deps)
 
 (*****************************************************************************)
-(* With the promises P of N - F replicas, the ballot proposes what was       *)
-(* accepted last. If nothing was, only the fast path can have committed the  *)
-(* command. Its owner has not, if it is among them; and otherwise E of those *)
-(* who have answered it with what it proposed may be missing here. If there  *)
-(* are enough of them, it depends on other commands what may be proposed:    *)
-(* the same replicas are asked. Such a validation is a record:               *)
+(* With the promises P of N - F replicas, a ballot proposes the last         *)
+(* accepted value. If there is none, only the fast path can have committed   *)
+(* the command. It has not if the owner is in P. Otherwise up to E of the    *)
+(* replicas that agreed with the owner may be missing from P. If enough in P *)
+(* agree, the outcome depends on other commands, so the same replicas are    *)
+(* asked for conflicts. Such a validation is a record:                       *)
 (*                                                                           *)
-(*   id, ballot  what is recovered, and where;                               *)
-(*   quorum      who has to answer;                                          *)
-(*   missing     who has not answered yet;                                   *)
-(*   agreeing    how many have answered the owner with what it proposed;     *)
-(*   conflicts   the set of all [id, committed] found so far: commands that  *)
-(*               may neither depend on this one nor be in its dependencies.  *)
+(*   id, ballot  the command and the recovery ballot;                        *)
+(*   quorum      the replicas that must answer;                              *)
+(*   missing     those that have not answered yet;                           *)
+(*   agreeing    how many in P pre-accepted the owner's dependencies;        *)
+(*   conflicts   the set of [id, committed] found so far; see ConflictsAt.   *)
 (*****************************************************************************)
 Agreeing(P, offer) ==
   {p \in P : p.phase = "preaccepted" /\ p.deps = offer.deps}
@@ -432,9 +432,9 @@ Recover(id, b) ==
   /\ UNCHANGED <<replicaVars, offers, answers, votes, fast>>
 
 (*****************************************************************************)
-(* The commands that r has heard of and that may be committed without any    *)
-(* dependency between them and `id'. What is committed is known; of others   *)
-(* only what their owners have proposed.                                     *)
+(* The interfering commands that r knows, and that may be committed with no  *)
+(* dependency to or from `id'. For an uncommitted command, the owner's       *)
+(* proposal counts.                                                          *)
 (*****************************************************************************)
 ConflictsAt(r, id) ==
   LET IsFree(e) ==
@@ -448,8 +448,8 @@ ConflictsAt(r, id) ==
   IN  {[id |-> e.id, committed |-> e.phase = "committed"] : e \in found}
 
 (*****************************************************************************)
-(* A replica answers the validation c. From now on it has heard of the       *)
-(* command, and lets others depend on it.                                    *)
+(* A replica answers the validation c. It has now heard of the command, so   *)
+(* later commands will depend on it.                                         *)
 (*****************************************************************************)
 Check(r, c) ==
   LET entry == Entry(r, c.id)
@@ -463,9 +463,9 @@ Check(r, c) ==
       /\ UNCHANGED <<executed, commitVars, promises>>
 
 (*****************************************************************************)
-(* When all have answered, there may be no conflict, or one that shows that  *)
-(* the command is not committed: with one that is, or with one whose owner   *)
-(* cannot have been among those who agree.                                   *)
+(* Once all have answered, a conflict can prove that the command was not     *)
+(* committed: the conflicting command is committed, or its owner cannot be   *)
+(* among the replicas that agreed.                                           *)
 (*****************************************************************************)
 IsRefuted(c) ==
   \/ \E x \in c.conflicts : x.committed
@@ -473,10 +473,11 @@ IsRefuted(c) ==
      /\ \E x \in c.conflicts : x.id.owner \notin c.quorum
 
 (*****************************************************************************)
-(* Otherwise the recovery says that it waits until it knows what becomes of  *)
-(* the conflicting commands, or hears that one of them waits too, and that   *)
-(* more agree on it than could if this one were committed; or until another  *)
-(* replica joins the ballot, which has accepted something or is the owner.   *)
+(* With other conflicts the recovery waits for one of three things. The      *)
+(* conflicting commands are decided. Or one of them waits too, and more      *)
+(* replicas agree on it than could if this command were committed. Or        *)
+(* another replica joins the ballot, and has accepted a value or is the      *)
+(* owner.                                                                    *)
 (*****************************************************************************)
 Waits(c) == c.missing = {} /\ c.conflicts # {} /\ ~ IsRefuted(c)
 
@@ -506,19 +507,20 @@ Conclude(c) ==
   /\ UNCHANGED <<replicaVars, offers, answers, votes, fast>>
 -----------------------------------------------------------------------------
 (*****************************************************************************)
-(* Execution ([R] figure 1). Commands that lead to each other by their       *)
-(* dependencies are a component. Its commands are executed together, in an   *)
-(* order that all replicas know, such as that of their numbers, and after    *)
-(* all other commands on which they depend.                                  *)
+(* Execution ([R] figure 1). The commands of a strongly connected component  *)
+(* of the dependency graph are executed together, after all their other      *)
+(* dependencies, in a fixed order such as that of their numbers.             *)
 (*                                                                           *)
-(* The commands between two vectors:                                         *)
+(* Between(low, high) is the set of ids that `high' covers and `low' does    *)
+(* not.                                                                      *)
 (*****************************************************************************)
 Between(low, high) ==
   UNION {{[owner |-> q, number |-> k] : k \in (low[q] + 1)..high[q]} :
            q \in Replica}
 
 (*****************************************************************************)
-(* The commands to which `ids' lead, those that r has executed left out.     *)
+(* The ids reachable from `ids' through dependencies that r has not          *)
+(* executed.                                                                 *)
 (*****************************************************************************)
 RECURSIVE Closure(_, _)
 Closure(r, ids) ==
@@ -536,9 +538,10 @@ Execute(r, id) ==
       /\ UNCHANGED <<log, seen, commitVars, recoveryVars>>
 
 (*****************************************************************************)
-(* A replica that has fallen behind takes over the state of another one,     *)
-(* which has executed the commands up to `cut'. These are committed, and     *)
-(* depend on no others.                                                      *)
+(* A replica that is behind installs another's snapshot of the commands up   *)
+(* to `cut'. These are committed, and include all their dependencies. If     *)
+(* commands commute, the snapshot may lack commands that r has executed, and *)
+(* r executes them again.                                                    *)
 (*****************************************************************************)
 IsClosed(low, cut) ==
   \A id \in Between(low, cut) :
@@ -565,8 +568,8 @@ Install(r, cut) ==
       /\ UNCHANGED <<offers, proposals, votes, fast, recoveryVars>>
 
 (*****************************************************************************)
-(* A replica crashes and starts again with its log, and with the state that  *)
-(* it had when it had executed the commands up to `cut'.                     *)
+(* A replica crashes, and restarts with its log and a snapshot of the        *)
+(* commands up to `cut'.                                                     *)
 (*****************************************************************************)
 Restart(r, cut) ==
   /\ \A q \in Replica : cut[q] <= executed[r][q]
@@ -619,13 +622,13 @@ TypeOK ==
 Committed == UNION {CommittedAs(o.id) : o \in offers}
 
 (*****************************************************************************)
-(* Agreement: a command is committed in one way.                             *)
+(* Agreement: at most one value is committed for each id.                    *)
 (*****************************************************************************)
 Agreement == \A o \in offers : Cardinality(CommittedAs(o.id)) <= 1
 
 (*****************************************************************************)
-(* Visibility: of two commands, one depends on the other. So all replicas    *)
-(* execute them in one order.                                                *)
+(* Visibility: of two interfering commands, one depends on the other. So all *)
+(* replicas execute them in the same order.                                  *)
 (*****************************************************************************)
 Visibility ==
   \A c, d \in Committed :
@@ -635,7 +638,7 @@ Visibility ==
         Contains(c.deps, d.id) \/ Contains(d.deps, c.id)
 
 (*****************************************************************************)
-(* What a replica holds to be committed is.                                  *)
+(* A replica learns only committed values.                                   *)
 (*****************************************************************************)
 LearntIsCommitted ==
   \A r \in Replica : \A e \in log[r] :
@@ -643,7 +646,7 @@ LearntIsCommitted ==
        [id |-> e.id, command |-> e.command, deps |-> e.deps] \in CommittedAs(e.id)
 
 (*****************************************************************************)
-(* Of two replicas, one has executed all commands that the other has.        *)
+(* Two replicas never execute interfering commands in different orders.      *)
 (*****************************************************************************)
 Ahead(r, q) == {id \in Between(executed[q], executed[r]) :
                   Entry(r, id).command # NoOp}
@@ -653,8 +656,8 @@ SameOrder ==
      ~ Interfere(Entry(r, i).command, Entry(q, j).command)
 -----------------------------------------------------------------------------
 (*****************************************************************************)
-(* Witnesses: each says of something that ought to happen that it does not,  *)
-(* and has to be violated, lest the properties hold because nothing does.    *)
+(* Witnesses. Each denies something that should be possible, and must be     *)
+(* violated. This shows that the properties above are not vacuous.           *)
 (*****************************************************************************)
 NothingFast == fast = {}
 
@@ -671,8 +674,7 @@ NoCycle ==
                             /\ Contains(c.deps, d.id) /\ Contains(d.deps, c.id)
 
 (*****************************************************************************)
-(* A command that only its owner's first round can have committed is         *)
-(* recovered.                                                                *)
+(* A recovery commits a command, not a no-op.                                *)
 (*****************************************************************************)
 NothingRecovered ==
   \A p \in proposals :

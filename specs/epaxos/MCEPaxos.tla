@@ -1,15 +1,15 @@
 ----------------------------- MODULE MCEPaxos -----------------------------
 (*****************************************************************************)
-(* Finite models of EPaxos*. The catalog has their constants, and what       *)
-(* checking each must find.                                                  *)
+(* Finite models of EPaxos*. models.toml has their constants and expected    *)
+(* results.                                                                  *)
 (*****************************************************************************)
 EXTENDS EPaxos, TLC
 
 CONSTANTS
-  Submitter,  \* The replicas that are given commands,
-  MaxNumber,  \*   how many each,
-  Recovered,  \* the replicas whose commands may be recovered,
-  MaxBallot   \*   and the last ballot of a recovery.
+  Submitter,  \* The replicas that are given commands.
+  MaxNumber,  \* The number of commands for each.
+  Recovered,  \* The replicas whose commands may be recovered.
+  MaxBallot   \* The last ballot of a recovery.
 
 MCId     == [owner : Submitter, number : 1..MaxNumber]
 MCDeps   == [Replica -> 0..MaxNumber]
@@ -24,7 +24,7 @@ OwnKeys      == [c \in Command |-> {c}]
 NoSharedKeys == [c \in Command |-> {}]
 
 (*****************************************************************************)
-(* Where only some commands are recovered, the others stay in ballot 0.      *)
+(* The commands of replicas outside Recovered stay in ballot 0.              *)
 (*****************************************************************************)
 OnlyRecovered ==
   \A r \in Replica : \A e \in log[r] : e.ballot > 0 => e.id.owner \in Recovered
@@ -34,9 +34,9 @@ Symmetry ==
                                  /\ {p[r] : r \in Recovered} = Recovered}
 -----------------------------------------------------------------------------
 (*****************************************************************************)
-(* Liveness. Nobody recovers a command after the last ballot, and whoever is *)
-(* needed for that one goes on. Then every command is committed, or a no-op  *)
-(* in its place.                                                             *)
+(* Liveness. If no recovery follows the last ballot, and the replicas keep   *)
+(* taking that ballot's steps, every command is committed or replaced by a   *)
+(* no-op.                                                                    *)
 (*****************************************************************************)
 FairSpec ==
   /\ Spec

@@ -1,13 +1,13 @@
 ---------------------------- MODULE MCMultiPaxos ----------------------------
 (*****************************************************************************)
-(* Finite models of Multi-Paxos. The catalog has their constants, and what   *)
-(* checking each must find.                                                  *)
+(* Finite models of Multi-Paxos. models.toml has their constants and         *)
+(* expected results.                                                         *)
 (*****************************************************************************)
 EXTENDS MultiPaxos, TLC
 
 CONSTANTS
-  MaxBallot,  \* The last ballot,
-  MaxSlot     \*   and the last slot.
+  MaxBallot,  \* The last ballot.
+  MaxSlot     \* The last slot.
 
 ASSUME BoundsAssumption == {MaxBallot, MaxSlot} \subseteq Nat
 
@@ -16,10 +16,9 @@ MCSlot   == 1..MaxSlot
 Symmetry == Permutations(Acceptor) \cup Permutations(Value)
 -----------------------------------------------------------------------------
 (*****************************************************************************)
-(* Liveness. Nobody starts a ballot after the last one, and whoever is       *)
-(* needed for that one goes on, as does whoever learns. Then something is    *)
-(* chosen for each slot, whatever the earlier ballots do, and everybody      *)
-(* learns it.                                                                *)
+(* Liveness. If no ballot follows the last one, and its leader and the       *)
+(* acceptors keep taking steps, a value is chosen for each slot and every    *)
+(* acceptor learns it, whatever the earlier ballots do.                      *)
 (*****************************************************************************)
 FairSpec ==
   /\ Spec

@@ -1,11 +1,10 @@
 ----------------------------- MODULE MultiPaxos -----------------------------
 (*****************************************************************************)
-(* This is Multi-Paxos, by which a set of acceptors choose a sequence of     *)
-(* values, the log. Each slot of the log is an instance of Paxos; but a      *)
-(* ballot is for all slots at once, so that its leader needs the first phase *)
-(* only once, when it is elected. It proposes again what may have been       *)
-(* chosen, fills the gaps between with no-ops, and goes on with the values   *)
-(* of its clients.                                                           *)
+(* Multi-Paxos: a set of acceptors choose a sequence of values, the log.     *)
+(* Each slot of the log is an instance of Paxos, but a ballot covers all     *)
+(* slots, so its leader runs phase 1 only once. The leader proposes again    *)
+(* whatever may have been chosen, fills the gaps with no-ops, and then       *)
+(* proposes its clients' values.                                             *)
 (*                                                                           *)
 (* Sources:                                                                  *)
 (*                                                                           *)
@@ -15,42 +14,41 @@
 (*   [M]  R. van Renesse, D. Altinbuken.  Paxos Made Moderately Complex.     *)
 (*        ACM Computing Surveys 47(3), 2015.                                 *)
 (*                                                                           *)
-(* As in Paxos.tla there is no network: what was said is never unsaid, and   *)
-(* may have reached anybody or nobody. Acceptors are the replicas of a       *)
-(* service too: they learn what is chosen, in the order of slots, from the   *)
-(* leader or from whoever knows. They may then trim their logs, since a      *)
-(* snapshot of the service holds what it has executed.                       *)
+(* The network is implicit, as in Paxos.tla. Acceptors are also the replicas *)
+(* of a service. They learn the chosen values in slot order, from the leader *)
+(* or from any replica that knows them. They may then trim their logs,       *)
+(* because a snapshot of the service covers the executed slots.              *)
 (*                                                                           *)
-(* Not modelled: time, the service and its clients, changes of the set of    *)
-(* acceptors. This is a specification of safety; no fairness is assumed.     *)
+(* Not modelled: time, the service and its clients, and changes of           *)
+(* membership. MultiPaxosReads.tla adds reads. Spec assumes no fairness.     *)
 (*****************************************************************************)
 EXTENDS Naturals, FiniteSets
 -----------------------------------------------------------------------------
 CONSTANTS
   Acceptor,      \* The set of acceptors.
-  Value,         \* The set of values that clients may ask for.
+  Value,         \* The set of values that clients may propose.
   NoOp,          \* The value with which a new leader fills a gap.
-  Learns,        \* Whether acceptors learn what is chosen,
-  Trims,         \*   trim their logs,
-  Restarts,      \*   and crash.
-  DroppedGuards  \* The guards to be left out: the empty set, for Multi-Paxos.
+  Learns,        \* TRUE if acceptors learn the chosen values.
+  Trims,         \* TRUE if they trim their logs.
+  Restarts,      \* TRUE if they crash and restart.
+  DroppedGuards  \* The guards to leave out; normally empty.
 
 (*****************************************************************************)
-(* Each rule that prevents an error bears a name, and a model may drop it by *)
-(* naming it in DroppedGuards. Those that Paxos.tla has are here again only  *)
-(* where they concern the log.                                               *)
+(* Each safety rule has a name. A model can drop a rule by listing it in     *)
+(* DroppedGuards. The rules of Paxos.tla are repeated only where they        *)
+(* concern the log.                                                          *)
 (*****************************************************************************)
 Guards ==
-  { "RefuseOldAccept",   \* No vote in a ballot below what was promised.
-    "RaiseOnAccept",     \* To accept in a ballot is to promise it too.
-    "AdoptLatestVote",   \* Of several votes in a slot the latest counts.
-    "RecoverAll",        \* A leader recovers also what lies behind a gap,
-    "FillGaps",          \*   and fills the gap.
-    "LearnOwnBallot",    \* What an acceptor has is what a leader knows to be
-                         \*   chosen only if it accepted it from that leader.
-    "PromiseFetched",    \* Whoever is told what is chosen takes part in no
-                         \*   ballot before the one that chose it.
-    "ReportLearnt" }     \* A promise tells up to where all is chosen.
+  { "RefuseOldAccept",   \* No vote below the promised ballot.
+    "RaiseOnAccept",     \* A vote in a ballot also promises it.
+    "AdoptLatestVote",   \* Of several votes in a slot, the latest counts.
+    "RecoverAll",        \* A leader also recovers the slots after a gap.
+    "FillGaps",          \* A leader fills gaps with no-ops.
+    "LearnOwnBallot",    \* A leader's commit notice holds only for votes in
+                         \*   that leader's ballot.
+    "PromiseFetched",    \* An acceptor that fetches a chosen proposal promises
+                         \*   its ballot.
+    "ReportLearnt" }     \* A promise reports the last learnt slot.
 
 ASSUME ConstantAssumption == /\ IsFiniteSet(Acceptor)
                              /\ Acceptor # {}
@@ -63,7 +61,7 @@ Kept(guard) == guard \notin DroppedGuards
 Quorum == {Q \in SUBSET Acceptor : 2 * Cardinality(Q) > Cardinality(Acceptor)}
 
 (*****************************************************************************)
-(* Ballots and slots are numbered from 1. A model gives these sets bounds.   *)
+(* Ballots and slots are numbered from 1. A model bounds these sets.         *)
 (*****************************************************************************)
 Ballot == Nat \ {0}
 Slot   == Nat \ {0}
@@ -72,21 +70,21 @@ Proposal == [ballot : Ballot, slot : Slot, value : Value \cup {NoOp}]
 
 MaxOf(S) == CHOOSE k \in S : \A l \in S : l <= k
   (***************************************************************************)
-  (* The greatest element of a finite set of numbers that is not empty.      *)
+  (* The maximum of a finite, non-empty set of numbers.                      *)
   (***************************************************************************)
 -----------------------------------------------------------------------------
 (*****************************************************************************)
-(* The variables. The first three are in the stable storage of an acceptor;  *)
-(* it may forget some of what it has learnt. The others are what was sent.   *)
+(* The first three variables are an acceptor's stable storage. A crash may   *)
+(* lower the fourth. The others are the messages sent.                       *)
 (*****************************************************************************)
 VARIABLES
   promised,   \* The acceptor a takes part in no ballot below promised[a].
-  accepted,   \* accepted[a] are its last votes, one proposal for a slot.
+  accepted,   \* accepted[a] is the set of its last votes, one for each slot.
   trimmed,    \* trimmed[a] is the last slot that a has trimmed.
-  learnt,     \* learnt[a]: a knows what is chosen up to that slot.
+  learnt,     \* Acceptor a knows the chosen values up to slot learnt[a].
   promises,   \* The set of all [acceptor, ballot, learnt, log]: the acceptor
-              \*   has promised the ballot, knows what is chosen up to slot
-              \*   `learnt', and `log' are its last votes behind.
+              \*   has promised the ballot, has learnt the slots up to
+              \*   `learnt', and has the votes `log' in later slots.
   leaders,    \* The set of all [ballot, start]: the ballot has a leader, which
               \*   knows that all slots up to `start' are chosen.
   proposals,  \* The set of all proposals.
@@ -108,7 +106,7 @@ Init ==
 
 VotesIn(log, s) == {p \in log : p.slot = s}
   (***************************************************************************)
-  (* What a log has in slot s: one proposal at most.                         *)
+  (* The votes of a log in slot s. An acceptor's log has at most one.        *)
   (***************************************************************************)
 
 HasLeader(b) == \E l \in leaders : l.ballot = b
@@ -116,9 +114,9 @@ Start(b) ==
   MaxOf({0} \cup {l.start : l \in {l \in leaders : l.ballot = b}})
 -----------------------------------------------------------------------------
 (*****************************************************************************)
-(* The first phase, for all slots. An acceptor promises ballot b, and tells  *)
-(* up to where it knows what is chosen, and what it has accepted behind.     *)
-(* Once the ballot has its leader, nobody needs to know.                     *)
+(* Phase 1, for all slots. An acceptor promises ballot b, and reports the    *)
+(* last slot that it knows to be chosen and its votes in later slots. A      *)
+(* promise that comes after the election is useless, and is not recorded.    *)
 (*****************************************************************************)
 Promise(a, b) ==
   /\ b > promised[a]
@@ -133,8 +131,8 @@ Promise(a, b) ==
   /\ UNCHANGED <<accepted, trimmed, learnt, leaders, proposals, votes>>
 
 (*****************************************************************************)
-(* What the leader of ballot b proposes for slot s, where `cast' are the     *)
-(* votes there that it has been told of.                                     *)
+(* The value that a new leader proposes for a slot, given the votes reported *)
+(* for it.                                                                   *)
 (*****************************************************************************)
 ValueFor(cast) ==
   IF cast = {}
@@ -145,10 +143,10 @@ ValueFor(cast) ==
                                   ELSE other.ballot >= p.ballot).value
 
 (*****************************************************************************)
-(* Ballot b gets its leader, which has the promises of a quorum. Behind the  *)
-(* last slot that one of them knows to be chosen, the leader proposes        *)
-(* something for each slot up to the last one in which anything was          *)
-(* accepted.                                                                 *)
+(* Ballot b elects its leader with the promises of a quorum. The leader      *)
+(* skips the slots that a member of the quorum knows to be chosen. It        *)
+(* proposes a value for each later slot, up to the last one with a reported  *)
+(* vote.                                                                     *)
 (*****************************************************************************)
 Elect(b) ==
   /\ ~ HasLeader(b)
@@ -185,7 +183,7 @@ Propose(b, s, v) ==
 
 (*****************************************************************************)
 (* An acceptor votes for the proposal p, unless it has promised a later      *)
-(* ballot. It keeps the vote, unless its log begins behind.                  *)
+(* ballot. It stores the vote unless it has trimmed that slot.               *)
 (*****************************************************************************)
 Accept(a, p) ==
   /\ p \notin accepted[a]
@@ -202,7 +200,7 @@ Accept(a, p) ==
   /\ UNCHANGED <<trimmed, learnt, promises, leaders, proposals>>
 -----------------------------------------------------------------------------
 (*****************************************************************************)
-(* What is chosen in slot s: a proposal for which a quorum has voted.        *)
+(* A proposal is chosen when a quorum has voted for it.                      *)
 (*****************************************************************************)
 IsChosen(b, s) ==
   \E Q \in Quorum :
@@ -212,8 +210,8 @@ Chosen(s) ==
   {p.value : p \in {p \in proposals : p.slot = s /\ IsChosen(p.ballot, s)}}
 
 (*****************************************************************************)
-(* Something was chosen in slot s by ballot b or an earlier one. Then b, if  *)
-(* it proposes anything there, proposes the same.                            *)
+(* Ballot b or an earlier one has chosen a value for slot s. If b proposes   *)
+(* anything for s, it is that value.                                         *)
 (*****************************************************************************)
 IsKnown(b, s) == \E l \in leaders : l.ballot <= b /\ IsChosen(l.ballot, s)
 
@@ -227,8 +225,8 @@ MayAcknowledge(a, b, first, last) ==
      [acceptor |-> a, ballot |-> b, slot |-> s] \in votes \/ IsKnown(b, s)
 
 (*****************************************************************************)
-(* A leader says that the next slot of a is chosen, and a has accepted its   *)
-(* proposal p there: that is what is chosen.                                 *)
+(* A leader announces that the next slot of acceptor a is chosen. If a has   *)
+(* accepted that leader's proposal p for the slot, it learns the value of p. *)
 (*****************************************************************************)
 Learn(a, p) ==
   /\ Learns
@@ -241,7 +239,7 @@ Learn(a, p) ==
                  votes>>
 
 (*****************************************************************************)
-(* Somebody tells a what is chosen in its next slot.                         *)
+(* Another replica sends acceptor a the chosen proposal for its next slot.   *)
 (*****************************************************************************)
 Fetch(a, p) ==
   /\ Learns
@@ -255,8 +253,8 @@ Fetch(a, p) ==
   /\ UNCHANGED <<promised, trimmed, promises, leaders, proposals, votes>>
 
 (*****************************************************************************)
-(* An acceptor trims its log up to slot n: it has a snapshot of the service  *)
-(* that holds all of that.                                                   *)
+(* An acceptor trims its log up to slot n, which a snapshot of the service   *)
+(* covers.                                                                   *)
 (*****************************************************************************)
 Begin(a, n) ==
   /\ trimmed' = [trimmed EXCEPT ![a] = n]
@@ -270,9 +268,9 @@ Trim(a, n) ==
   /\ UNCHANGED <<promised, learnt, promises, leaders, proposals, votes>>
 
 (*****************************************************************************)
-(* Somebody sends a snapshot to a, which holds more than a has learnt. All   *)
-(* of that is chosen, in however many ways this can be told: a set that is   *)
-(* empty is so in one way, and gives one successor.                          *)
+(* Acceptor a installs a snapshot of the slots up to n, all of which are     *)
+(* chosen. The guard compares a set, because a quantifier would give one     *)
+(* successor for each combination of quorums.                                *)
 (*****************************************************************************)
 Install(a, n) ==
   /\ Trims
@@ -283,8 +281,8 @@ Install(a, n) ==
   /\ UNCHANGED <<promised, promises, leaders, proposals, votes>>
 
 (*****************************************************************************)
-(* An acceptor starts again after a crash. It knows again what it had        *)
-(* learnt up to slot n.                                                      *)
+(* An acceptor restarts after a crash, and remembers what it had learnt up   *)
+(* to slot n.                                                                *)
 (*****************************************************************************)
 Restart(a, n) ==
   /\ Restarts
@@ -327,16 +325,16 @@ Agreement ==
        ~ (IsChosen(p.ballot, p.slot) /\ IsChosen(q.ballot, q.slot))
 
 (*****************************************************************************)
-(* What an acceptor holds to be chosen is chosen.                            *)
+(* An acceptor learns only chosen values.                                    *)
 (*****************************************************************************)
 LearntIsChosen ==
   \A a \in Acceptor : \A p \in accepted[a] :
      p.slot <= learnt[a] => p.value \in Chosen(p.slot)
 
 (*****************************************************************************)
-(* A leader leaves no gap: below a proposal of its own there is one for      *)
-(* every slot that it does not know to be chosen. Otherwise nothing behind   *)
-(* the gap could ever be executed.                                           *)
+(* A leader leaves no gap: below any of its proposals, it has proposed for   *)
+(* every slot that it does not know to be chosen. Slots after a gap could    *)
+(* never be executed.                                                        *)
 (*****************************************************************************)
 NoGap ==
   \A p \in proposals :
@@ -344,8 +342,8 @@ NoGap ==
         \E q \in proposals : q.ballot = p.ballot /\ q.slot = s
 -----------------------------------------------------------------------------
 (*****************************************************************************)
-(* Witnesses: each says of something that ought to happen that it does not,  *)
-(* and has to be violated, lest the properties hold because nothing does.    *)
+(* Witnesses. Each denies something that should be possible, and must be     *)
+(* violated. This shows that the properties above are not vacuous.           *)
 (*****************************************************************************)
 NothingChosenLater == \A p \in proposals : p.slot > 1 => Chosen(p.slot) = {}
 

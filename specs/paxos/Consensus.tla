@@ -1,7 +1,7 @@
 ----------------------------- MODULE Consensus -----------------------------
 (*****************************************************************************)
-(* What consensus is: of the values that were proposed one is chosen, and it *)
-(* stays chosen. Voting and Paxos implement this.                            *)
+(* The consensus problem: one of the proposed values is chosen, and stays    *)
+(* chosen. Voting and Paxos implement this module.                           *)
 (*****************************************************************************)
 EXTENDS Naturals
 -----------------------------------------------------------------------------

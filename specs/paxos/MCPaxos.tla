@@ -1,7 +1,7 @@
 ------------------------------ MODULE MCPaxos ------------------------------
 (*****************************************************************************)
-(* Finite models of Paxos. The catalog has their constants, and what         *)
-(* checking each must find.                                                  *)
+(* Finite models of Paxos. models.toml has their constants and expected      *)
+(* results.                                                                  *)
 (*****************************************************************************)
 EXTENDS Paxos, TLC
 
@@ -13,8 +13,8 @@ MCBallot == 1..MaxBallot
 Symmetry == Permutations(Acceptor) \cup Permutations(Value)
 -----------------------------------------------------------------------------
 (*****************************************************************************)
-(* Liveness. Nobody starts a ballot after the last one, and whoever is       *)
-(* needed for that one goes on. Then a value is chosen, whatever the earlier *)
+(* Liveness. If no ballot follows the last one, and its proposer and the     *)
+(* acceptors keep taking steps, a value is chosen, whatever the earlier      *)
 (* ballots do.                                                               *)
 (*****************************************************************************)
 FairSpec ==

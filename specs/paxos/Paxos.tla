@@ -1,57 +1,53 @@
 ------------------------------- MODULE Paxos -------------------------------
 (*****************************************************************************)
-(* This is Paxos, by which a set of acceptors choose one value for good,     *)
-(* though any of them may crash and messages may be lost, doubled and late.  *)
-(* Whoever wants a value to be chosen starts a ballot with a number of its   *)
-(* own. In its first phase it asks the acceptors to promise that they take   *)
-(* part in no earlier ballot, and learns what they have accepted there; in   *)
-(* its second it proposes a value, which has to be the latest of those. A    *)
-(* value that a majority accepts in one ballot is chosen, and every later    *)
-(* ballot proposes the same.                                                 *)
+(* Paxos: a set of acceptors choose one value, although acceptors may crash  *)
+(* and messages may be lost, duplicated and delayed. A proposer starts a     *)
+(* ballot with a unique number. In phase 1 it asks the acceptors to promise  *)
+(* to take part in no earlier ballot, and learns their last votes. In phase  *)
+(* 2 it proposes a value, which must be that of the latest reported vote, if *)
+(* there is one. A value that a majority accepts in one ballot is chosen,    *)
+(* and every later ballot proposes it again.                                 *)
 (*                                                                           *)
 (* Sources:                                                                  *)
 (*                                                                           *)
 (*   [S]  L. Lamport.  Paxos Made Simple.  ACM SIGACT News 32(4), 2001.      *)
 (*   [P]  L. Lamport.  The Part-Time Parliament.  ACM TOCS 16(2), 1998.      *)
 (*                                                                           *)
-(* There is no network here. What was said is never unsaid, so the sets of   *)
-(* promises, proposals and votes only tell what has been sent; any of it may *)
-(* have reached anybody, or nobody. A message that is late, doubled or lost  *)
-(* needs no step of its own. Nor does the request of the first phase: an     *)
-(* acceptor may be asked for any ballot at any time.                         *)
+(* The network is implicit. The sets of promises, proposals and votes record *)
+(* what has been sent, and any process may receive a message at any time or  *)
+(* never. So loss, duplication and delay need no actions. Neither does the   *)
+(* request of phase 1: an acceptor may be asked for any ballot at any time.  *)
 (*                                                                           *)
-(* Not modelled: how a proposer chooses the number of its ballot, which only *)
-(* has to be one that nobody else uses; time; and how learners come to know  *)
-(* of the votes. This is a specification of safety; no fairness is assumed.  *)
+(* Not modelled: how a proposer picks a unique ballot, time, and how         *)
+(* learners hear of the votes. Spec assumes no fairness.                     *)
 (*****************************************************************************)
 EXTENDS Naturals, FiniteSets
 -----------------------------------------------------------------------------
 CONSTANTS
   Acceptor,      \* The set of acceptors.
   Value,         \* The set of values that may be proposed.
-  None,          \* The value of a vote that was not cast yet.
-  DroppedGuards  \* The guards to be left out: the empty set, for Paxos.
+  None,          \* The value of a vote that has not been cast.
+  DroppedGuards  \* The guards to leave out; normally empty.
 
 (*****************************************************************************)
-(* Each rule that prevents an error bears a name, and a model may drop it by *)
-(* naming it in DroppedGuards, to see that the error then occurs and that    *)
-(* one of the properties below tells it.                                     *)
+(* Each safety rule has a name. A model can drop a rule by listing it in     *)
+(* DroppedGuards, to show that a property below then fails.                  *)
 (*****************************************************************************)
 Guards ==
   { \* Acceptors
-    "RefuseOldPrepare",  \* A promise is not followed by one for less,
-    "RefuseOldAccept",   \*   nor by a vote in an earlier ballot.
-    "RaiseOnAccept",     \* To accept in a ballot is to promise it too.
-    "PersistPromise",    \* What was promised survives a crash,
-    "PersistVote",       \*   and so does what was accepted.
+    "RefuseOldPrepare",  \* No promise below the promised ballot.
+    "RefuseOldAccept",   \* No vote below the promised ballot.
+    "RaiseOnAccept",     \* A vote in a ballot also promises it.
+    "PersistPromise",    \* A promise survives a crash.
+    "PersistVote",       \* A vote survives a crash.
     \* Proposers
     "CountPromisesOfBallot",  \* Only promises for this ballot count.
-    "AdoptVote",              \* What an acceptor has accepted is proposed
-    "AdoptLatestVote",        \*   again: of several the latest.
+    "AdoptVote",              \* A reported vote is proposed again.
+    "AdoptLatestVote",        \* Of several votes, the latest counts.
     "OneProposal",            \* A ballot has one proposal.
     \* Learners
     "CountVotesOfBallot",     \* Votes of different ballots do not add up.
-    "Majority" }              \* More than half of the acceptors are a quorum.
+    "Majority" }              \* A quorum is more than half.
 
 ASSUME ConstantAssumption == /\ IsFiniteSet(Acceptor)
                              /\ Acceptor # {}
@@ -62,8 +58,8 @@ Dropped(guard) == guard \in DroppedGuards
 Kept(guard)    == ~ Dropped(guard)
 
 (*****************************************************************************)
-(* Any two quorums have an acceptor in common. With half of an even number   *)
-(* of acceptors they would not.                                              *)
+(* Any two quorums intersect. Two halves of an even number of acceptors      *)
+(* would not.                                                                *)
 (*****************************************************************************)
 IsQuorum(Q) == IF Kept("Majority")
                  THEN 2 * Cardinality(Q) > Cardinality(Acceptor)
@@ -71,8 +67,8 @@ IsQuorum(Q) == IF Kept("Majority")
 Quorum      == {Q \in SUBSET Acceptor : IsQuorum(Q)}
 
 (*****************************************************************************)
-(* Ballots are numbered from 1; 0 is the ballot of a vote that was not cast. *)
-(* A model gives this set a bound.                                           *)
+(* Ballots are numbered from 1, and 0 means that there is no vote. A model   *)
+(* bounds this set.                                                          *)
 (*****************************************************************************)
 Ballot == Nat \ {0}
 
@@ -80,8 +76,8 @@ Proposal == [ballot : Ballot, value : Value]
 NoVote   == [ballot |-> 0, value |-> None]
 -----------------------------------------------------------------------------
 (*****************************************************************************)
-(* The variables. The first two are what an acceptor keeps in stable         *)
-(* storage; the others are what has been sent.                               *)
+(* The first two variables are an acceptor's stable storage. The others are  *)
+(* the messages sent.                                                        *)
 (*****************************************************************************)
 VARIABLES
   promised,   \* The acceptor a takes part in no ballot below promised[a].
@@ -89,7 +85,7 @@ VARIABLES
   promises,   \* The set of all [acceptor, ballot, last]: the acceptor has
               \*   promised the ballot, and its last vote was `last'.
   proposals,  \* The set of all proposals.
-  votes       \* The set of all [acceptor, ballot, value]: votes for these.
+  votes       \* The set of all votes [acceptor, ballot, value].
 
 acceptorVars == <<promised, accepted>>
 vars == <<promised, accepted, promises, proposals, votes>>
@@ -102,9 +98,9 @@ Init ==
   /\ votes = {}
 -----------------------------------------------------------------------------
 (*****************************************************************************)
-(* The first phase ([S] section 2.2). An acceptor promises ballot b, and     *)
-(* tells what it accepted last. Once the ballot has its proposal nobody      *)
-(* needs to know, so that late promises are not remembered.                  *)
+(* Phase 1 ([S] section 2.2). An acceptor promises ballot b and reports its  *)
+(* last vote. A promise that comes after the ballot's proposal is useless,   *)
+(* and is not recorded.                                                      *)
 (*****************************************************************************)
 HasProposal(b) == \E p \in proposals : p.ballot = b
 
@@ -118,7 +114,7 @@ Promise(a, b) ==
   /\ UNCHANGED <<accepted, proposals, votes>>
 
 (*****************************************************************************)
-(* The promises that the proposer of ballot b has from the acceptors of Q.   *)
+(* The promises for ballot b from the acceptors in Q.                        *)
 (*****************************************************************************)
 PromisesOf(Q, b) ==
   {p \in promises : /\ p.acceptor \in Q
@@ -126,8 +122,8 @@ PromisesOf(Q, b) ==
                        \/ Dropped("CountPromisesOfBallot") /\ p.ballot < b}
 
 (*****************************************************************************)
-(* With these promises v may be proposed: it is the value of the latest vote *)
-(* that they tell of, or they tell of none.                                  *)
+(* The promises P allow the value v: it is the value of the latest vote that *)
+(* they report, or they report none.                                         *)
 (*****************************************************************************)
 MayPropose(P, v) ==
   LET cast == {p.last : p \in P} \ {NoVote}
@@ -139,8 +135,8 @@ MayPropose(P, v) ==
                  \A other \in cast : other.ballot <= last.ballot
 
 (*****************************************************************************)
-(* The second phase. The proposer of ballot b has the promises of a quorum,  *)
-(* and proposes v. Its promises are of no use any more.                      *)
+(* Phase 2. The proposer of ballot b has the promises of a quorum and        *)
+(* proposes v. The promises are then discarded.                              *)
 (*****************************************************************************)
 Propose(b, v) ==
   /\ Kept("OneProposal") => ~ HasProposal(b)
@@ -167,9 +163,8 @@ Accept(a, p) ==
   /\ UNCHANGED <<promises, proposals>>
 
 (*****************************************************************************)
-(* An acceptor crashes and starts again with what it has in stable storage.  *)
-(* That is all it needs; so this changes nothing, unless a model drops a     *)
-(* guard.                                                                    *)
+(* An acceptor crashes and restarts from stable storage. This changes        *)
+(* nothing unless a model drops a guard.                                     *)
 (*****************************************************************************)
 Restart(a) ==
   /\ promised' = IF Kept("PersistPromise")
@@ -189,8 +184,7 @@ Next ==
 Spec == Init /\ [][Next]_vars
 -----------------------------------------------------------------------------
 (*****************************************************************************)
-(* The values that learners hold to be chosen: a quorum has voted for each,  *)
-(* in one ballot.                                                            *)
+(* A value is chosen when a quorum has voted for it in one ballot.           *)
 (*****************************************************************************)
 Voted(a, b, v) == [acceptor |-> a, ballot |-> b, value |-> v] \in votes
 
@@ -231,14 +225,14 @@ TypeOK ==
 Agreement == Cardinality(Chosen) <= 1
 
 (*****************************************************************************)
-(* A ballot has one proposal, so that one value can be chosen in it.         *)
+(* A ballot has one proposal, so it can choose only one value.               *)
 (*****************************************************************************)
 OneValuePerBallot ==
   \A p, q \in proposals : p.ballot = q.ballot => p.value = q.value
 
 (*****************************************************************************)
-(* Once a value is chosen in a ballot, all later ballots propose it. From    *)
-(* this and OneValuePerBallot follows Agreement.                             *)
+(* Once a value is chosen in a ballot, all later ballots propose it. This    *)
+(* and OneValuePerBallot imply Agreement.                                    *)
 (*****************************************************************************)
 ChosenSafe ==
   \A w \in votes :
@@ -248,8 +242,8 @@ ChosenSafe ==
 VotesArePromised == \A a \in Acceptor : accepted[a].ballot <= promised[a]
 -----------------------------------------------------------------------------
 (*****************************************************************************)
-(* Witnesses: each says of something that ought to happen that it does not,  *)
-(* and has to be violated, lest the properties hold because nothing does.    *)
+(* Witnesses. Each denies something that should be possible, and must be     *)
+(* violated. This shows that the properties above are not vacuous.           *)
 (*****************************************************************************)
 NothingChosen == Chosen = {}
 

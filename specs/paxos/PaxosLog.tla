@@ -1,17 +1,17 @@
 ------------------------------ MODULE PaxosLog ------------------------------
 (*****************************************************************************)
-(* Paxos for the log of a replicated service: each slot of the log is a      *)
-(* decision of its own, as Paxos.tla has it, and servers take part in many   *)
-(* at a time. Nothing in one slot depends on another.                        *)
+(* Paxos for a replicated log. Each slot of the log is an independent        *)
+(* instance of Paxos.tla, and servers take part in many slots at once.       *)
 (*                                                                           *)
-(* So the variables of Paxos.tla stand for one slot, and a step of its own   *)
-(* turns to another. This is for traces, which tell of all slots at once.    *)
+(* The variables of Paxos.tla describe one slot, and the action Turn         *)
+(* switches to another. This module is for traces, whose events interleave   *)
+(* the slots.                                                                *)
 (*****************************************************************************)
 EXTENDS Paxos
 
 VARIABLES
-  slot,    \* The slot that the variables of Paxos.tla are of.
-  others   \* Their values in the slots that were looked at before.
+  slot,    \* The slot that the variables of Paxos.tla describe.
+  others   \* Their saved values for the slots visited before.
 
 logVars == <<slot, others>>
 
@@ -20,7 +20,8 @@ Slot == Nat \ {0}
 LogInit == Init /\ slot = 1 /\ others = <<>>
 
 (*****************************************************************************)
-(* The variables of Paxos.tla get the values that they had in slot s.        *)
+(* Turn(s) saves the variables of the current slot and loads those of slot   *)
+(* s.                                                                        *)
 (*****************************************************************************)
 Untouched == <<[a \in Acceptor |-> 0], [a \in Acceptor |-> NoVote], {}, {}, {}>>
 

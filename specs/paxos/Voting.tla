@@ -1,14 +1,13 @@
 ------------------------------- MODULE Voting -------------------------------
 (*****************************************************************************)
-(* The idea of Paxos without its messages: acceptors vote for values in      *)
-(* numbered ballots. A value is chosen in a ballot if a majority votes for   *)
-(* it there. An acceptor may vote for a value only if no earlier ballot can  *)
-(* choose another one any more; so all ballots that choose a value choose    *)
-(* the same.                                                                 *)
+(* Paxos without messages. Acceptors vote for values in numbered ballots,    *)
+(* and a value is chosen when a majority votes for it in one ballot. An      *)
+(* acceptor may vote for a value only if no earlier ballot can still choose  *)
+(* another. So all ballots that choose a value choose the same one.          *)
 (*                                                                           *)
 (*   [L]  L. Lamport.  Paxos Made Simple.  ACM SIGACT News 32(4), 2001.      *)
 (*                                                                           *)
-(* Paxos implements this, and this implements Consensus.                     *)
+(* Paxos implements this module, which implements Consensus.                 *)
 (*****************************************************************************)
 EXTENDS Naturals, FiniteSets
 -----------------------------------------------------------------------------
@@ -31,9 +30,8 @@ Voted(a, b, v)  == [acceptor |-> a, ballot |-> b, value |-> v] \in votes
 HasVoted(a, b)  == \E v \in Value : Voted(a, b, v)
 -----------------------------------------------------------------------------
 (*****************************************************************************)
-(* The acceptors of Q show that v is safe in ballot b: none of them will     *)
-(* vote in an earlier ballot any more, and the last ballot in which one of   *)
-(* them did vote, if there is one, had the value v.                          *)
+(* The quorum Q shows that v is safe in ballot b: its members will not vote  *)
+(* in an earlier ballot, and their latest earlier vote, if any, was for v.   *)
 (*****************************************************************************)
 ShowsSafe(Q, b, v) ==
   /\ \A a \in Q : floor[a] >= b
@@ -53,8 +51,8 @@ Raise(a, b) ==
   /\ UNCHANGED votes
 
 (*****************************************************************************)
-(* An acceptor votes for v in ballot b, where nobody votes for another       *)
-(* value.                                                                    *)
+(* An acceptor votes for v in ballot b. No vote in that ballot is for        *)
+(* another value.                                                            *)
 (*****************************************************************************)
 Vote(a, b, v) ==
   /\ floor[a] <= b
@@ -71,7 +69,7 @@ VotingNext ==
 VotingSpec == VotingInit /\ [][VotingNext]_<<votes, floor>>
 -----------------------------------------------------------------------------
 (*****************************************************************************)
-(* The refinement mapping: what the variable of Consensus is here.           *)
+(* The refinement mapping to Consensus.                                      *)
 (*****************************************************************************)
 chosen == {v \in Value : \E Q \in Quorum, b \in Ballot :
                             \A a \in Q : Voted(a, b, v)}

@@ -1,27 +1,26 @@
 ------------------------------- MODULE MCRaft -------------------------------
 (*****************************************************************************)
-(* Finite models of Raft. models.toml has their constants, and what checking *)
-(* each must find.                                                           *)
+(* Finite models of Raft and RaftGeneral. models.toml has their constants    *)
+(* and expected results.                                                     *)
 (*                                                                           *)
-(* Raft has infinitely many states.  A model keeps those that satisfy        *)
-(* Bounds: TLC generates the steps that leave them, and goes no further.     *)
-(* With Lose among the steps, MaxMessages bounds what is under way at a time *)
-(* and not what is ever sent, so that few messages suffice for long          *)
-(* behaviours.  There is no bound on the number of crashes, only on how many *)
-(* servers are down at a time.                                               *)
+(* Raft has infinitely many states. A model explores those that satisfy      *)
+(* Bounds: the checker generates the steps that leave them, but goes no      *)
+(* further. With Lose, MaxMessages bounds the messages in flight and not the *)
+(* total sent, so a few are enough for long behaviours. The number of        *)
+(* crashes is unbounded; only the number of servers down at once is bounded. *)
 (*****************************************************************************)
-EXTENDS Raft, TLC
+EXTENDS RaftGeneral, TLC
 
 CONSTANTS
   MaxTerm,        \* The last term.
   MaxCandidates,  \* How many servers may be candidates at a time.
   MaxDown,        \* How many servers may be down at a time.
-  MaxLogLength,   \* The number of entries in a log, of which
-  MaxCommands,    \*   this many are commands, the others being no-ops.
+  MaxLogLength,   \* The number of entries in a log.
+  MaxCommands,    \* How many of them may be commands, not no-ops.
   MaxEntries,     \* The number of entries in a request.
   MaxMessages,    \* The number of messages in the network.
-  Heartbeats      \* Which requests without entries there may be: "all", "news"
-                  \*   for those that tell of a commitment, or "none".
+  Heartbeats      \* Which requests may have no entries: "all", "none", or
+                  \*   "news" for those with a positive commit index.
 
 ASSUME BoundsAssumption ==
   /\ {MaxTerm, MaxCandidates, MaxDown, MaxLogLength, MaxCommands, MaxEntries,
@@ -50,12 +49,12 @@ Bounds ==
 -----------------------------------------------------------------------------
 (*****************************************************************************)
 (* The situation of [P] figure 8 (b), with three servers: a led term 1 and b *)
-(* led term 2, each kept the entry of its term to itself, and all are        *)
-(* followers again.  Of what may happen next, nothing is decided yet.        *)
+(* led term 2, neither replicated the entry of its term, and all are         *)
+(* followers again.                                                          *)
 (*                                                                           *)
-(* To get there and on to the violation that the figure shows is a long way. *)
-(* So one model starts here, and another shows that this is a state of Raft: *)
-(* its invariant NoFigure8 must be violated.                                 *)
+(* The behaviour from Init through this state to the figure's violation is   *)
+(* too long to search. So one model starts here, and another shows that the  *)
+(* state is reachable by violating NoFigure8.                                *)
 (*****************************************************************************)
 Figure8(a, b, c) ==
   /\ a # b
@@ -81,12 +80,11 @@ Figure8Init == \E a, b, c \in Server : Figure8(a, b, c)
 NoFigure8 == ~ Figure8Init
 -----------------------------------------------------------------------------
 (*****************************************************************************)
-(* Liveness.  Raft promises progress while timing holds: a leader is heard   *)
-(* in time, so that nobody else times out ([P] section 5.6).  This is such a *)
-(* time.  A leader of term 3 has just been elected by all, and there are no  *)
-(* further elections and no crashes.  It has an entry of term 2 that the     *)
-(* others lack; they may have others of term 1 in its place.  Whatever can   *)
-(* be sent, or received and changes anything, happens in the end.            *)
+(* Liveness. Raft makes progress while the leader is heard in time, so that  *)
+(* no other server times out ([P] section 5.6). Here a leader of term 3 has  *)
+(* just been elected unanimously, and there are no further elections or      *)
+(* crashes. It has an entry of term 2 that the others lack; they may have    *)
+(* entries of term 1 instead. Sending and receiving are weakly fair.         *)
 (*****************************************************************************)
 Terms(terms) == [k \in 1..Len(terms) |-> [term |-> terms[k], value |-> NoOp]]
 
@@ -123,7 +121,8 @@ CalmSpec == /\ CalmInit
             /\ \A i \in Server : WF_vars(AdvanceCommitIndex(i))
 
 (*****************************************************************************)
-(* All servers come to have the leader's log, and know it to be committed.   *)
+(* Eventually all servers have the leader's log, and know that it is         *)
+(* committed.                                                                *)
 (*****************************************************************************)
 Converges ==
   <>[](\A i, j \in Server : log[i] = log[j] /\ commitIndex[i] = Len(log[j]))

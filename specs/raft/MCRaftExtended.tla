@@ -1,11 +1,12 @@
 --------------------------- MODULE MCRaftExtended ---------------------------
 (*****************************************************************************)
-(* Finite models of RaftExtended, in models.toml. Each is a model of one     *)
-(* feature: the bounds of the others are 0.                                  *)
+(* Finite models of RaftExtended and RaftRefinement. models.toml has their   *)
+(* constants and expected results. Most models enable one feature, and set   *)
+(* the bounds of the others to 0.                                            *)
 (*                                                                           *)
-(* MCRaft.tla tells how bounds work.                                         *)
+(* MCRaft.tla explains how the bounds work.                                  *)
 (*****************************************************************************)
-EXTENDS RaftExtended, TLC
+EXTENDS RaftRefinement, TLC
 
 CONSTANTS
   MaxTerm,        \* The last term.
@@ -13,19 +14,20 @@ CONSTANTS
   MaxDown,        \* How many servers may be down at a time.
   MaxLogLength,   \* The number of entries in a log.
   MaxMessages,    \* The number of messages in the network.
-  MaxRounds,      \* How often a leader asks whether it leads,
-  MaxReadTerm,    \*   and the last term in which one does.
-  MaxChanges,     \* How many entries with a membership there may be.
-  Snapshots,      \* Whether servers take snapshots.
-  HandOver,       \* Whether leaders hand over.
-  Resignation,    \* Whether leaders give up without a new term.
-  SaveAtOnce      \* Whether each step is on the disk before the next.
+  MaxRounds,      \* The number of confirmation rounds of a leader.
+  MaxReadTerm,    \* The last term that has such rounds.
+  MaxChanges,     \* The number of membership entries.
+  Snapshots,      \* TRUE if servers take snapshots.
+  HandOver,       \* TRUE if leaders transfer leadership.
+  Resignation,    \* TRUE if leaders step down within their term.
+  SaveAtOnce      \* TRUE if each step is saved before the next.
 
 Everyone == [voters |-> Server, outgoing |-> {}, learners |-> {}]
 
 (*****************************************************************************)
-(* The memberships of a model, in place of all that there can be: only the   *)
-(* first; all servers but one, with the step on the way there; or one alone. *)
+(* Replacements for Membership: only the initial membership; also all        *)
+(* servers but one; or also a single server. The last two include the joint  *)
+(* memberships that lead there.                                              *)
 (*****************************************************************************)
 OnlyEveryone == {Everyone}
 
@@ -62,8 +64,8 @@ Bounds ==
         /\ m.mtype = "TimeoutNow" => HandOver
 
 (*****************************************************************************)
-(* With SaveAtOnce a server that has something to save saves it next; or it  *)
-(* crashes.                                                                  *)
+(* With SaveAtOnce, a server that has unsaved changes saves them, or         *)
+(* crashes, in the next step.                                                *)
 (*****************************************************************************)
 HasToSave(i) ==
   \/ stable[i] # [term |-> currentTerm[i], vote |-> votedFor[i],
@@ -77,11 +79,12 @@ Steps ==
                           /\ currentTerm'[i] = currentTerm[i]) => Resignation
 -----------------------------------------------------------------------------
 (*****************************************************************************)
-(* States to start from, each of which other models show to be reachable.    *)
+(* Initial states for deep bugs. Witness models show that both are           *)
+(* reachable.                                                                *)
 (*                                                                           *)
-(* Led: the leader of term 1 has its first entry on every disk, and has      *)
-(* committed it.  Rivals: besides, another leader has been elected in term   *)
-(* 2, of which the first does not know.                                      *)
+(* Led: the leader of term 1 has committed its first entry, which is on      *)
+(* every disk. Rivals: in addition, another leader has been elected in term  *)
+(* 2, unknown to the first.                                                  *)
 (*****************************************************************************)
 First  == <<[term |-> 1, value |-> NoOp]>>
 Second == Append(First, [term |-> 2, value |-> NoOp])

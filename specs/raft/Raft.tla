@@ -1,10 +1,10 @@
 -------------------------------- MODULE Raft --------------------------------
 (*****************************************************************************)
-(* This is Raft, a protocol by which a set of servers agree on a sequence of *)
-(* commands, the log.  A server that a majority has voted for in a term is   *)
-(* the leader of that term; it alone takes commands from clients, copies its *)
-(* log to the others and finds out which entries are committed, that is, on  *)
-(* a majority for good.                                                      *)
+(* Raft: a set of servers agree on a sequence of commands, the log. A server *)
+(* that wins the votes of a majority in a term is the leader of that term.   *)
+(* Only the leader accepts commands from clients, replicates its log to the  *)
+(* others, and decides which entries are committed, that is, stored on a     *)
+(* majority permanently.                                                     *)
 (*                                                                           *)
 (* Sources:                                                                  *)
 (*                                                                           *)
@@ -13,57 +13,55 @@
 (*   [T]  D. Ongaro.  Consensus: Bridging Theory and Practice.  Stanford     *)
 (*        University, 2014.  Chapter 3.                                      *)
 (*                                                                           *)
-(* Modelled: leader election, log replication, the rules for voting and for  *)
-(* committing that make them safe, crashes and restarts, and a network that  *)
-(* loses, duplicates and reorders messages.  A new leader starts its term    *)
-(* with an entry of its own that holds no command ([T] section 6.4).         *)
+(* Modelled: leader election, log replication, the safety rules for voting   *)
+(* and committing, crashes and restarts, and a network that loses,           *)
+(* duplicates and reorders messages. A new leader starts its term with a     *)
+(* no-op entry ([T] section 6.4).                                            *)
 (*                                                                           *)
-(* Not modelled: time (a server may time out whenever it likes, which takes  *)
-(* in every choice of timeouts and every failing clock), the state machine   *)
-(* and client sessions, changes of membership, snapshots, reads without a    *)
-(* log entry.  Every action is one step together with what it writes to      *)
-(* stable storage: a message is sent by the step that makes durable what the *)
-(* message says, and a crash falls between steps.  This is a specification   *)
-(* of safety; no fairness is assumed.                                        *)
+(* Not modelled: time (a server may time out at any moment, which covers all *)
+(* timeouts and clock faults), the state machine and client sessions.        *)
+(* RaftExtended.tla adds membership changes, snapshots and reads. Each       *)
+(* action is atomic with its writes to stable storage, so a message is sent  *)
+(* only when its content is durable, and crashes fall between steps. Spec    *)
+(* assumes no fairness.                                                      *)
 (*****************************************************************************)
 EXTENDS Naturals, FiniteSets, Sequences
 -----------------------------------------------------------------------------
 CONSTANTS
   Server,        \* The set of servers, which never changes.
-  Value,         \* The set of commands that clients may ask for.
+  Value,         \* The set of commands that clients may submit.
   Nil,           \* The value of votedFor[i] while i has not voted.
-  NoOp,          \* The value in the entry with which a leader starts a term.
-  Lossy,         \* Whether Lose is among the steps: see the end of Next.
-  DroppedGuards  \* The guards to be left out: the empty set, for Raft.
+  NoOp,          \* The value of the entry that starts a leader's term.
+  Lossy,         \* TRUE if the action Lose is enabled; see Next.
+  DroppedGuards  \* The guards to leave out; normally empty.
 
 (*****************************************************************************)
-(* Each rule of Raft that prevents an error bears a name, and a model may    *)
-(* drop it by naming it in DroppedGuards, to see that the error then occurs  *)
-(* and that one of the properties below tells it.                            *)
+(* Each safety rule has a name. A model can drop a rule by listing it in     *)
+(* DroppedGuards, to show that a property below then fails.                  *)
 (*****************************************************************************)
 Guards ==
   { \* Voting
     "OneVotePerTerm",         \* A server votes once in a term.
     "KeepVoteInTerm",         \* It keeps its vote until its term ends.
-    "UpToDateLog",            \* It votes only for a log not behind its own:
-    "TermBeforeLength",       \*   the last term counts before the length.
+    "UpToDateLog",            \* It votes only for an up-to-date log.
+    "TermBeforeLength",       \* The last term counts before the length.
     "CountVotesOfTerm",       \* Votes of earlier terms do not count.
-    "Majority",               \* More than half of the servers are a quorum.
+    "Majority",               \* A quorum is more than half.
     \* Stable storage
-    "PersistTerm",            \* currentTerm survives a crash,
-    "PersistVote",            \*   so does votedFor,
-    "PersistLog",             \*   and so does log.
+    "PersistTerm",            \* currentTerm survives a crash.
+    "PersistVote",            \* votedFor survives a crash.
+    "PersistLog",             \* log survives a crash.
     \* Replication
     "RefuseStaleLeader",      \* An earlier term's leader is refused.
     "MatchPrevious",          \* Entries follow an entry that both logs have.
     "TruncateOnConflictOnly", \* Only an entry of another term is removed.
-    "AckVerifiedOnly",        \* Acknowledged is no more than what was sent.
-    "MatchMonotone",          \* An old acknowledgement takes nothing back.
-    "IgnoreStaleRejection",   \* An old rejection takes nothing back.
+    "AckVerifiedOnly",        \* A follower acknowledges only what was sent.
+    "MatchMonotone",          \* A late response does not lower matchIndex.
+    "IgnoreStaleRejection",   \* A late rejection does not lower nextIndex.
     \* Commitment
     "CommitOwnTerm",          \* A leader counts only its own term's entries.
     "CommitVerifiedOnly",     \* A follower commits no more than what was sent.
-    "CommitMonotone" }        \* An old request takes nothing back.
+    "CommitMonotone" }        \* A late request does not lower commitIndex.
 
 ASSUME ConstantAssumption == /\ IsFiniteSet(Server)
                              /\ Server # {}
@@ -73,26 +71,22 @@ ASSUME ConstantAssumption == /\ IsFiniteSet(Server)
                              /\ DroppedGuards \subseteq Guards
 
 Dropped(guard) == guard \in DroppedGuards
-  (***************************************************************************)
-  (* True iff the model leaves out this guard.                               *)
-  (***************************************************************************)
 
 Max(m, n) == IF m > n THEN m ELSE n
 Min(m, n) == IF m < n THEN m ELSE n
 
 (*****************************************************************************)
-(* Any two quorums have a server in common.  With half of an even number of  *)
-(* servers they would not.                                                   *)
+(* Any two quorums intersect. Two halves of an even number of servers would  *)
+(* not.                                                                      *)
 (*****************************************************************************)
 IsQuorum(Q) == IF Dropped("Majority")
                  THEN 2 * Cardinality(Q) >= Cardinality(Server)
                  ELSE 2 * Cardinality(Q) >  Cardinality(Server)
 -----------------------------------------------------------------------------
 (*****************************************************************************)
-(* A term is a natural number; 0 is the term before the first election.  A   *)
-(* log is a sequence of entries, each with the term of the leader that made  *)
-(* it.  The first entry has index 1; index 0 stands for the empty prefix,    *)
-(* whose last entry is taken to be of term 0.                                *)
+(* Term 0 is the term before the first election. A log is a sequence of      *)
+(* entries, each with the term of the leader that created it. The first      *)
+(* entry has index 1. Index 0 stands for the empty prefix, and has term 0.   *)
 (*****************************************************************************)
 Term  == Nat
 Index == Nat
@@ -113,11 +107,10 @@ HasPrefix(l, p) == Len(p) <= Len(l) /\ \A k \in 1..Len(p) : l[k] = p[k]
   (***************************************************************************)
 
 (*****************************************************************************)
-(* The messages are the requests and responses of the two remote procedure   *)
-(* calls of [P] figure 2.  A response to an append names an index, since     *)
-(* responses may arrive late, twice and in any order: on success mindex is   *)
-(* the last index that the request covered, on failure it is the request's   *)
-(* mprevLogIndex.                                                            *)
+(* The messages are the requests and responses of the two RPCs of [P] figure *)
+(* 2. Responses may be late, duplicated and reordered, so an append response *)
+(* names an index: on success the last index of the request, on failure the  *)
+(* request's mprevLogIndex.                                                  *)
 (*****************************************************************************)
 VoteRequest ==
   [mtype : {"VoteRequest"}, mterm : Term, mlastLogTerm : Term,
@@ -137,35 +130,32 @@ AppendResponse ==
    mindex : Index, msource : Server, mdest : Server]
 -----------------------------------------------------------------------------
 (*****************************************************************************)
-(* The variables.  The first three are kept in stable storage; the role, the *)
-(* commitIndex and what a candidate and a leader know of the others are lost *)
-(* in a crash.                                                               *)
+(* The first three variables are in stable storage. A crash loses the role,  *)
+(* commitIndex, and the state of a candidate or leader.                      *)
 (*****************************************************************************)
 VARIABLES
   currentTerm,   \* currentTerm[i] is the latest term that i has seen.
   votedFor,      \* votedFor[i] is whom i voted for in currentTerm[i], or Nil.
   log,           \* log[i] is the log of i.
-  role,          \* role[i] is what i is doing, "Down" from crash to restart.
+  role,          \* role[i] is the role of i, or "Down" after a crash.
   commitIndex,   \* i knows the first commitIndex[i] entries to be committed.
   votesGranted,  \* votesGranted[i] is the set of servers that voted for the
                  \*   candidate i in its term; empty in any other role.
   nextIndex,     \* nextIndex[i][j] is the index of the first entry that the
                  \*   leader i will send to j next.
   matchIndex,    \* The leader i knows that log[j] agrees with its own log up
-                 \*   to matchIndex[i][j].  Of itself it keeps no account:
-                 \*   matchIndex[i][i] remains 0.
+                 \*   to matchIndex[i][j]. matchIndex[i][i] stays 0.
   messages       \* The set of messages in the network.
 
 (*****************************************************************************)
-(* Two more record history.  No action depends on them; the properties do,   *)
-(* which speak of what happened in states that are past.                     *)
+(* History variables. Only the properties depend on them.                    *)
 (*****************************************************************************)
 VARIABLES
   elected,       \* The set of all [term, leader] for which leader became the
                  \*   leader of term.
-  committed      \* committed[k].entry is the first entry that any server held
-                 \*   to be committed at index k, committed[k].term the term of
-                 \*   that server at the time.
+  committed      \* committed[k].entry is the first entry that any server
+                 \*   committed at index k, and committed[k].term that server's
+                 \*   term at the time.
 
 stableVars  == <<currentTerm, votedFor, log>>
 officeVars  == <<votesGranted, nextIndex, matchIndex>>
@@ -189,10 +179,10 @@ TypeOK ==
   /\ committed \in Seq([entry : Entry, term : Term])
 -----------------------------------------------------------------------------
 (*****************************************************************************)
-(* What the actions have in common.                                          *)
+(* Helpers for the actions.                                                  *)
 (*                                                                           *)
-(* A message is received by a server that is up.  It stays in the network    *)
-(* and may be received again.                                                *)
+(* Only a running server receives messages. A received message stays in the  *)
+(* network, and may be received again.                                       *)
 (*****************************************************************************)
 Receives(i, m, type) == /\ m.mdest = i
                         /\ m.mtype = type
@@ -202,7 +192,7 @@ Receives(i, m, type) == /\ m.mdest = i
 Send(ms) == messages' = messages \cup ms
 
 (*****************************************************************************)
-(* Who is neither candidate nor leader keeps no account of the others.       *)
+(* Reset the state of a candidate or leader.                                 *)
 (*****************************************************************************)
 LeaveOffice(i) ==
   /\ votesGranted' = [votesGranted EXCEPT ![i] = {}]
@@ -210,8 +200,8 @@ LeaveOffice(i) ==
   /\ matchIndex' = [matchIndex EXCEPT ![i] = [j \in Server |-> 0]]
 
 (*****************************************************************************)
-(* Whoever learns of a later term enters it as a follower that has not yet   *)
-(* voted ([P] section 5.1).  The handlers do so before anything else.        *)
+(* A server that learns of a later term enters it as a follower that has not *)
+(* voted ([P] section 5.1). Every handler does this first.                   *)
 (*****************************************************************************)
 EnterTerm(i, term) ==
   /\ currentTerm' = [currentTerm EXCEPT ![i] = term]
@@ -220,8 +210,8 @@ EnterTerm(i, term) ==
   /\ LeaveOffice(i)
 
 (*****************************************************************************)
-(* Server i in the given term, with the log l, takes its first n entries to  *)
-(* be committed.                                                             *)
+(* Server i, in the given term and with the log l, commits the first n       *)
+(* entries.                                                                  *)
 (*****************************************************************************)
 Commit(i, term, l, n) ==
   /\ commitIndex' = [commitIndex EXCEPT ![i] = n]
@@ -230,9 +220,6 @@ Commit(i, term, l, n) ==
        ELSE committed \o [k \in 1..(n - Len(committed)) |->
               [entry |-> l[Len(committed) + k], term |-> term]]
 
-(*****************************************************************************)
-(* The initial state: nothing has happened yet.                              *)
-(*****************************************************************************)
 Init == /\ currentTerm = [i \in Server |-> 0]
         /\ votedFor = [i \in Server |-> Nil]
         /\ log = [i \in Server |-> <<>>]
@@ -248,8 +235,8 @@ Init == /\ currentTerm = [i \in Server |-> 0]
 (*****************************************************************************)
 (* Elections ([P] sections 5.2 and 5.4.1, [T] sections 3.4 and 3.6.1).       *)
 (*                                                                           *)
-(* A follower or candidate i that has waited long enough starts the next     *)
-(* term as its candidate: it votes for itself and asks the others.           *)
+(* A follower or candidate times out and becomes a candidate in the next     *)
+(* term. It votes for itself and asks the others for their votes.            *)
 (*****************************************************************************)
 Timeout(i) ==
   /\ role[i] \in {"Follower", "Candidate"}
@@ -266,9 +253,8 @@ Timeout(i) ==
   /\ UNCHANGED <<log, nextIndex, matchIndex, commitVars, elected>>
 
 (*****************************************************************************)
-(* True iff the log that the vote request m describes is at least as up to   *)
-(* date as that of i: its last entry is of a later term, or of the same term *)
-(* and its index is not less.                                                *)
+(* The candidate's log is at least as up to date as that of i: its last      *)
+(* entry has a later term, or the same term and an index that is not lower.  *)
 (*****************************************************************************)
 UpToDate(i, m) ==
   LET term  == LastTerm(log[i])
@@ -280,10 +266,10 @@ UpToDate(i, m) ==
              \/ m.mlastLogTerm = term /\ m.mlastLogIndex >= index
 
 (*****************************************************************************)
-(* Server i votes for the candidate that asks, unless the request is of an   *)
-(* earlier term, i has voted for another in this term, or the candidate's    *)
-(* log is behind its own.  The last is what gives every leader all committed *)
-(* entries.  It answers in any case.                                         *)
+(* Server i grants its vote unless the request is from an earlier term, i    *)
+(* has voted for another server in this term, or the candidate's log is      *)
+(* behind its own. The last condition gives every leader all committed       *)
+(* entries. The server always responds.                                      *)
 (*****************************************************************************)
 HandleVoteRequest(i, m) ==
   /\ Receives(i, m, "VoteRequest")
@@ -307,8 +293,8 @@ HandleVoteRequest(i, m) ==
   /\ UNCHANGED <<log, commitVars, elected>>
 
 (*****************************************************************************)
-(* The candidate i counts a vote of its term.  Any other response that does  *)
-(* not bring a later term is of no interest.                                 *)
+(* A candidate counts a vote of its own term. It ignores other responses,    *)
+(* unless they have a later term.                                            *)
 (*****************************************************************************)
 HandleVoteResponse(i, m) ==
   /\ Receives(i, m, "VoteResponse")
@@ -324,10 +310,10 @@ HandleVoteResponse(i, m) ==
   /\ UNCHANGED <<log, commitVars, messages, elected>>
 
 (*****************************************************************************)
-(* A candidate with the votes of a quorum becomes the leader of its term.    *)
-(* It starts it with an entry without a command, so that it need not wait    *)
-(* for a client to be able to commit what it found in its log (see           *)
-(* AdvanceCommitIndex).  It will send this entry to everyone first.          *)
+(* A candidate with the votes of a quorum becomes the leader of its term. It *)
+(* appends a no-op, so that it can commit the entries of earlier terms       *)
+(* without waiting for a client (see AdvanceCommitIndex). Its first request  *)
+(* to each follower starts with this entry.                                  *)
 (*****************************************************************************)
 BecomeLeader(i) ==
   /\ role[i] = "Candidate"
@@ -345,7 +331,7 @@ BecomeLeader(i) ==
 (*****************************************************************************)
 (* Replication ([P] section 5.3, [T] section 3.5).                           *)
 (*                                                                           *)
-(* The leader i takes the command v from a client.                           *)
+(* The leader i appends a client's command v.                                *)
 (*****************************************************************************)
 ClientRequest(i, v) ==
   /\ role[i] = "Leader"
@@ -374,7 +360,7 @@ SendAppendEntries(i, j, n) ==
   /\ UNCHANGED <<stableVars, role, officeVars, commitVars, elected>>
 
 (*****************************************************************************)
-(* True iff log[i] has the entry that the entries of m follow.               *)
+(* The log of i has the entry that precedes the entries of m.                *)
 (*****************************************************************************)
 MatchesPrevious(i, m) ==
   /\ m.mprevLogIndex <= Len(log[i])
@@ -382,9 +368,9 @@ MatchesPrevious(i, m) ==
      \/ Dropped("MatchPrevious")
 
 (*****************************************************************************)
-(* The log of i with the entries of m put after m.mprevLogIndex.  What i has *)
-(* after that is removed only if it contradicts m: the request may be old,   *)
-(* and i may have acknowledged more since.                                   *)
+(* The log of i after appending the entries of m at m.mprevLogIndex. Later   *)
+(* entries are removed only if they conflict with m, because the request may *)
+(* be old, and i may have acknowledged more since.                           *)
 (*****************************************************************************)
 Merged(i, m) ==
   LET prev == m.mprevLogIndex
@@ -416,9 +402,9 @@ Follow(i, m) ==
   /\ LeaveOffice(i)
 
 (*****************************************************************************)
-(* Server i takes over the entries of m and commits what the leader has      *)
-(* committed of them.  What lies behind them in its log may not be the       *)
-(* leader's: it is neither acknowledged nor committed.                       *)
+(* Server i appends the entries of m, and commits those that the leader has  *)
+(* committed. Later entries in its log may differ from the leader's, so it   *)
+(* neither acknowledges nor commits them.                                    *)
 (*****************************************************************************)
 AcceptEntries(i, m) ==
   LET merged == Merged(i, m)
@@ -433,13 +419,12 @@ AcceptEntries(i, m) ==
       /\ Send({AppendAnswer(i, m, TRUE, acked)})
 
 (*****************************************************************************)
-(* Server i answers a request of an earlier term with its own term, so that  *)
-(* the sender steps down.  Otherwise the sender leads the term of i, or a    *)
-(* later one.  In one step i gives up if it was a candidate, follows, takes  *)
-(* over the entries or rejects them, and answers.                            *)
+(* Server i rejects a request from an earlier term with its own term, which  *)
+(* makes the sender step down. Otherwise, in one step, i becomes the         *)
+(* sender's follower, accepts or rejects the entries, and responds.          *)
 (*                                                                           *)
-(* A leader does not get here in its own term unless ElectionSafety has been *)
-(* violated before; it never takes entries from another.                     *)
+(* A leader never accepts entries in its own term. It could receive them     *)
+(* only after a violation of ElectionSafety.                                 *)
 (*****************************************************************************)
 HandleAppendRequest(i, m) ==
   /\ Receives(i, m, "AppendRequest")
@@ -464,9 +449,9 @@ Acknowledged(i, j, index) ==
                                                   ELSE Max(@, index)]
 
 (*****************************************************************************)
-(* The leader i learns that the log of j does not agree with its own at      *)
-(* index, and will try one entry earlier.  But it does so only if it would   *)
-(* send the same request again, and what j has acknowledged, j has.          *)
+(* The leader i learns that the log of j differs from its own at index, and  *)
+(* retries one entry earlier. It ignores the rejection unless it would send  *)
+(* the same request again, and never goes back to an acknowledged entry.     *)
 (*****************************************************************************)
 Rejected(i, j, index) ==
   /\ nextIndex' = [nextIndex EXCEPT ![i][j] =
@@ -478,7 +463,7 @@ Rejected(i, j, index) ==
   /\ UNCHANGED matchIndex
 
 (*****************************************************************************)
-(* Only the responses of its term tell the leader anything.                  *)
+(* A leader uses only the responses of its own term.                         *)
 (*****************************************************************************)
 HandleAppendResponse(i, m) ==
   /\ Receives(i, m, "AppendResponse")
@@ -495,10 +480,10 @@ HandleAppendResponse(i, m) ==
 (*****************************************************************************)
 (* Commitment ([P] section 5.4.2, [T] section 3.6.2).                        *)
 (*                                                                           *)
-(* The leader i commits the last entry of its own term that is on a quorum,  *)
-(* and with it all entries before.  An entry of an earlier term is not safe  *)
-(* by being on a quorum: the candidate of a later term may not have it and   *)
-(* yet be more up to date than those that do ([P] figure 8).                 *)
+(* The leader commits the last entry of its own term that is on a quorum,    *)
+(* and with it all earlier entries. An entry of an earlier term is not safe  *)
+(* just because it is on a quorum: a candidate may lack it and still be more *)
+(* up to date than its holders ([P] figure 8).                               *)
 (*****************************************************************************)
 AdvanceCommitIndex(i) ==
   /\ role[i] = "Leader"
@@ -517,8 +502,8 @@ AdvanceCommitIndex(i) ==
 (*****************************************************************************)
 (* Failures ([P] section 5.5, [T] sections 3.7 and 3.8).                     *)
 (*                                                                           *)
-(* A server may stop at any time and forgets all that is not in stable       *)
-(* storage.  The messages to it stay in the network.                         *)
+(* A server may crash at any time, and loses everything that is not in       *)
+(* stable storage. Messages to it stay in the network.                       *)
 (*****************************************************************************)
 Crash(i) ==
   /\ role[i] # "Down"
@@ -528,7 +513,7 @@ Crash(i) ==
   /\ UNCHANGED <<stableVars, messages, elected, committed>>
 
 (*****************************************************************************)
-(* It comes back as a follower.                                              *)
+(* A crashed server restarts as a follower.                                  *)
 (*****************************************************************************)
 Restart(i) ==
   /\ role[i] = "Down"
@@ -556,11 +541,10 @@ Lose(m) ==
 (*****************************************************************************)
 (* The next-state relation and the specification.                            *)
 (*                                                                           *)
-(* A message need never be received, so one that stays in the network for    *)
-(* ever is as good as lost: leaving Lose out takes away no behaviour of the  *)
-(* servers, only states of the network.  Lossy lets a model choose: with     *)
-(* Lose a bound on the number of messages in the network does not bound how  *)
-(* many are sent.                                                            *)
+(* A message need never be received, so omitting Lose removes no behaviour   *)
+(* of the servers, only states of the network. Lossy lets a model choose.    *)
+(* With Lose, a bound on the messages in the network does not bound how many *)
+(* are sent.                                                                 *)
 (*****************************************************************************)
 Next ==
   \/ \E i \in Server : Timeout(i)
@@ -617,25 +601,25 @@ LeaderCompleteness ==
              Contains(log[i], k, committed[k].entry)
 
 (*****************************************************************************)
-(* State Machine Safety: no two servers ever take different entries to be    *)
-(* committed at the same index.                                              *)
+(* State Machine Safety: no two servers ever commit different entries at the *)
+(* same index.                                                               *)
 (*****************************************************************************)
 StateMachineSafety ==
   \A i \in Server :
      \A k \in 1..commitIndex[i] : Contains(log[i], k, committed[k].entry)
 
 (*****************************************************************************)
-(* Commitment is for good: commitIndex decreases only in a crash.            *)
+(* Commitment is permanent: commitIndex decreases only in a crash.           *)
 (*****************************************************************************)
 CommitMonotonic ==
   [][\A i \in Server : role'[i] # "Down"
                          => commitIndex'[i] >= commitIndex[i]]_vars
 -----------------------------------------------------------------------------
 (*****************************************************************************)
-(* Lemmas on which the properties rest, each nearer to the rule it needs.    *)
+(* Lemmas for the properties above. Each fails sooner when its guard is      *)
+(* dropped.                                                                  *)
 (*                                                                           *)
-(* The terms of the entries of a log do not decrease, nor go beyond the term *)
-(* of the server.                                                            *)
+(* The terms in a log never decrease, and never exceed the server's term.    *)
 (*****************************************************************************)
 LogTermsOrdered ==
   \A i \in Server :
@@ -653,7 +637,7 @@ OfficesAreEarned ==
      /\ votedFor[i] # Nil => currentTerm[votedFor[i]] >= currentTerm[i]
 
 (*****************************************************************************)
-(* A committed entry is on a quorum from then on.                            *)
+(* A committed entry stays on a quorum.                                      *)
 (*****************************************************************************)
 CommittedOnQuorum ==
   \A k \in 1..Len(committed) :
@@ -669,9 +653,8 @@ VoteOnce ==
              => votedFor'[i] = votedFor[i]]_vars
 
 (*****************************************************************************)
-(* What a leader believes of a server is true, as long as that server has    *)
-(* not gone on to a later term; and the entries it sends next start behind   *)
-(* it.                                                                       *)
+(* A leader's matchIndex for a server is correct while that server stays in  *)
+(* the leader's term, and nextIndex is above it.                             *)
 (*****************************************************************************)
 MatchIndexIsTrue ==
   \A i, j \in Server :
@@ -682,15 +665,15 @@ MatchIndexIsTrue ==
             \A k \in 1..matchIndex[i][j] : Contains(log[j], k, log[i][k])
 
 (*****************************************************************************)
-(* What a leader knows of a server's log does not become less.               *)
+(* A leader's matchIndex never decreases.                                    *)
 (*****************************************************************************)
 MatchIndexMonotonic ==
   [][\A i, j \in Server : role[i] = "Leader" /\ role'[i] = "Leader"
                             => matchIndex'[i][j] >= matchIndex[i][j]]_vars
 -----------------------------------------------------------------------------
 (*****************************************************************************)
-(* Witnesses: each says of something that ought to happen that it does not,  *)
-(* and has to be violated, lest the properties hold because nothing does.    *)
+(* Witnesses. Each denies something that should be possible, and must be     *)
+(* violated. This shows that the properties above are not vacuous.           *)
 (*****************************************************************************)
 NoLeaderElected == elected = {}
 

@@ -1,56 +1,57 @@
 ---------------------------- MODULE RaftExtended ----------------------------
 (*****************************************************************************)
-(* This is Raft as services run it: Raft.tla, and what comes on top.         *)
+(* Raft as services run it: Raft.tla with these extensions.                  *)
 (*                                                                           *)
-(*   disk         A server works in memory and saves from time to time.      *)
-(*                What it says leaves when it is saved; only the leader's    *)
-(*                entries may travel before they are on its own disk.        *)
-(*   snapshots    A server forgets entries that are committed and sends a    *)
-(*                snapshot in their place to whoever lacks them.             *)
+(*   disk         A server works in memory and saves from time to time. Its  *)
+(*                messages wait until it saves, except that a leader may     *)
+(*                send entries before they are on its own disk.              *)
+(*   snapshots    A server discards committed entries, and sends a snapshot  *)
+(*                to a follower that needs them.                             *)
 (*   pre-vote     Before it starts a term, a server asks who would vote for  *)
 (*                it.                                                        *)
 (*   hand-over    A leader asks another server to take over.                 *)
-(*   reads        A leader asks a quorum whether it still leads, and then    *)
-(*                knows that what it has committed is up to date.            *)
-(*   membership   Servers come and go by joint consensus; learners receive   *)
-(*                the log and do not vote.                                   *)
+(*   reads        A leader confirms with a quorum that it still leads, and   *)
+(*                so that its commit index is current.                       *)
+(*   membership   Voters change by joint consensus. Learners receive the log *)
+(*                and do not vote.                                           *)
 (*                                                                           *)
-(* Core!A is the action A of Raft.tla; read that first.                      *)
+(* Core!A is the action A of Raft.tla; read that module first.               *)
+(* RaftRefinement.tla relates the two.                                       *)
 (*                                                                           *)
-(* Sources:                                                                  *)
+(* Source:                                                                   *)
 (*                                                                           *)
 (*   [T]  D. Ongaro.  Consensus: Bridging Theory and Practice.  Stanford     *)
 (*        University, 2014.                                                  *)
 (*                                                                           *)
-(* Not modelled: time.  That a server ignores candidates while it hears from *)
-(* a leader ([T] section 4.2.3) means that it does not receive their         *)
-(* messages, which it need not in any case; that a leader gives up when it   *)
-(* hears from no quorum is Resign, at any time.  A lease is what clocks      *)
-(* guarantee by it: see ReadByLease.                                         *)
+(* Time is not modelled. A server that ignores candidates while it hears a   *)
+(* leader ([T] section 4.2.3) simply does not receive their messages. A      *)
+(* leader that steps down for lack of a quorum takes the action Resign,      *)
+(* which is always enabled. ReadByLease assumes the guarantee that clocks    *)
+(* give a lease.                                                             *)
 (*****************************************************************************)
 EXTENDS Naturals, FiniteSets, Sequences
 -----------------------------------------------------------------------------
 CONSTANTS
   Server, Value, Nil, NoOp, Lossy, DroppedGuards,  \* As in Raft.tla.
-  Initial,       \* The membership that the cluster begins with.
-  PreVote,       \* Whether elections need pre-votes.
-  DroppedRules   \* The rules to be left out: the empty set, for Raft.
+  Initial,       \* The initial membership.
+  PreVote,       \* TRUE if elections need pre-votes.
+  DroppedRules   \* The rules to leave out; normally empty.
 
 Rules ==
-  { "SaveBeforeSend",       \* What a message says is on the disk.
-    "CountSaved",           \* A leader counts its own copy once it is, too.
-    "TermBeforeEntries",    \* The term is on the disk before its entries.
-    "KeepSuffix",           \* A snapshot leaves what follows it.
+  { "SaveBeforeSend",       \* A message waits until its content is saved.
+    "CountSaved",           \* A leader counts its own copy only once saved.
+    "TermBeforeEntries",    \* A term is saved before its entries.
+    "KeepSuffix",           \* A snapshot keeps the entries after it.
     "CompactCommitted",     \* A snapshot covers committed entries only.
-    "JointMembership",      \* A change of voters goes through a joint one.
+    "JointMembership",      \* Voters change through a joint membership.
     "OneChange",            \* A change waits until the last is committed.
     "ReadOwnTerm",          \* A new leader's read waits for its first entry.
-    "CountRound",           \* Answers of earlier rounds say nothing.
+    "CountRound",           \* Answers to earlier rounds do not count.
     "AskQuorum" }           \* A read waits for a quorum's answers.
 
 (*****************************************************************************)
-(* A membership has voters and learners.  During a change it also has the    *)
-(* voters of before: then a quorum is one of both groups.                    *)
+(* A membership has voters and learners. During a change it also has the     *)
+(* outgoing voters, and a quorum needs a majority of both groups.            *)
 (*****************************************************************************)
 Membership ==
   [voters : SUBSET Server, outgoing : SUBSET Server, learners : SUBSET Server]
@@ -70,22 +71,22 @@ IsQuorumOf(c, Q) == /\ HasMajority(c.voters, Q)
 VARIABLES currentTerm, votedFor, log, role, commitIndex, votesGranted,
           nextIndex, matchIndex, messages, elected, committed
   (***************************************************************************)
-  (* As in Raft.tla.  The log is whole: snapshot tells what of it is gone.   *)
-  (* An entry may have, in place of a value, the members from then on.       *)
+  (* As in Raft.tla. `log' stays complete, and `snapshot' says how much of   *)
+  (* it is discarded. An entry may hold a membership instead of a value.     *)
   (***************************************************************************)
 
 VARIABLES
-  stable,        \* stable[i] is what i has on its disk.
+  stable,        \* stable[i] is the content of the disk of i.
   unsent,        \* The messages that wait for their sender to save.
-  lastIndex,     \* lastIndex[i] is the length of log[i], which a trace can
-                 \*   tell without repeating the log.
+  lastIndex,     \* lastIndex[i] is Len(log[i]), which a trace can observe
+                 \*   without repeating the log.
   snapshot,      \* i has the first snapshot[i] entries as a snapshot only.
   preVotes,      \* preVotes[i] is the set of servers that would vote for i.
-  round,         \* The leader i has asked round[i] times whether it leads.
+  round,         \* The leader i has begun round[i] confirmation rounds.
   answered,      \* answered[i][j] is the last round that j has answered.
-  reads,         \* reads[i] is the set of reads that the leader i has taken:
-                 \*   the round they need, the index they read, and how much
-                 \*   was committed anywhere when they were asked.
+  reads,         \* reads[i] is the set of the leader's waiting reads: the
+                 \*   round and the index that each needs, and how much was
+                 \*   committed anywhere when it arrived.
   changes        \* The set of all memberships that leaders have put into
                  \*   their logs, with index and term of the entry.
 
@@ -112,8 +113,8 @@ Init == /\ Core!Init
         /\ changes = {}
 -----------------------------------------------------------------------------
 (*****************************************************************************)
-(* The latest membership in the log of i, committed or not, is the one that  *)
-(* i goes by ([T] section 4.1).                                              *)
+(* A server uses the latest membership in its log, committed or not ([T]     *)
+(* section 4.1).                                                             *)
 (*****************************************************************************)
 Latest(i) ==
   LET known == {c \in changes : /\ c.index <= Len(log[i])
@@ -125,11 +126,10 @@ Latest(i) ==
 IsQuorum(i, Q) == IsQuorumOf(Latest(i).members, Q)
 
 (*****************************************************************************)
-(* What each step of i has in common.                                        *)
+(* Helpers for the actions.                                                  *)
 (*                                                                           *)
-(* New messages wait until i saves.  Those of a leader that it may send at   *)
-(* once do not: its term is on the disk, and so is all that it calls         *)
-(* committed.                                                                *)
+(* New messages wait until their sender saves. A leader may send at once if  *)
+(* its term and all entries that it has committed are on its disk.           *)
 (*****************************************************************************)
 Wait == /\ unsent' = IF Without("SaveBeforeSend")
                        THEN unsent
@@ -142,8 +142,8 @@ MayLeave(i) == /\ stable[i].term = currentTerm[i]
 LeaveIfSaved(i) == IF MayLeave(i) THEN UNCHANGED <<unsent, stable>> ELSE Wait
 
 (*****************************************************************************)
-(* Pre-votes are for the next term of a server that is no leader; reads are  *)
-(* for a term of office.                                                     *)
+(* A change of term or role discards the pre-votes. A leader that steps down *)
+(* discards its reads.                                                       *)
 (*****************************************************************************)
 StopReading(i) == /\ round' = [round EXCEPT ![i] = 0]
                   /\ answered' = [answered EXCEPT ![i] = NoAnswers]
@@ -182,8 +182,8 @@ AskPreVotes(i) ==
                  snapshot, readVars, changes>>
 
 (*****************************************************************************)
-(* The answer binds nobody: neither vote nor term change.  If it is no, it   *)
-(* bears the term of i.                                                      *)
+(* The response changes neither the vote nor the term of i. A refusal        *)
+(* carries the term of i.                                                    *)
 (*****************************************************************************)
 HandlePreVoteRequest(i, m) ==
   /\ Receives(i, m, "PreVoteRequest")
@@ -219,7 +219,7 @@ HandlePreVoteResponse(i, m) ==
   /\ UNCHANGED <<commitIndex, messages, elected, committed, snapshot, changes>>
 
 (*****************************************************************************)
-(* Of some messages only the term matters to who receives them.              *)
+(* Receive a message of which only the term matters.                         *)
 (*****************************************************************************)
 LearnTerm(i, m, type) ==
   /\ Receives(i, m, type)
@@ -233,8 +233,8 @@ LearnTerm(i, m, type) ==
                  snapshot, changes>>
 
 (*****************************************************************************)
-(* The leader i asks j to take over.  It goes on leading until it learns of  *)
-(* another term.  Server j may then time out at once.                        *)
+(* The leader i asks j to take over, which lets j time out at once. Server i *)
+(* leads until it learns of a later term.                                    *)
 (*****************************************************************************)
 TimeoutNow(i, j, term) ==
   [mtype |-> "TimeoutNow", mterm |-> term, msource |-> i, mdest |-> j]
@@ -296,8 +296,8 @@ BecomeLeader(i) ==
   /\ Continue(i)
 
 (*****************************************************************************)
-(* A leader gives up, without a new term: it hears from no quorum, or it is  *)
-(* no member any more.                                                       *)
+(* A leader steps down within its term, because it hears no quorum or is no  *)
+(* longer a member.                                                          *)
 (*****************************************************************************)
 Resign(i) ==
   /\ role[i] = "Leader"
@@ -316,7 +316,8 @@ ClientRequest(i, v) ==
   /\ UNCHANGED <<stable, unsent, snapshot, changes>>
 
 (*****************************************************************************)
-(* The leader may take it that what it sends arrives, and go on behind it.   *)
+(* Pipelining: the leader may advance nextIndex without waiting for the      *)
+(* response.                                                                 *)
 (*****************************************************************************)
 SendAppendEntries(i, j, n) ==
   /\ role[i] = "Leader"
@@ -340,7 +341,7 @@ SendAppendEntries(i, j, n) ==
                  preVotes, readVars, changes>>
 
 (*****************************************************************************)
-(* Whoever hears from a leader asks for no votes.                            *)
+(* A server that hears a leader discards its pre-votes.                      *)
 (*****************************************************************************)
 HandleAppendRequest(i, m) ==
   /\ m \notin unsent
@@ -356,8 +357,8 @@ HandleAppendRequest(i, m) ==
   /\ UNCHANGED <<snapshot, changes>>
 
 (*****************************************************************************)
-(* When a follower rejects an entry that the leader has sent, or would send  *)
-(* next, the leader may go back to any entry that is not acknowledged.       *)
+(* After a rejection, the leader may go back to any entry that is not        *)
+(* acknowledged.                                                             *)
 (*****************************************************************************)
 HandleAppendResponse(i, m) ==
   /\ m \notin unsent
@@ -393,7 +394,7 @@ AdvanceCommitIndex(i) ==
 (*****************************************************************************)
 (* Snapshots ([T] chapter 5).                                                *)
 (*                                                                           *)
-(* Server i gives up its first n entries for the state they lead to.         *)
+(* Server i replaces its first n entries by a snapshot.                      *)
 (*****************************************************************************)
 Compact(i, n) ==
   /\ role[i] # "Down"
@@ -403,8 +404,8 @@ Compact(i, n) ==
   /\ UNCHANGED <<coreVars, diskVars, preVotes, readVars, changes>>
 
 (*****************************************************************************)
-(* The leader i sends j a snapshot of its first n entries.  The message has  *)
-(* the entries in place of the state.                                        *)
+(* The leader i sends j a snapshot of its first n entries. The entries in    *)
+(* the message stand for the state that they produce.                        *)
 (*****************************************************************************)
 SendSnapshot(i, j, n) ==
   /\ role[i] = "Leader"
@@ -421,8 +422,8 @@ SendSnapshot(i, j, n) ==
                  snapshot, preVotes, readVars, changes>>
 
 (*****************************************************************************)
-(* It may travel in parts.  Those before the last make i follow the sender,  *)
-(* no more.  The answer to them matters only for its term.                   *)
+(* A snapshot may be sent in parts. Each part before the last only makes i   *)
+(* follow the sender, and only the term of the response matters.             *)
 (*****************************************************************************)
 HandleSnapshotPart(i, j, term, n) ==
   /\ role[i] # "Down"
@@ -449,9 +450,9 @@ HandleSnapshotPart(i, j, term, n) ==
 HandleSnapshotResponse(i, m) == LearnTerm(i, m, "SnapshotResponse")
 
 (*****************************************************************************)
-(* With all of it, i replaces its log.  But if it has the snapshot's last    *)
-(* entry, it has all before too, and keeps what follows: it may have         *)
-(* acknowledged it.                                                          *)
+(* With the last part, i replaces its log. If it already has the snapshot's  *)
+(* last entry, it keeps its log, because it may have acknowledged later      *)
+(* entries.                                                                  *)
 (*****************************************************************************)
 HandleSnapshotRequest(i, j, term, n) ==
   /\ role[i] # "Down"
@@ -484,9 +485,9 @@ HandleSnapshotRequest(i, j, term, n) ==
 (*****************************************************************************)
 (* Reads without a log entry ([T] section 6.4).                              *)
 (*                                                                           *)
-(* A read sees what is committed when it is asked.  The leader knows that    *)
-(* once an entry of its own term is committed; before, the read needs the    *)
-(* first of them.                                                            *)
+(* A read must see everything that is committed when it arrives. The         *)
+(* leader's commit index covers that once an entry of its own term is        *)
+(* committed. Until then the read waits for the first entry of the term.     *)
 (*****************************************************************************)
 IndexToRead(i) ==
   LET own == {k \in (commitIndex[i] + 1)..Len(log[i]) :
@@ -506,7 +507,7 @@ AskRead(i, n) ==
                  changes>>
 
 (*****************************************************************************)
-(* The leader asks everyone whether it still leads.                          *)
+(* The leader begins a round to confirm that it still leads.                 *)
 (*****************************************************************************)
 BeginRound(i) ==
   /\ role[i] = "Leader"
@@ -557,9 +558,9 @@ HandleHeartbeatResponse(i, m) ==
                  snapshot, changes>>
 
 (*****************************************************************************)
-(* A quorum has answered a round that began after the read was asked: no     *)
-(* later leader had committed anything by then.  The reads that need no more *)
-(* than round r are answered.                                                *)
+(* A read is confirmed when a quorum has answered a round that began after   *)
+(* the read arrived: no later leader had committed anything by then.         *)
+(* ConfirmReads answers the reads that need round r or an earlier one.       *)
 (*****************************************************************************)
 IsConfirmed(i, read) ==
   \/ Without("AskQuorum")
@@ -577,8 +578,8 @@ ConfirmReads(i, r) ==
                  changes>>
 
 (*****************************************************************************)
-(* A leader may answer at once while it holds a lease: for so long after a   *)
-(* quorum has heard from it, clocks guarantee that nobody else is elected.   *)
+(* A leader that holds a lease may answer at once. Clocks guarantee that no  *)
+(* other leader is elected during the lease.                                 *)
 (*****************************************************************************)
 ReadByLease(i, n) ==
   /\ role[i] = "Leader"
@@ -589,9 +590,9 @@ ReadByLease(i, n) ==
 (*****************************************************************************)
 (* Membership ([T] chapter 4).                                               *)
 (*                                                                           *)
-(* The leader i appends a membership with the members c.  If the voters      *)
-(* change, the first step has the old ones as well, and the second, once the *)
-(* first is committed, the new ones alone.                                   *)
+(* The leader i appends the membership c. Voters change in two steps: first  *)
+(* to a joint membership with the old and new voters, and, once that is      *)
+(* committed, to the new voters alone.                                       *)
 (*****************************************************************************)
 IsFirstStep(i, c) ==
   LET latest == Latest(i)
@@ -631,7 +632,7 @@ ChangeMembership(i, c) ==
 (*****************************************************************************)
 (* The disk.                                                                 *)
 (*                                                                           *)
-(* What i has in memory is on its disk now, and its messages leave.          *)
+(* Server i saves its state, which releases its waiting messages.            *)
 (*****************************************************************************)
 Save(i) ==
   /\ role[i] # "Down"
@@ -642,7 +643,7 @@ Save(i) ==
   /\ UNCHANGED <<coreVars, lastIndex, snapshot, preVotes, readVars, changes>>
 
 (*****************************************************************************)
-(* A server stops.  What waited to leave never will.                         *)
+(* A server crashes, and its waiting messages are lost.                      *)
 (*****************************************************************************)
 Crash(i) ==
   /\ role[i] # "Down"
@@ -656,8 +657,9 @@ Crash(i) ==
   /\ Continue(i)
 
 (*****************************************************************************)
-(* The disk may have been writing, and may have got anywhere: it writes term *)
-(* and vote first, then removes entries, then the snapshot, then adds some.  *)
+(* The possible contents of the disk after a crash during a write. A write   *)
+(* stores the term and vote, removes entries, stores the snapshot and        *)
+(* appends entries, in this order.                                           *)
 (*****************************************************************************)
 Written(i) ==
   LET old  == stable[i]
@@ -748,14 +750,14 @@ LogTermsOrdered    == Core!LogTermsOrdered
 MatchIndexIsTrue   == Core!MatchIndexIsTrue
 
 (*****************************************************************************)
-(* A read that is confirmed sees all that was committed when it was asked.   *)
+(* A confirmed read sees everything that was committed when it arrived.      *)
 (*****************************************************************************)
 ReadsAreCurrent ==
   \A i \in Server : \A read \in reads[i] :
      read.round <= round[i] /\ IsConfirmed(i, read) => read.floor <= read.index
 
 (*****************************************************************************)
-(* Only what is committed is forgotten for a snapshot.                       *)
+(* A snapshot covers only committed entries.                                 *)
 (*****************************************************************************)
 SnapshotIsCommitted ==
   \A i \in Server :
@@ -763,7 +765,8 @@ SnapshotIsCommitted ==
      /\ \A k \in 1..snapshot[i] : log[i][k] = committed[k].entry
 
 (*****************************************************************************)
-(* Witnesses, which have to be violated.                                     *)
+(* Witnesses. Each denies something that should be possible, and must be     *)
+(* violated. This shows that the properties above are not vacuous.           *)
 (*****************************************************************************)
 NoElectionByPreVote == ~ (PreVote /\ elected # {})
 NoReadConfirmed     == \A i \in Server : \A read \in reads[i] :

@@ -1,13 +1,13 @@
 ------------------------------- MODULE MCZab -------------------------------
 (*****************************************************************************)
-(* Finite models of Zab. The catalog has their constants, and what checking  *)
-(* each must find.                                                           *)
+(* Finite models of Zab. models.toml has their constants and expected        *)
+(* results.                                                                  *)
 (*****************************************************************************)
 EXTENDS Zab, TLC
 
 CONSTANTS
-  MaxEpoch,  \* The last epoch,
-  MaxPlace   \*   and the greatest length of a history.
+  MaxEpoch,  \* The last epoch.
+  MaxPlace   \* The maximum length of a history.
 
 ASSUME BoundsAssumption == {MaxEpoch, MaxPlace} \subseteq Nat
 
@@ -16,10 +16,10 @@ MCPlace  == 1..MaxPlace
 Symmetry == Permutations(Server)
 -----------------------------------------------------------------------------
 (*****************************************************************************)
-(* Some errors lie deep. This state shortens the way to them: in each of two *)
-(* epochs only the leader has logged its transaction; a led the first, which *)
-(* b had entered, and b leads the second, which c has entered. The witness   *)
-(* NeverPrepared shows that it can be reached.                               *)
+(* An initial state for bugs that need long behaviours. In each of two       *)
+(* epochs, only the leader has logged its transaction. Server a led the      *)
+(* first epoch, which b entered, and b leads the second, which c has         *)
+(* entered. The witness NeverPrepared shows that this state is reachable.    *)
 (*****************************************************************************)
 IsPrepared(a, b, c) ==
   /\ Cardinality({a, b, c}) = 3
@@ -42,9 +42,9 @@ NeverPrepared == ~ Prepared
 PreparedSpec  == Prepared /\ [][Next]_vars
 -----------------------------------------------------------------------------
 (*****************************************************************************)
-(* Liveness. Earlier epochs do as they like, and may end at any time. Then   *)
-(* one of the servers with the most recent history offers to lead the last   *)
-(* epoch. If nobody disturbs it, it commits a transaction.                   *)
+(* Liveness. Earlier epochs may do anything, and end at any time. Then a     *)
+(* server with the most recent history offers to lead the last epoch. If no  *)
+(* other epoch interrupts it, it commits a transaction.                      *)
 (*****************************************************************************)
 HasBegun == \E l \in Server : Offers(l, MaxEpoch) \/ Leads(l, MaxEpoch)
 

@@ -1,14 +1,13 @@
 -------------------------------- MODULE Zab --------------------------------
 (*****************************************************************************)
-(* This is Zab, the atomic broadcast of ZooKeeper: servers deliver the same  *)
-(* transactions in the same order, though any minority of them may crash.    *)
-(* Time is divided into epochs, each with one leader. A new leader goes      *)
-(* through three phases:                                                     *)
+(* Zab, the atomic broadcast of ZooKeeper: servers deliver the same          *)
+(* transactions in the same order, although any minority may crash. Each     *)
+(* epoch has one leader, which goes through three phases:                    *)
 (*                                                                           *)
-(*   discovery        A quorum acknowledges the epoch, and tells how recent  *)
-(*                    each history is. The leader has the most recent one.   *)
-(*   synchronisation  Each follower makes its history that of the leader,    *)
-(*                    and only then enters the epoch.                        *)
+(*   discovery        A quorum acknowledges the epoch and reports how recent *)
+(*                    its histories are. The leader's is the most recent.    *)
+(*   synchronisation  Each follower adopts the leader's history, and only    *)
+(*                    then enters the epoch.                                 *)
 (*   broadcast        The leader proposes transactions, which the followers  *)
 (*                    log and acknowledge in order. A transaction that a     *)
 (*                    quorum has acknowledged is committed.                  *)
@@ -21,48 +20,45 @@
 (*   [M]  A. Medeiros.  ZooKeeper's atomic broadcast protocol: Theory and    *)
 (*        practice.  Aalto University, 2012.                                 *)
 (*                                                                           *)
-(* There is no network here. What a leader has proposed and what followers   *)
-(* have acknowledged is never unsaid, and may have reached anybody or        *)
-(* nobody; so the loss and delay of messages need no steps. Nor does a       *)
-(* crash: a server that starts again has what is on its disk, and whatever   *)
-(* else it knew it can ask for.                                              *)
+(* The network is implicit. Proposals and acknowledgements stay recorded,    *)
+(* and may be received at any time or never, so loss and delay need no       *)
+(* actions. A crash loses nothing that the server cannot ask for again.      *)
 (*                                                                           *)
-(* Not modelled: how servers agree on whom to follow, which only decides how *)
-(* soon an epoch gets its leader; time; snapshots, which stand for the       *)
-(* beginning of a history; changes of the set of servers. This is a          *)
-(* specification of safety; no fairness is assumed.                          *)
+(* Not modelled: the election before discovery, which affects only how soon  *)
+(* an epoch gets its leader; time; snapshots, which stand for a prefix of a  *)
+(* history; and changes of membership. ZabReads.tla adds reads. Spec assumes *)
+(* no fairness.                                                              *)
 (*****************************************************************************)
 EXTENDS Naturals, FiniteSets, Sequences
 -----------------------------------------------------------------------------
 CONSTANTS
   Server,        \* The set of servers.
-  Value,         \* The set of values that clients may ask to be broadcast.
-  DroppedGuards  \* The guards to be left out: the empty set, for Zab.
+  Value,         \* The set of values that clients may broadcast.
+  DroppedGuards  \* The guards to leave out; normally empty.
 
 (*****************************************************************************)
-(* Each rule that prevents an error bears a name, and a model may drop it by *)
-(* naming it in DroppedGuards, to see that the error then occurs and that    *)
-(* one of the properties below tells it.                                     *)
+(* Each safety rule has a name. A model can drop a rule by listing it in     *)
+(* DroppedGuards, to show that a property below then fails.                  *)
 (*****************************************************************************)
 Guards ==
   { \* Discovery
     "AckEpochOnce",        \* No epoch is acknowledged twice.
-    "RecentLeader",        \* No follower in the quorum that establishes a
-                           \*   leader has a more recent history,
-    "EpochBeforeLength",   \*   which the epoch it stems from decides first.
+    "RecentLeader",        \* No member of the leader's quorum has a more
+                           \*   recent history.
+    "EpochBeforeLength",   \* The current epoch is compared first.
     \* Synchronisation
     "Truncate",            \* A follower drops what its leader does not have.
-    "HistoryBeforeEpoch",  \* It enters the epoch when it has the history.
+    "HistoryBeforeEpoch",  \* It enters the epoch only with the history.
     \* Broadcast
-    "RefuseOldLeader",     \* Nobody follows the leader of an earlier epoch.
+    "RefuseOldLeader",     \* No server follows an earlier epoch's leader.
     "NoGap",               \* Transactions are logged in order.
-    "CommitByQuorum",      \* The history of a new leader is not committed
-                           \*   before a quorum has it.
-    "Majority",            \* More than half of the servers are a quorum.
+    "CommitByQuorum",      \* A new leader's history is committed only once a
+                           \*   quorum has it.
+    "Majority",            \* A quorum is more than half.
     \* Crashes
-    "PersistEpoch",        \* What was acknowledged survives a crash: epochs
-    "PersistHistory",      \*   and transactions.
-    "NewEpoch" }           \* A leader that crashes needs another epoch.
+    "PersistEpoch",        \* An acknowledged epoch survives a crash.
+    "PersistHistory",      \* An acknowledged transaction survives a crash.
+    "NewEpoch" }           \* A leader that crashes needs a new epoch.
 
 ASSUME ConstantAssumption == /\ IsFiniteSet(Server)
                              /\ Server # {}
@@ -76,9 +72,9 @@ IsQuorum(Q) == IF Kept("Majority")
                  ELSE 2 * Cardinality(Q) >= Cardinality(Server)
 
 (*****************************************************************************)
-(* Epochs are numbered from 1, and so are the transactions of a history. A   *)
-(* model gives these sets bounds. ZooKeeper identifies a transaction by its  *)
-(* epoch and a number, the zxid; here the number is its place.               *)
+(* Epochs are numbered from 1, and so are the places of a history. A model   *)
+(* bounds these sets. ZooKeeper identifies a transaction by its zxid, an     *)
+(* epoch and a counter; here the place is the counter.                       *)
 (*****************************************************************************)
 Epoch == Nat \ {0}
 Place == Nat \ {0}
@@ -86,20 +82,20 @@ Place == Nat \ {0}
 Transaction == [epoch : Epoch, value : Value]
 -----------------------------------------------------------------------------
 (*****************************************************************************)
-(* The variables. The first three are what a server keeps in stable storage; *)
-(* the others are what has been sent. Those of an epoch are functions whose  *)
-(* domain is the set of epochs that have had a leader so far.                *)
+(* The first three variables are a server's stable storage. The others are   *)
+(* the messages sent. The last three are functions of the epochs that have   *)
+(* had a leader.                                                             *)
 (*****************************************************************************)
 VARIABLES
   acceptedEpoch,  \* The last epoch that the server s has acknowledged.
-  currentEpoch,   \* The last epoch whose history it has taken over.
+  currentEpoch,   \* The last epoch whose history it has adopted.
   history,        \* history[s] is its sequence of transactions.
   reports,        \* The set of all [epoch, leader, server, recency]: the
-                  \*   server acknowledges the epoch to whoever would lead it.
-  leaders,        \* leaders[e] is the set of the leaders of epoch e: one.
-  proposed,       \* proposed[e] is what it has proposed: the history that it
-                  \*   began with, and behind it the transactions of epoch e.
-  acked           \* acked[e][s] is how much of that s has acknowledged, if it
+                  \*   server acknowledges the epoch to that candidate.
+  leaders,        \* leaders[e] is the set of leaders of epoch e.
+  proposed,       \* proposed[e] is the leader's initial history, followed by
+                  \*   its proposals in epoch e.
+  acked           \* acked[e][s] is the length that s has acknowledged, if it
                   \*   has entered the epoch.
 
 serverVars == <<acceptedEpoch, currentEpoch, history>>
@@ -108,7 +104,7 @@ vars == <<serverVars, reports, epochVars>>
 
 With(f, x, y) == [z \in DOMAIN f \cup {x} |-> IF z = x THEN y ELSE f[z]]
   (***************************************************************************)
-  (* The function f, but with the value y for x, whether f has one or not.   *)
+  (* The function f with x mapped to y. Its domain is extended if necessary. *)
   (***************************************************************************)
 
 Init ==
@@ -121,9 +117,8 @@ Init ==
   /\ acked = [e \in {} |-> <<>>]
 -----------------------------------------------------------------------------
 (*****************************************************************************)
-(* Discovery. How recent the history of s is: first counts the epoch that it *)
-(* was taken over from, then the epoch of its last transaction, then its     *)
-(* length.                                                                   *)
+(* Discovery. Histories are compared first by the epoch in which they were   *)
+(* adopted, then by the epoch of their last transaction, and then by length. *)
 (*****************************************************************************)
 LastEpoch(h) == IF h = <<>> THEN 0 ELSE h[Len(h)].epoch
 
@@ -135,14 +130,14 @@ IsBehind(r, q) ==
      /\ r[2] < q[2] \/ (r[2] = q[2] /\ r[3] < q[3])
 
 (*****************************************************************************)
-(* Whether l is, or may yet become, the leader of epoch e.                   *)
+(* Server l leads epoch e, or has offered to.                                *)
 (*****************************************************************************)
 Leads(l, e)  == e \in DOMAIN leaders /\ l \in leaders[e]
 Offers(l, e) == \E r \in reports : r.epoch = e /\ r.leader = l /\ r.server = l
 
 (*****************************************************************************)
-(* The server s acknowledges epoch e to l. Once the epoch has its leader     *)
-(* nobody needs to know how recent the history of s was.                     *)
+(* Server s acknowledges epoch e to l. Once the epoch has a leader, the      *)
+(* report is useless and is not recorded.                                    *)
 (*****************************************************************************)
 IsSettled(l, e) ==
   IF Kept("AckEpochOnce") THEN e \in DOMAIN leaders ELSE Leads(l, e)
@@ -157,9 +152,9 @@ Acknowledge(s, l, e) ==
   /\ UNCHANGED <<currentEpoch, history, epochVars>>
 
 (*****************************************************************************)
-(* A server that wants to lead chooses an epoch, and acknowledges it itself. *)
-(* Then others may do so. Several may choose the same; at most one of them   *)
-(* gets a quorum.                                                            *)
+(* A candidate chooses an epoch and acknowledges it itself, before others    *)
+(* may. Several candidates may choose the same epoch, but at most one gets a *)
+(* quorum.                                                                   *)
 (*****************************************************************************)
 OfferEpoch(l, e) == Acknowledge(l, l, e)
 
@@ -169,8 +164,8 @@ AckEpoch(s, l, e) ==
   /\ Acknowledge(s, l, e)
 
 (*****************************************************************************)
-(* l becomes the leader of epoch e. A quorum has acknowledged it, and nobody *)
-(* there has a more recent history.                                          *)
+(* Server l becomes the leader of epoch e. A quorum has acknowledged it, and *)
+(* no member of that quorum has a more recent history.                       *)
 (*****************************************************************************)
 Establish(l, e) ==
   /\ acceptedEpoch[l] = e
@@ -189,7 +184,7 @@ Establish(l, e) ==
   /\ UNCHANGED <<acceptedEpoch, history>>
 -----------------------------------------------------------------------------
 (*****************************************************************************)
-(* Synchronisation. Whether s listens to the leader of epoch e.              *)
+(* Synchronisation. Server s accepts messages from the leader of epoch e.    *)
 (*****************************************************************************)
 Follows(s, e) ==
   /\ e \in DOMAIN leaders
@@ -198,9 +193,9 @@ Follows(s, e) ==
 HasEntered(s, e) == s \in DOMAIN acked[e]
 
 (*****************************************************************************)
-(* The history that the leader of epoch e began with, and what s makes of    *)
-(* its own. ZooKeeper sends what is missing (DIFF), says where to cut        *)
-(* (TRUNC), or sends everything (SNAP).                                      *)
+(* A follower replaces its history by the initial history of epoch e.        *)
+(* ZooKeeper sends the missing part (DIFF), says where to cut (TRUNC), or    *)
+(* sends everything (SNAP).                                                  *)
 (*****************************************************************************)
 InitialLength(e) ==
   Cardinality({k \in DOMAIN proposed[e] : proposed[e][k].epoch < e})
@@ -242,8 +237,8 @@ Propose(e, v) ==
   /\ UNCHANGED <<serverVars, reports, leaders, acked>>
 
 (*****************************************************************************)
-(* s, which may be the leader itself, logs and acknowledges what is proposed *)
-(* up to place n.                                                            *)
+(* Server s, which may be the leader, logs and acknowledges the proposals up *)
+(* to place n.                                                               *)
 (*****************************************************************************)
 Log(s, e, n) ==
   /\ Follows(s, e)
@@ -255,9 +250,8 @@ Log(s, e, n) ==
   /\ UNCHANGED <<acceptedEpoch, currentEpoch, reports, leaders, proposed>>
 -----------------------------------------------------------------------------
 (*****************************************************************************)
-(* A server crashes and starts again with what it has in stable storage.     *)
-(* That is all it needs; so this changes nothing, unless a model drops a     *)
-(* guard.                                                                    *)
+(* A server crashes and restarts from stable storage. This changes nothing   *)
+(* unless a model drops a guard.                                             *)
 (*****************************************************************************)
 Restart(s) ==
   /\ acceptedEpoch' = IF Kept("PersistEpoch")
@@ -272,7 +266,7 @@ Restart(s) ==
   /\ UNCHANGED <<currentEpoch, reports, leaders, acked>>
 
 (*****************************************************************************)
-(* The steps of epoch e, once somebody has offered to lead it.               *)
+(* The steps of epoch e after a server has offered to lead it.               *)
 (*****************************************************************************)
 StepOf(e) ==
   \/ \E s, l \in Server : AckEpoch(s, l, e)
@@ -288,8 +282,8 @@ Next ==
 Spec == Init /\ [][Next]_vars
 -----------------------------------------------------------------------------
 (*****************************************************************************)
-(* What epoch e has committed: of what its leader proposed, as much as a     *)
-(* quorum has acknowledged. That includes the history that it began with.    *)
+(* Epoch e has committed the prefix of its leader's proposals that a quorum  *)
+(* has acknowledged. The initial history counts as proposed.                 *)
 (*****************************************************************************)
 AckedByQuorum(e) ==
   {acked[e][s] : s \in {s \in DOMAIN acked[e] :
@@ -303,7 +297,8 @@ CommittedLength(e) ==
 Committed(e) == SubSeq(proposed[e], 1, CommittedLength(e))
 
 (*****************************************************************************)
-(* What servers may deliver as transaction n: one at most.                   *)
+(* The transactions that servers may deliver at place n. There is at most    *)
+(* one.                                                                      *)
 (*****************************************************************************)
 CommittedAt(n) ==
   {proposed[e][n] : e \in {e \in DOMAIN proposed : n <= CommittedLength(e)}}
@@ -327,15 +322,15 @@ TypeOK ==
 OneLeader == \A e \in DOMAIN leaders : Cardinality(leaders[e]) = 1
 
 (*****************************************************************************)
-(* Whatever a follower has acknowledged its leader has proposed, and does    *)
-(* not forget.                                                               *)
+(* A leader has proposed, and does not forget, everything that its followers *)
+(* have acknowledged.                                                        *)
 (*****************************************************************************)
 AckedIsProposed ==
   \A e \in DOMAIN acked : \A s \in DOMAIN acked[e] :
      acked[e][s] <= Len(proposed[e])
 
 (*****************************************************************************)
-(* Every leader begins with all that earlier epochs have committed.          *)
+(* Every leader starts with everything that earlier epochs have committed.   *)
 (*****************************************************************************)
 IsPrefix(p, q) == Len(p) <= Len(q) /\ p = SubSeq(q, 1, Len(p))
 
@@ -343,17 +338,16 @@ LeaderCompleteness ==
   \A d, e \in DOMAIN proposed : d < e => IsPrefix(Committed(d), proposed[e])
 
 (*****************************************************************************)
-(* Whatever two servers deliver, one of them has delivered all that the      *)
-(* other has, in the same order.                                             *)
+(* Of the sequences that two epochs commit, one is a prefix of the other.    *)
 (*****************************************************************************)
 TotalOrder ==
   \A d, e \in DOMAIN proposed : \/ IsPrefix(Committed(d), Committed(e))
                                 \/ IsPrefix(Committed(e), Committed(d))
 
 (*****************************************************************************)
-(* Histories that have a transaction of the same epoch at the same place are *)
-(* equal up to there. So a leader can tell from the epochs in the history of *)
-(* a follower what to send.                                                  *)
+(* If two histories have a transaction of the same epoch at the same place,  *)
+(* they are equal up to that place. So the epochs in a follower's history    *)
+(* tell the leader what to send.                                             *)
 (*****************************************************************************)
 HistoryMatching ==
   \A s, t \in Server : \A n \in DOMAIN history[s] \cap DOMAIN history[t] :
@@ -361,8 +355,8 @@ HistoryMatching ==
        SubSeq(history[s], 1, n) = SubSeq(history[t], 1, n)
 -----------------------------------------------------------------------------
 (*****************************************************************************)
-(* Witnesses: each says of something that ought to happen that it does not,  *)
-(* and has to be violated, lest the properties hold because nothing does.    *)
+(* Witnesses. Each denies something that should be possible, and must be     *)
+(* violated. This shows that the properties above are not vacuous.           *)
 (*****************************************************************************)
 NothingCommitted == \A e \in DOMAIN proposed : Committed(e) = <<>>
 
@@ -374,7 +368,7 @@ NothingInherited ==
      LET t == Committed(e)[n] IN t.epoch = e \/ n <= CommittedLength(t.epoch)
 
 (*****************************************************************************)
-(* A server has logged a transaction that the leader it follows has not.     *)
+(* A server has logged a transaction that its leader does not have.          *)
 (*****************************************************************************)
 NothingToTruncate ==
   \A s \in Server : LET e == acceptedEpoch[s] IN

@@ -1,0 +1,51 @@
+--------------------------- MODULE RaftRefinement ---------------------------
+(*****************************************************************************)
+(* RaftExtended refines Raft in the form of RaftGeneral.tla. The mapping     *)
+(* keeps the variables of Raft.tla except for the network: a snapshot        *)
+(* becomes a request to append the entries that it covers, and the messages  *)
+(* for pre-votes, hand-over and reads disappear.                             *)
+(*                                                                           *)
+(* The refinement has two conditions, because Raft.tla has fixed quorums and *)
+(* stable storage that is always up to date:                                 *)
+(*                                                                           *)
+(*   - the membership does not change;                                       *)
+(*   - a server crashes only when it has saved everything.                   *)
+(*                                                                           *)
+(* Without them it does not hold. For example, a leader that loses unsaved   *)
+(* entries leaves them in its followers' logs only. The models extended-disk *)
+(* and extended-membership check Raft's invariants on such behaviours        *)
+(* directly.                                                                 *)
+(*****************************************************************************)
+EXTENDS RaftExtended
+-----------------------------------------------------------------------------
+IsSaved(i) ==
+  /\ stable[i] = [term |-> currentTerm[i], vote |-> votedFor[i],
+                  log |-> log[i], snapshot |-> snapshot[i]]
+  /\ \A m \in unsent : m.msource # i
+
+MeetsConditions ==
+  /\ changes' = {}
+  /\ \A i \in Server : role'[i] = "Down" => IsSaved(i)
+
+AsAppendRequest(m) ==
+  [mtype |-> "AppendRequest", mterm |-> m.mterm, mprevLogIndex |-> 0,
+   mprevLogTerm |-> 0, mentries |-> m.mlog, mcommitIndex |-> Len(m.mlog),
+   msource |-> m.msource, mdest |-> m.mdest]
+
+RaftMessages ==
+  {m \in messages : m.mtype \in {"VoteRequest", "VoteResponse",
+                                 "AppendRequest", "AppendResponse"}} \cup
+  {AsAppendRequest(m) : m \in {m \in messages : m.mtype = "SnapshotRequest"}}
+
+General == INSTANCE RaftGeneral WITH messages <- RaftMessages
+
+(*****************************************************************************)
+(* Together these say that a behaviour whose steps all meet the conditions   *)
+(* satisfies General!GeneralSpec.                                            *)
+(*****************************************************************************)
+StartsAsRaft == General!Init
+
+RefinesRaft ==
+  [][MeetsConditions => General!vars' = General!vars \/ General!GeneralNext
+    ]_vars
+=============================================================================
