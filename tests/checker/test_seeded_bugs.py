@@ -13,14 +13,9 @@ from comitia.checker.loading import load_problem
 from comitia.checker.result import Verdict
 
 WITHOUT_TWINS = {
-    "epaxos",
     "hotstuff",
-    "multipaxos",
-    "paxos",
     "pbft",
-    "raft",
     "tendermint",
-    "zab",
 }
 PROTOCOLS = sorted({model.protocol for model in catalog()} - WITHOUT_TWINS)
 

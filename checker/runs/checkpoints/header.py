@@ -262,7 +262,8 @@ def _check_texts(texts: dict[str, str], path: Path, problem: Problem) -> None:
             if name in texts and not name.endswith(".tla"):
                 why += ", or --constant, --invariant or --property differs"
             span = Span(source, 1, 1, 1, max(1, len(source.line(1))))
-            raise InputError(message, span, expected=expected, got=f"{name}, {why}")
+            hint = "resume with the original files (for a bundled model, the same release), or check without --resume"
+            raise InputError(message, span, expected=expected, got=f"{name}, {why}", hint=hint)
     raise InputError(message, expected=expected, got=", ".join(known))
 
 
