@@ -124,7 +124,7 @@ def followed(judge: Judge, random: Random, data: bytes) -> int:
 
 
 def exit_codes(cases: list[Case], random: Random, folder: Path) -> Iterator[tuple[Case, str, int]]:
-    """Yield (case, mode, exit code) for the runs of one mapping. A damaged run is yielded only if it is wrong."""
+    """Yield (case, mode, exit code) for the runs of one mapping. A damaged run that is refused counts as correct."""
     setup, module = cases[0].setup, folder / "Random.tla"
     validator = load_validator(module, cases[0].mapping)
     for case in cases:
@@ -139,8 +139,10 @@ def exit_codes(cases: list[Case], random: Random, folder: Path) -> Iterator[tupl
         if setup.order == "file" and not setup.is_folder:
             yield case, "resaved, follow", followed(judge, random, resaved(random, case, is_stream=True)["run.log"])
         if case.code:
-            code = judge(saved(setup, folder / f"{case.name}-damaged", damaged(random, case))).exit_code
-            yield case, "damaged", case.code if code == 2 else code
+            judgement = judge(saved(setup, folder / f"{case.name}-damaged", damaged(random, case)))
+            # Zero bytes at the start of a file look like malformed UTF-16, which is an input error.
+            is_refused = judgement.exit_code == 2 or (judgement.data.get("error") or {}).get("kind") == "input"
+            yield case, "damaged", case.code if is_refused else judgement.exit_code
 
 
 def plugin_codes(cases: list[Case], folder: Path) -> Iterator[tuple[Case, str, int]]:
