@@ -71,6 +71,7 @@ class ClosedForms:
 
 
 @pytest.mark.parametrize(("sites", "fast_quorum"), [(2, 2), (3, 2), (4, 3), (5, 3), (6, 4)])
+@pytest.mark.slow(quick=1)
 def test_latencies_equal_their_closed_forms(sites: int, fast_quorum: int) -> None:
     chance = random.Random(sites)
     # Times from 100 to 199 satisfy the triangle inequality. The two directions of a link differ.
@@ -94,6 +95,7 @@ def test_latencies_equal_their_closed_forms(sites: int, fast_quorum: int) -> Non
 
 
 @pytest.mark.parametrize("seed", range(3))
+@pytest.mark.slow(quick=1)
 def test_every_client_is_answered_when_detours_are_faster(seed: int) -> None:
     chance = random.Random(seed)
     matrix = make_matrix([[chance.choice((0, 1, 30, 10_000)) for _ in range(4)] for _ in range(4)])
