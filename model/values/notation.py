@@ -13,7 +13,7 @@ from .base import LazyFunctionBase, LazySetBase, Value, decimal
 
 SetOrder = Callable[[frozenset[Value]], Iterable[Value]]
 
-FIELD = re.compile(r"[A-Za-z0-9_]+")
+FIELD = re.compile(r"(?![WS]F_.)[0-9_]*[A-Za-z][A-Za-z0-9_]*")
 """Valid field names. A function with any other string key is not printed as a record."""
 BRIEF_LENGTH = 160
 """The maximum length of a value in an error message."""

@@ -359,6 +359,13 @@ Inv == {m \in x : ToString(y) \o m.tag = Same(m).tag} = {}""",
 
 INNER = "INSTANCE Inner WITH u <- x, v <- y\n"
 NAMES = {
+    "a function whose string keys are no field names, as text": Corner(
+        COUNT
+        + r'''Inv == \A key \in {"1", "_", "WF_a"} :
+    ToString(key :> x) = "(\"" \o key \o "\" :> " \o ToString(x) \o ")"''',
+        INVARIANT,
+        "pass 13 9 5",
+    ),
     "a definition that is RECURSIVE and LOCAL": Corner(
         COUNT + INNER + "Inv == Down(x) = 0",
         INVARIANT,

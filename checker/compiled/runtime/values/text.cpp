@@ -220,11 +220,16 @@ static void show_string(Text& text, Name name) {
 static bool is_field(V key) {
     if (tag_of(key) != STRING || name_of(key).size == 0) return false;
     Name name = name_of(key);
+    bool has_letter = false;
     for (u64 i = 0; i < name.size; i++) {
         char c = name.text[i];
-        if (!((c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') || c == '_')) return false;
+        bool is_letter = (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z');
+        if (!is_letter && !(c >= '0' && c <= '9') && c != '_') return false;
+        has_letter = has_letter || is_letter;
     }
-    return true;
+    const char* text = name.text;
+    bool is_fairness = name.size > 3 && (text[0] == 'W' || text[0] == 'S') && text[1] == 'F' && text[2] == '_';
+    return has_letter && !is_fairness;
 }
 
 static void show_items(Text& text, const char* open, const Object* object, const char* close) {
