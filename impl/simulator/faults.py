@@ -13,6 +13,10 @@ from .scenarios import Range, Scenario
 
 Links = list[tuple[str, str]]
 AnyNode = Server[Any, Any, Any, Any, Any]
+_ISOLATION_MS: Range = (150, 450)
+_STRAGGLER_FROM_MS: Range = (150, 300)
+_BOUNCE_DOWN_MS: Range = (1, 5)
+_BOUNCE_UP_MS: Range = (15, 60)
 
 
 def _two_sides(random: random.Random, ids: Sequence[str]) -> tuple[list[str], list[str]]:
@@ -54,6 +58,9 @@ class FaultInjector:
         self._network = network
         self._random = random
         self._stopped = False
+        self._isolated_until_ms = 0
+        if scenario.timed_faults.has_straggler:
+            self._later(_STRAGGLER_FROM_MS, self._straggle)
         self._repeat(scenario.crash_interval_ms, self._crash)
         self._repeat(scenario.partition_interval_ms if len(nodes) > 1 else None, self._partition)
 
@@ -95,7 +102,37 @@ class FaultInjector:
 
     def restart_later(self, node: AnyNode) -> None:
         """Restart a server that has just crashed, after a random delay."""
-        self._later(self._scenario.down_ms, node.start)
+        if not (self._scenario.timed_faults.bounces and self._random.random() < 0.4):
+            self._later(self._scenario.down_ms, node.start)
+            return
+
+        def bounce() -> None:
+            node.start()
+            self._later(_BOUNCE_UP_MS, lambda: node.crash() if node.core is not None else None)
+
+        self._later(_BOUNCE_DOWN_MS, bounce)
+
+    def isolate_by_chance(self, node: AnyNode) -> None:
+        """Perhaps isolate `node`, which has just done something that the other servers do not know of yet."""
+        faults, now_ms = self._scenario.timed_faults, self._clock.now_ms
+        if self._stopped or now_ms < self._isolated_until_ms or not faults.isolation_share:
+            return
+        if self._random.random() < faults.isolation_share:
+            links, isolation_ms = self._links_of(node), self._random.randint(*_ISOLATION_MS)
+            self._isolated_until_ms = now_ms + isolation_ms
+            self._network.cut(links)
+            self._later((isolation_ms, isolation_ms), lambda: self._network.heal(links))
+            if faults.stops_clock:
+                node.clock_stopped_until_ms = self._isolated_until_ms
+
+    def _straggle(self) -> None:
+        links = self._links_of(self._random.choice(self._nodes))
+        # The end of another partition may heal some of these links.
+        self._repeat((10, 10), lambda: self._network.cut(links))
+
+    def _links_of(self, node: AnyNode) -> Links:
+        others = [other.node_id for other in self._nodes if other is not node]
+        return [link for other in others for link in ((node.node_id, other), (other, node.node_id))]
 
     def _repeat(self, interval_ms: Range | None, fault: Callable[[], None]) -> None:
         if interval_ms is not None:

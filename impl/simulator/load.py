@@ -12,17 +12,22 @@ from typing import Any
 from .clock import Clock
 from .network import Envelope
 from .resources import message_bytes
-from .scenarios import AnyScenario, Range
+from .scenarios import AnyScenario, Range, draw_timed_faults
 from .violations import Finding
 
 MAX_WAITING = 40
-"""A server gets no more load while it has this many unanswered requests. The real runtime has such a limit too."""
+"""A server outside the healed quorum gets no more load while it has this many unanswered requests.
+
+The real runtime has such a limit too.
+"""
 PART_BYTES = 2**14
-"""The limit on the size of messages that cores are given when commands or snapshots are padded."""
+"""The limit on the size of messages that cores are given if the load needs batches."""
 BULK_BYTES = 2048
 """`TrafficMeter` counts the messages of at least this size."""
 MAX_COPIES = 10
 """The most bytes that a server may send to another for each byte of state that the other needs."""
+LATENCY_TIMEOUTS = 5
+"""The time that steady service may take for a request, in longest timeouts."""
 PROGRESS_TIMEOUTS = 40
 """The time that a quorum has to reach steady service, in longest timeouts."""
 
@@ -33,13 +38,18 @@ class Workload:
 
     Every server that believes that it leads gets a request after each `chaos_interval_ms` in the safety phase, and
     after each `interval_ms` in the liveness phase, which begins with `burst` writes at once. The load continues until
-    the cluster has served all of it for `steady_ms`. There is no load if that is 0.
+    the cluster has served all of it for `steady_ms`, each request within `latency_ms`. An interval of None means no
+    load.
+
+    In the safety phase, reads are also sent when they are most likely to be stale: to a server that has just begun to
+    lead, and to the other leaders when one has acknowledged a write.
     """
 
     steady_ms: int = 0
-    interval_ms: Range = (40, 80)
+    latency_ms: int = 0
+    interval_ms: Range | None = None
     read_share: float = 0.5
-    chaos_interval_ms: Range = (40, 80)
+    chaos_interval_ms: Range | None = None
     chaos_read_share: float = 0.8
     burst: int = 0
     command_bytes: int = 0
@@ -49,8 +59,16 @@ class Workload:
     def is_padded(self) -> bool:
         return bool(self.command_bytes or self.snapshot_bytes)
 
+    @property
+    def needs_batches(self) -> bool:
+        """True if a core that sends one small entry for each round trip could not keep up with this load."""
+        return self.is_padded or (self.interval_ms is not None and self.interval_ms[0] < 40)
+
 
 NO_LOAD = Workload()
+
+_LOADS = {"idle": 12, "light": 10, "heavy": 6, "long": 1, "large snapshots": 7, "large commands": 4}
+"""The kinds of load, with their weights."""
 
 
 def vary_load(scenario: AnyScenario, random: Random, timeout_ms: int, leaders: int = 1) -> tuple[AnyScenario, Workload]:
@@ -60,20 +78,25 @@ def vary_load(scenario: AnyScenario, random: Random, timeout_ms: int, leaders: i
     """
     workload = Workload(
         steady_ms=2 * timeout_ms,
+        latency_ms=LATENCY_TIMEOUTS * timeout_ms,
         interval_ms=(30 + 10 * leaders, 60 + 20 * leaders),
         read_share=random.choice((0.2, 0.5, 0.9)),
         chaos_interval_ms=random.choice(((10 + 5 * leaders, 30 + 10 * leaders), (60, 150))),
-        chaos_read_share=random.choice((0.6, 0.9)),
+        chaos_read_share=random.choice((0.2, 0.6)),
     )
-    bytes_per_ms = 0
-    match random.choices(("light", "heavy", "long", "large snapshots", "large commands"), (20, 7, 1, 8, 4))[0]:
+    bytes_per_ms, timed_faults = 0, draw_timed_faults(random)
+    match random.choices(list(_LOADS), list(_LOADS.values()))[0]:
+        case "idle":
+            workload = replace(workload, interval_ms=None)
         case "heavy":
-            workload = replace(workload, interval_ms=(4, 14))
+            workload = replace(workload, interval_ms=(2, 10), read_share=random.choice((0.1, 0.5)))
         case "long":
             workload = replace(workload, interval_ms=(5 * leaders, 10 * leaders), read_share=0.1, steady_ms=2500)
         case "large snapshots":
             snapshot_bytes = random.choice((2**16, 2**18, 2**19))
-            workload = replace(workload, snapshot_bytes=snapshot_bytes, interval_ms=random.choice(((10, 30), (40, 80))))
+            workload = replace(workload, snapshot_bytes=snapshot_bytes, chaos_read_share=0.2, read_share=0.8)
+            workload = replace(workload, interval_ms=random.choice(((4 * leaders, 10 * leaders), (40, 80))))
+            timed_faults = replace(timed_faults, has_straggler=random.random() < 0.7)
             bytes_per_ms = random.choice((1000, 4000, 50_000))
         case "large commands":
             workload = replace(workload, command_bytes=2**12, burst=random.choice((0, 30)), chaos_read_share=0.9)
@@ -84,6 +107,7 @@ def vary_load(scenario: AnyScenario, random: Random, timeout_ms: int, leaders: i
     scenario = replace(
         scenario,
         link=replace(scenario.link, bytes_per_ms=bytes_per_ms, garbled_share=random.choice((0.0, 0.02))),
+        timed_faults=timed_faults,
         liveness_phase_ms=PROGRESS_TIMEOUTS * timeout_ms + workload.steady_ms + transfer_ms,
     )
     return scenario, workload
@@ -94,6 +118,7 @@ class Fate(Enum):
 
     WAITING = auto()
     SERVED = auto()
+    LATE = auto()
     FAILED = auto()
 
 
@@ -104,6 +129,7 @@ class Ticket:
     number: int
     server: str
     is_read: bool
+    sent_ms: int
     fate: Fate = Fate.WAITING
 
 
@@ -123,17 +149,18 @@ class OpenLoop:
         servers: Mapping[str, Any],
         send: Callable[[Ticket], None],
     ) -> None:
-        self.is_steady = workload.steady_ms == 0
+        self.is_steady = False
         self._workload = workload
         self._clock = clock
         self._random = random
         self._servers = servers
         self._send = send
         self._sent = 0
-        self._is_stopped = self.is_steady
+        self._is_stopped = False
         self._quorum: Collection[str] = ()
         self._waiting: dict[str, set[Ticket]] = {name: set() for name in servers}
-        self._watched: list[tuple[int, Ticket]] = []
+        self._watched: list[Ticket] = []
+        self._leading: set[str] = set()
         self._schedule()
 
     def watch(self, quorum: Collection[str]) -> None:
@@ -148,22 +175,45 @@ class OpenLoop:
 
     def settle(self, ticket: Ticket, fate: Fate) -> None:
         """Record that a request was served, or that it was refused or abandoned."""
-        ticket.fate = fate
+        is_late = self._clock.now_ms - ticket.sent_ms > self._workload.latency_ms
+        ticket.fate = Fate.LATE if is_late and fate is Fate.SERVED else fate
         self._waiting[ticket.server].discard(ticket)
+        if fate is Fate.SERVED and not ticket.is_read:
+            others = [server for server in self._leaders(self._servers) if server != ticket.server]
+            if others:
+                self._probe(self._random.choice(others), 0, 1.0)
+
+    def stepped(self, server: str) -> None:
+        """Send a read, and soon after a write, to `server` if it has just started or begun to lead."""
+        if not self._leaders([server]):
+            self._leading.discard(server)
+        elif server not in self._leading:
+            self._leading.add(server)
+            self._probe(server, 0, 1.0)
+            self._probe(server, self._random.randint(1, 80), 0.0)
+
+    def _probe(self, server: str, delay_ms: int, read_share: float) -> None:
+        def send() -> None:
+            if not self._quorum and self._leaders([server]) and len(self._waiting[server]) < MAX_WAITING:
+                self._request(server, read_share)
+
+        if self._workload.chaos_interval_ms is not None:
+            self._clock.after(delay_ms, send)
 
     def crashed(self, server: str) -> None:
         """Fail the requests that a crash has lost."""
+        self._leading.discard(server)
         for ticket in list(self._waiting[server]):
             self.settle(ticket, Fate.FAILED)
 
     def describe(self) -> str:
         """Count the fates of the watched requests, for an error message."""
-        fates = Counter(f"{ticket.fate.name.lower()} at {ticket.server}" for _, ticket in self._watched)
+        fates = Counter(f"{ticket.fate.name.lower()} at {ticket.server}" for ticket in self._watched)
         return ", ".join(f"{count} {fate}" for fate, count in sorted(fates.items()))
 
     def _schedule(self) -> None:
-        if not self._is_stopped:
-            interval_ms = self._workload.interval_ms if self._quorum else self._workload.chaos_interval_ms
+        interval_ms = self._workload.interval_ms if self._quorum else self._workload.chaos_interval_ms
+        if interval_ms is not None:
             self._clock.after(self._random.randint(*interval_ms), self._tick)
 
     def _leaders(self, names: Collection[str]) -> list[str]:
@@ -175,34 +225,31 @@ class OpenLoop:
         known = {self._servers[name].core.leader for name in self._quorum}
         leaders = self._leaders(self._servers)
         if self._quorum and known.isdisjoint(leaders):
-            self._watched.append((self._clock.now_ms, Ticket(0, "no leader", False, Fate.FAILED)))
+            self._watched.append(Ticket(0, "no leader", False, self._clock.now_ms, Fate.FAILED))
         read_share = self._workload.read_share if self._quorum else self._workload.chaos_read_share
         for server in leaders:
-            if len(self._waiting[server]) < MAX_WAITING:
-                ticket = self._request(server, read_share)
-            else:
-                # No request is sent. The server counts as serving if it answers the last one that it got.
-                ticket = max(self._waiting[server], key=lambda ticket: ticket.number)
             if server in known:
-                self._watched.append((self._clock.now_ms, ticket))
+                self._watched.append(self._request(server, read_share))
+            elif len(self._waiting[server]) < MAX_WAITING:
+                self._request(server, read_share)
         self.is_steady = self.is_steady or self._has_steady_period()
         self._schedule()
 
     def _request(self, server: str, read_share: float) -> Ticket:
         self._sent += 1
-        ticket = Ticket(self._sent, server, self._random.random() < read_share)
+        ticket = Ticket(self._sent, server, self._random.random() < read_share, self._clock.now_ms)
         self._waiting[server].add(ticket)
         self._send(ticket)
         return ticket
 
     def _has_steady_period(self) -> bool:
         start_ms = None
-        for sent_ms, ticket in self._watched:
+        for ticket in self._watched:
             if ticket.fate is not Fate.SERVED:
                 start_ms = None
             elif start_ms is None:
-                start_ms = sent_ms
-            elif sent_ms - start_ms >= self._workload.steady_ms:
+                start_ms = ticket.sent_ms
+            elif ticket.sent_ms - start_ms >= self._workload.steady_ms:
                 return True
         return False
 

@@ -1,8 +1,8 @@
-"""One simulated server: drives the core of a protocol, and may crash at the moments that matter.
+"""One simulated server, which drives the core of any protocol and may crash at any step.
 
-An input is taken when the effects of the one before are carried out, and waits otherwise. Its persisting takes time, in
-which a crash loses the whole step and the input with it; when it is durable the step is reported, then messages leave
-(a crash may stop them midway), then what is agreed on is applied. What is particular to a protocol is abstract.
+An input waits until the effects of the previous one are carried out. Persisting takes time, and a crash during it loses
+the step and its input. Once the step is durable it is reported, its messages are sent (a crash may stop them midway),
+and its decisions are applied.
 """
 
 from __future__ import annotations
@@ -12,6 +12,7 @@ from abc import ABC, abstractmethod
 from collections import deque
 from collections.abc import Callable, Iterable
 from dataclasses import dataclass
+from functools import partial
 from typing import Any, Generic, Protocol, TypeVar
 
 from .clock import Clock
@@ -19,9 +20,11 @@ from .disk import Disk, DurableState
 from .network import Envelope, Network
 from .scenarios import Scenario
 
+_ECHOED_MESSAGES = 8
+
 
 class HasPersist(Protocol):
-    """The effects of any core: `persist` is what must be durable before the rest, None if nothing."""
+    """The effects of any core. `persist` must be durable before the other effects, unless it is None."""
 
     @property
     def persist(self) -> object | None: ...
@@ -38,7 +41,7 @@ State_contra = TypeVar("State_contra", contravariant=True)
 
 
 class Observer(Protocol[Cause_contra, Effects_contra, State_contra]):
-    """Whoever wants to know what a node does: the trace and the oracles."""
+    """The callbacks through which a node reports to the trace and the oracles."""
 
     def crashed(self, node: str) -> None: ...
     def restarted(self, node: str, after: State_contra) -> None: ...
@@ -50,7 +53,7 @@ class Observer(Protocol[Cause_contra, Effects_contra, State_contra]):
 
 @dataclass(frozen=True, slots=True)
 class Task(Generic[Cause, Effects]):
-    """An input under way, and who wants to know its effects once they are durable."""
+    """A pending input, and the callback for its effects once they are durable."""
 
     cause: Cause
     then: Callable[[Effects], None] | None = None
@@ -80,30 +83,35 @@ class Server(ABC, Generic[Core, Cause, Effects, Message, DurableState]):
         self._inbox: deque[Task[Cause, Effects]] = deque()
         self._lives = 0
         self._messages_sent = 0
+        self.clock_stopped_until_ms = 0
+        # With `TimedFaults.echoes`: the first messages of this life, each with its delay after the start.
+        self._echoes = scenario.timed_faults.echoes
+        self._started_ms = 0
+        self._first_messages: list[tuple[int, Envelope[Message]]] = []
 
     @abstractmethod
     def make_core(self, durable: DurableState) -> Core:
-        """A core that starts from what is durable."""
+        """Return a core that starts from `durable`."""
 
     @abstractmethod
     def _tick(self) -> None:
-        """Time passes."""
+        """Handle a tick."""
 
     @abstractmethod
     def receipt(self, envelope: Envelope[Message]) -> Cause:
-        """The input that a message is."""
+        """Return the input for a received message."""
 
     @abstractmethod
     def _started(self, core: Core) -> None:
-        """The server has started with this core."""
+        """Set up the server for a new core."""
 
     @abstractmethod
     def _crashed(self) -> None:
-        """The server has stopped."""
+        """Report a crash."""
 
     @abstractmethod
     def _work(self) -> None:
-        """Take what waits in the inbox, unless something hinders."""
+        """Process the inbox, unless the server is down or busy."""
 
     def start(self) -> None:
         """Start, the first time or after a crash, from what is durable."""
@@ -112,6 +120,10 @@ class Server(ABC, Generic[Core, Cause, Effects, Message, DurableState]):
         self.core = self.make_core(self._disk.durable)
         self._started(self.core)
         self._schedule_tick(self._lives, self._timeouts.randint(1, self._tick_ms))
+        self._started_ms = self._clock.now_ms
+        echoes, self._first_messages = self._first_messages, []
+        for delay_ms, envelope in echoes:
+            self._clock.after(self._crashes.randint(0, delay_ms), partial(self.take, self.receipt(envelope)))
 
     def crash(self) -> None:
         """Stop at once: whatever is neither durable nor sent is lost."""
@@ -122,15 +134,17 @@ class Server(ABC, Generic[Core, Cause, Effects, Message, DurableState]):
         self._crashed()
 
     def _left_by_crash(self, durable: DurableState, persist: Any) -> DurableState:
-        """What is on the disk after a crash while `persist` was being written."""
+        """Return the disk's state after a crash during the write of `persist`."""
         return durable
 
     def receive(self, envelope: Envelope[Message]) -> None:
-        """A message arrives; it is lost if the server is down."""
+        """Receive a message. It is lost if the server is down."""
+        if self._echoes and self.core is not None and len(self._first_messages) < _ECHOED_MESSAGES:
+            self._first_messages.append((self._clock.now_ms - self._started_ms, envelope))
         self.take(self.receipt(envelope))
 
     def take(self, cause: Cause, then: Callable[[Effects], None] | None = None) -> None:
-        """An input arrives. `then` is told the effects when they are durable, unless there is a crash."""
+        """Queue an input. `then` gets its effects once they are durable, unless the server crashes first."""
         if self.core is not None:
             self._inbox.append(Task(cause, then))
             self._work()
@@ -148,7 +162,8 @@ class Server(ABC, Generic[Core, Cause, Effects, Message, DurableState]):
         def tick() -> None:
             if self._lives == life and self.core is not None:
                 self._schedule_tick(life, self._tick_ms)
-                self._tick()
+                if self._clock.now_ms >= self.clock_stopped_until_ms:
+                    self._tick()
 
         self._clock.after(delay_ms, tick)
 
@@ -164,9 +179,9 @@ BusyCore = TypeVar("BusyCore", bound=HasMore)
 
 
 class BatchingServer(Server[BusyCore, Cause, Effects, Message, DurableState]):
-    """A server that gives its core whatever has arrived, all at once, and that may pause."""
+    """A server that gives its core the waiting inputs in batches, and that may pause."""
 
-    # What it takes at a time, besides ticks.
+    # The largest batch, not counting ticks.
     max_inputs = 8
     _due_ticks = 0
     _is_paused = False
@@ -225,7 +240,7 @@ class Node(
 
     @abstractmethod
     def tick(self) -> Cause:
-        """The input that time brings."""
+        """Return the input for a tick."""
 
     @abstractmethod
     def give(self, core: Core, cause: Cause) -> Effects:
@@ -233,18 +248,18 @@ class Node(
 
     @abstractmethod
     def snapshot(self, core: Core) -> State:
-        """The core's state, frozen."""
+        """Return a frozen copy of the core's state."""
 
     @abstractmethod
     def is_idle(self, cause: Cause, effects: Effects) -> bool:
-        """Whether nothing at all has happened, so that nobody needs to be told."""
+        """Return True if the step changed nothing, and need not be reported."""
 
     @abstractmethod
     def outgoing(self, effects: Effects) -> Iterable[tuple[str, Message]]:
-        """Each message to send, after its destination."""
+        """Return the messages to send, each with its destination."""
 
     def apply(self, effects: Effects) -> Cause | None:
-        """Carry out what is left of the effects; the result is the input that must come next, if any must."""
+        """Carry out the remaining effects. Return the input that must come next, if there is one."""
         return None
 
     # What all have in common -----------------------------------------------------------------------------------------

@@ -34,6 +34,32 @@ class LinkConditions:
 
 
 @dataclass(frozen=True, slots=True)
+class TimedFaults:
+    """Faults that strike at the moments when they do the most harm, which random timing rarely hits.
+
+    With probability `isolation_share`, a server is cut off just as it acknowledges a write. With `stops_clock`, it then
+    gets no ticks, so it does not notice. With `bounces`, a crash is often followed by a quick restart and a second
+    crash. With `echoes`, a restarted server gets duplicates of the first messages of its previous life. With
+    `has_straggler`, one server is cut off for most of the safety phase.
+    """
+
+    isolation_share: float = 0.0
+    stops_clock: bool = False
+    bounces: bool = False
+    echoes: bool = False
+    has_straggler: bool = False
+
+
+def draw_timed_faults(random: Random) -> TimedFaults:
+    return TimedFaults(
+        isolation_share=random.choice((0.0, 0.1, 0.5)),
+        stops_clock=random.random() < 0.7,
+        bounces=random.random() < 0.5,
+        echoes=random.random() < 0.5,
+    )
+
+
+@dataclass(frozen=True, slots=True)
 class Scenario:
     """The parameters of a run: a safety phase with random faults, then a liveness phase that must make progress.
 
@@ -54,6 +80,7 @@ class Scenario:
     partition_interval_ms: Range | None = None
     partition_ms: Range = (100, 500)
     has_lasting_faults: bool = field(default=False, kw_only=True)
+    timed_faults: TimedFaults = field(default=TimedFaults(), kw_only=True)
 
 
 AnyScenario = TypeVar("AnyScenario", bound=Scenario)

@@ -78,9 +78,7 @@ BUGS = {
     "multipaxos-obeys-deaf-candidates": _bug(
         "multipaxos", 0, "", (MultiPaxos._on_prepare, "self._has_other_leader(request.source)", "False")
     ),
-    "multipaxos-resends-snapshots": _bug(
-        "multipaxos", 0, "", (SnapshotTransfers.begin, "not timer.is_due(now)", "False")
-    ),
+    "paxos-resends-snapshots": _bug("paxos", 0, "", (SnapshotTransfers.begin, "not timer.is_due(now)", "False")),
     "multipaxos-resends-entries": _bug("multipaxos", 0, "", (MultiPaxos._resend, "self._ticks >= due", "True")),
     "multipaxos-has-no-window": _bug("multipaxos", 0, "", (MultiPaxos._is_far_ahead, "self._window", "2**30")),
     "paxos-starves-a-server": _bug("paxos", 0, "", (PaxosLog._learn, "self._defeats += 1", "pass")),

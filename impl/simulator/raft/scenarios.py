@@ -148,10 +148,11 @@ def draw_scenario(seed: int) -> RaftScenario:
         scenario = replace(scenario, lease_ticks=7, tick_ms=9, slowest_tick_ms=11, down_ms=(1, 20))
     elif kind == "rejoins":
         scenario = replace(scenario, nodes=max(3, nodes), rejoins=True, churn_interval_ms=(20, 60))
+        scenario = replace(scenario, link=replace(scenario.link, late_share=0.25, late_delay_ms=(100, 400)))
     scenario, workload = vary_load(scenario, random, scenario.election_timeout_ticks[1] * scenario.slowest_tick_ms)
-    if workload.interval_ms[0] < 30 or workload.burst:
-        # A follower that gets one entry for each round trip is slower than such a load.
-        scenario = replace(scenario, max_entries_per_message=64)
-    if workload.is_padded:
-        scenario = replace(scenario, max_bytes_per_message=PART_BYTES)
+    if scenario.lease_ticks:
+        # Leases assume that clocks keep running.
+        scenario = replace(scenario, timed_faults=replace(scenario.timed_faults, stops_clock=False))
+    if workload.needs_batches:
+        scenario = replace(scenario, max_entries_per_message=64, max_bytes_per_message=PART_BYTES)
     return replace(scenario, workload=workload, max_items=None if workload.snapshot_bytes else 150)

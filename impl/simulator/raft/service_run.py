@@ -2,6 +2,8 @@
 
 election safety        there is at most one leader in a term
 log matching           a leader counts no entry for a follower that the follower lacks
+membership             a server's membership is one that its log holds
+lease                  a server supports no candidate while a lease that it has confirmed may last
 state-machine safety   no two servers apply different entries at the same index, and snapshots match the entries
 linearizability        the log orders the writes, and a read sees every write and read that was answered before it
 acknowledged writes    the members of the healed quorum have them in the end
@@ -18,10 +20,12 @@ from dataclasses import dataclass
 
 from ...raft import CommittedEntry, Effects, Entry, MachineSnapshot, Membership, Message, RaftCore, Role, Snapshot
 from ...raft.inputs import Change, Input, Read, Transfer
+from ...raft.messages import HeartbeatResponse, PreVoteResponse
 from ...raft.tracing import make_extended_header
 from ...trace import Event
 from ..faults import FaultInjector
 from ..load import Fate, OpenLoop, Ticket, TrafficMeter
+from ..network import Envelope
 from ..resources import check_memory
 from ..simulation import Simulation
 from ..violations import Finding
@@ -67,7 +71,8 @@ class ServiceSimulation(Simulation[Message]):
         # The term and the ticket of each open-loop write that a leader has taken, by index.
         self._writes: dict[str, dict[int, tuple[int, Ticket]]] = {node_id: {} for node_id in self._nodes}
         self._traffic = TrafficMeter(scenario.workload)
-        self.network.tap = self._traffic.sent
+        self.network.tap = self._sent
+        self._leased_until_ms = dict.fromkeys(self._nodes, 0)
         self._quorum: tuple[str, ...] = ()
         # The last committed membership with its index, and the memberships that leaders have appended, by index.
         self._first = first
@@ -86,7 +91,9 @@ class ServiceSimulation(Simulation[Message]):
         self.clock.run_until(scenario.safety_phase_ms)
         self._quorum = self._faults.end_chaos(self._is_quorum)
         self._client.set_commands(self._last_commands)
-        if scenario.workload.steady_ms:
+        self._traffic.watch(self._quorum)
+        self._load.watch(self._quorum)
+        if scenario.workload.interval_ms is not None:
             self._run_under_load()
         self.clock.run_until(self.clock.now_ms + scenario.liveness_phase_ms, self._has_converged)
         self.object(self._end())
@@ -121,8 +128,6 @@ class ServiceSimulation(Simulation[Message]):
     def _run_under_load(self) -> None:
         """Check progress, memory and traffic while the open-loop load continues."""
         scenario, committed = self._scenario, len(self._committed)
-        self._traffic.watch(self._quorum)
-        self._load.watch(self._quorum)
 
         def has_progressed() -> bool:
             members = self._members() if self._load.is_steady else None
@@ -183,6 +188,7 @@ class ServiceSimulation(Simulation[Message]):
             return
         voters = random.sample(sorted(self._nodes), random.randint(1, len(self._nodes)))
         learners = [node_id for node_id in self._nodes if node_id not in voters and random.random() < 0.5]
+        self._faults.isolate_by_chance(leader)
         leader.take(Change(Membership(frozenset(voters), frozenset(learners))))
 
     def _rejoin(self, leader: ServiceNode, other: str) -> None:
@@ -202,6 +208,7 @@ class ServiceSimulation(Simulation[Message]):
         if removed.core is not None and all(core is not None and core.commit_index >= index for core in cores):
             self._is_traced = False
             removed.wipe()
+            self._leased_until_ms[removed.node_id] = 0
             leader.take(Change(Membership(everybody)))
 
     # Callbacks from the servers --------------------------------------------------------------------------------------
@@ -216,7 +223,20 @@ class ServiceSimulation(Simulation[Message]):
         self._writes[node].clear()
         self._faults.restart_later(self._nodes[node])
 
+    def _sent(self, envelope: Envelope[Message]) -> None:
+        self._traffic.sent(envelope)
+        message, core, now_ms = envelope.payload, self._nodes[envelope.source].core, self.clock.now_ms
+        if isinstance(message, HeartbeatResponse) and core is not None and core.leader == envelope.dest:
+            self._leased_until_ms[envelope.source] = now_ms + self._scenario.lease_ticks * self._scenario.tick_ms
+        is_support = isinstance(message, PreVoteResponse) and message.vote_granted
+        if is_support and now_ms < self._leased_until_ms[envelope.source]:
+            self.object(Finding("lease", f"{envelope.source} supports {envelope.dest} during a lease that it gave"))
+
     def handled(self, node: ServiceNode, core: RaftCore) -> None:
+        self._load.stepped(node.node_id)
+        index = core.log.membership_index
+        if index > core.log.snapshot_index and [one.value for one in core.log.slice(index, index)] != [core.membership]:
+            self.object(Finding("membership", f"{node.node_id} uses a membership that its log lacks at {index}"))
         if core.role is not Role.LEADER:
             while self._writes[node.node_id]:
                 _, (_, ticket) = self._writes[node.node_id].popitem()
@@ -253,6 +273,7 @@ class ServiceSimulation(Simulation[Message]):
         if committed.index in self._writes[node.node_id]:
             term, ticket = self._writes[node.node_id].pop(committed.index)
             self._load.settle(ticket, Fate.SERVED if term == known.term else Fate.FAILED)
+            self._faults.isolate_by_chance(node)
             self._answered = max(self._answered, committed.index)
 
     def read(self, node: ServiceNode, context: object) -> None:
@@ -293,7 +314,7 @@ class ServiceSimulation(Simulation[Message]):
     def _has_converged(self) -> bool:
         """Return True if a client has been served in the liveness phase, and the members have caught up."""
         served = any(command in self._last_commands for command in self._client.acknowledged[-LAST_COMMANDS:])
-        members = self._members() if served or self._scenario.workload.steady_ms else None
+        members = self._members() if served or self._scenario.workload.chaos_interval_ms else None
         if members is None:
             return False
         leader = members[0]

@@ -21,6 +21,7 @@ class Listener(Protocol):
 
     def traced(self, events: Iterable[Event]) -> None: ...
     def crashed(self, node: str) -> None: ...
+    def stepped(self, node: str) -> None: ...
     def saved(self, data: bytes) -> None: ...
     def restored(self, server: ReplicatedServer, data: bytes) -> None: ...
     def advanced(self, server: ReplicatedServer, before: dict[str, int]) -> None: ...
@@ -71,6 +72,7 @@ class ReplicatedServer(BatchingServer[Core, Input, Effects, Any, Any]):
         self._compacted = 0
         self._tracer = self._protocol.make_tracer(core, self._lives > 1)
         self._listener.traced(self._tracer.take())
+        self._listener.stepped(self.node_id)
 
     def _crashed(self) -> None:
         self._listener.crashed(self.node_id)
@@ -117,6 +119,7 @@ class ReplicatedServer(BatchingServer[Core, Input, Effects, Any, Any]):
             self.crash()
         else:
             self._serve(effects)
+            self._listener.stepped(self.node_id)
 
     def _serve(self, effects: Effects) -> None:
         """Carry out the effects on the state machine and the clients."""

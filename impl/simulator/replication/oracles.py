@@ -94,13 +94,13 @@ class Oracles:
         for key in registers_of(command):
             self.seen[key] = max(self.seen[key], machine.versions[key])
 
-    def reads(self, node: str, machine: Registers, key: str, needed: int) -> Finding | None:
-        """Check a read of register `key`, of which version `needed` had been seen when the request was sent."""
-        version = machine.versions[key]
-        self.seen[key] = max(self.seen[key], version)
-        if version < needed:
-            detail = f"{node} answers a read with version {version} of {key}, although a client had seen {needed}"
-            return Finding("linearizability", detail)
+    def reads(self, node: str, machine: Registers, needed: Mapping[str, int]) -> Finding | None:
+        """Check a read of all registers. Clients had seen the versions `needed` when it was sent."""
+        for key, version in machine.versions.items():
+            self.seen[key] = max(self.seen[key], version)
+            if version < needed[key]:
+                detail = f"{node} answers a read with version {version} of {key}, but a client had seen {needed[key]}"
+                return Finding("linearizability", detail)
         return None
 
 

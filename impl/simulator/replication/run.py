@@ -77,11 +77,10 @@ def simulator_of(protocol: ReplicationProtocol) -> Simulator:
 
 @dataclass(frozen=True, slots=True)
 class _Load:
-    """The context of an open-loop request, with the version of `key` that clients had seen when it was sent."""
+    """The context of an open-loop request, with the versions that clients had seen when it was sent."""
 
     ticket: Ticket
-    key: str
-    needed: int
+    needed: dict[str, int]
 
 
 class _ServiceSimulation(Simulation[Any]):
@@ -128,7 +127,9 @@ class _ServiceSimulation(Simulation[Any]):
         self._quorum = self._faults.end_chaos(lambda members: len(members) >= majority(scenario.nodes))
         for client in self._clients.values():
             client.finish(scenario.last_operations)
-        if scenario.workload.steady_ms:
+        self._traffic.watch(self._quorum)
+        self._load.watch(self._quorum)
+        if scenario.workload.interval_ms is not None:
             self._run_under_load()
         self.clock.run_until(self.clock.now_ms + scenario.liveness_phase_ms, self._has_converged)
         for client in self._clients.values():
@@ -160,8 +161,6 @@ class _ServiceSimulation(Simulation[Any]):
     def _run_under_load(self) -> None:
         """Check progress, memory and traffic while the open-loop load continues."""
         scenario, applied = self._scenario, self._oracles.applied
-        self._traffic.watch(self._quorum)
-        self._load.watch(self._quorum)
 
         def has_progressed() -> bool:
             return self._load.is_steady and self._has_applied(applied)
@@ -177,12 +176,13 @@ class _ServiceSimulation(Simulation[Any]):
 
     def _send_load(self, ticket: Ticket) -> None:
         server = self._servers[ticket.server]
-        key = self._keys.choice("uuuvv")
-        context = _Load(ticket, key, self._oracles.seen[key])
+        # Most of a server's writes go to the same register, so that many of them commute with those of other servers.
+        key = "uv"[(self._scenario.node_ids.index(ticket.server) + (self._keys.random() < 0.1)) % 2]
+        context = _Load(ticket, dict(self._oracles.seen))
         if ticket.is_read:
             server.take(Read(context))
         else:
-            request = Request("load", ticket.number, 0, EVERY_KEY if ticket.number % 16 == 0 else key)
+            request = Request("load", ticket.number, 0, EVERY_KEY if ticket.number % 32 == 0 else key)
             command = request.to_command(self._scenario.workload.command_bytes)
             self._history.proposed.add(command)
             server.take(Proposal(command, context))
@@ -200,6 +200,9 @@ class _ServiceSimulation(Simulation[Any]):
         self._load.crashed(node)
         self._faults.restart_later(self._servers[node])
 
+    def stepped(self, node: str) -> None:
+        self._load.stepped(node)
+
     def saved(self, data: bytes) -> None:
         self._oracles.saved(data)
 
@@ -216,13 +219,14 @@ class _ServiceSimulation(Simulation[Any]):
         if isinstance(decided.context, _Load):
             self._load.settle(decided.context.ticket, Fate.SERVED)
             self._oracles.acknowledges(server.machine, decided.command)
+            self._faults.isolate_by_chance(server)
         elif isinstance(decided.context, Request):
             self._clients[decided.context.client].answer(decided.context, result)
 
     def may_read(self, server: ReplicatedServer, context: object) -> None:
         if isinstance(context, _Load):
             self._load.settle(context.ticket, Fate.SERVED)
-            self.object(self._oracles.reads(server.node_id, server.machine, context.key, context.needed))
+            self.object(self._oracles.reads(server.node_id, server.machine, context.needed))
         else:
             assert isinstance(context, Request)
             self._clients[context.client].answer(context, server.machine.read(context.key))

@@ -94,14 +94,18 @@ def draw_scenario(protocol: ReplicationProtocol, seed: int) -> ReplicationScenar
         slowest_tick_ms=random.choice((10, 13)),
         pause_interval_ms=random.choice((None, (300, 900))),
         compaction_commands=random.choice((3, 8, 20)),
-        operations=random.choice((3, 10)),
+        clients=random.choice((1, 3)),
+        operations=random.choice((2, 8)),
         commutes=protocol.takes_keys and random.random() < 0.6,
     )
     timeout_ms = scenario.timeout_ticks[1] * scenario.slowest_tick_ms
     leaders = 1 if protocol.has_leader else scenario.nodes
     scenario, workload = vary_load(vary_faults(scenario, random), random, timeout_ms, leaders)
+    if workload.interval_ms is None:
+        # Servers that are behind must catch up without the help of new commands.
+        scenario = replace(scenario, last_operations=0)
     settings = {name: random.choice(values) for name, values in protocol.settings.items()}
-    if workload.is_padded and "max_message_bytes" in settings:
+    if workload.needs_batches and "max_message_bytes" in settings:
         settings["max_message_bytes"] = PART_BYTES
     # A core keeps its log for as long as the transfer of a large snapshot may take.
     max_items = None if workload.snapshot_bytes else 120 + 30 * leaders
