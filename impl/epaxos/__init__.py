@@ -26,7 +26,7 @@ PROTOCOL = ReplicationProtocol(
     delays=2,
     has_leader=False,
     takes_keys=True,
-    settings={"window": (8, 25)},
+    settings={"window": (8, 25), "barrier_commands": (4, 20)},
     conflict_messages=lambda servers: 5 * (servers - 1),
     conflict_delays=5,
 )

@@ -1,15 +1,18 @@
 """Catch-up in EPaxos*: a server that is behind fetches committed commands, or a snapshot, from a peer.
 
 When commands commute, a peer's snapshot may lack commands that this server has already executed. The server then
-installs the snapshot and executes those commands again. If it has compacted their entries away, it first fetches them
-from the same peer.
+installs the snapshot and executes those commands again, so it must still have their entries. If two servers had each
+dropped an entry that the other's snapshot lacks, neither could ever catch up. So servers regularly commit a barrier, a
+command that interferes with all others, and drop only entries on which an executed barrier depends. A peer that has
+dropped an entry which this server has not executed is past a later barrier, so its snapshot covers all that is gone
+here.
 """
 
 from __future__ import annotations
 
 from collections.abc import Iterator
 
-from .interference import Index
+from .interference import BARRIER, Index
 from .messages import Commit, Fetch, Id, Known, Snapshot, Vector
 from .recovery import RecoveringReplica
 from .replica import committed_entry
@@ -32,23 +35,17 @@ class CatchingUpReplica(RecoveringReplica):
             self._fetch(answer.source)
 
     def _fetch(self, peer: str) -> None:
-        if self._pending is not None and self._pending.source != peer:
-            self._pending = None
-            self._refetched.clear()
         self._fetch_at = self._timers.now + self._draw_timeout_ticks()
         self._fetched_from, self._fetched_after = peer, self._fetch_position()
         self._outbox.append(Fetch(self.node_id, peer, self._fetched_after))
 
     def _fetch_position(self) -> Vector:
         """Return, for each owner, the number before the first command that this server still has to fetch."""
-        position = list(self.executed if self._pending is None else self._pending.executed)
+        position = list(self.executed)
         for owner in range(len(position)):
-            while self._has_committed_entry((owner, position[owner] + 1)):
+            while self._is_committed((owner, position[owner] + 1)):
                 position[owner] += 1
         return tuple(position)
-
-    def _has_committed_entry(self, id: Id) -> bool:
-        return id in self._refetched if self.log.is_gone(id) else self._is_committed(id)
 
     def _on_fetch(self, request: Fetch) -> None:
         """Send the commands that the peer lacks, or a snapshot if some of them have been compacted away."""
@@ -62,49 +59,56 @@ class CatchingUpReplica(RecoveringReplica):
         if len(lacking) > limit:
             self._outbox.append(Known(self.node_id, request.source, 0, self.heard, self.executed))
 
+    def _compact(self, data: bytes) -> None:
+        needed = self._transfers.positions(self._timers.now)
+        if not self._is_ordered:
+            needed.append(self._stable)
+            is_waiting = any(command == BARRIER for command, _ in (*self._held, *self._contexts.values()))
+            if not is_waiting and sum(self.executed) - sum(self._stable) > self._barrier_commands:
+                self._held.append((BARRIER, None))
+        self.log.compact(self.executed, self.applied, self._done.up_to(self.executed), data, needed)
+
     def _send_snapshot(self, peer: str) -> None:
         log = self.log
-        if log.snapshot is not None and self._transfers.begin(peer, log.base, len(log.snapshot), self._timers.now):
-            self._outbox.append(
-                Snapshot(self.node_id, peer, log.base, log.applied, log.heard_at_base, log.done_at_base, log.snapshot)
-            )
-
-    def _on_commit(self, commit: Commit) -> None:
-        if self._pending is not None and self.log.is_gone(commit.id):
-            self._refetched[commit.id] = committed_entry(commit.command, commit.deps)
-        else:
-            self._learn(commit.id, commit.command, commit.deps)
+        if log.snapshot is None or not self._transfers.begin(peer, log.base, len(log.snapshot), self._timers.now):
+            return
+        floor = log.base if self._is_ordered else log.floor
+        entries = ((id, log.get(id)) for id in _between(floor, log.base))
+        commits = tuple(Commit(self.node_id, peer, id, entry.value, entry.deps) for id, entry in entries)
+        indexes = log.heard_at_base, log.done_at_base
+        self._outbox.append(Snapshot(self.node_id, peer, log.base, log.applied, *indexes, log.snapshot, floor, commits))
 
     def _on_snapshot(self, snapshot: Snapshot) -> None:
-        """Install a snapshot that has commands which this server lacks, now or as soon as that loses nothing."""
-        if not self._is_ordered:
-            self._pending = snapshot
-            self._install_pending()
-            if self._pending is not None:
-                self._fetch(snapshot.source)
-            return
+        """Install a snapshot that has commands which this server lacks, unless that would lose a command."""
         lacking = list(_between(self.executed, snapshot.executed))
-        if snapshot.applied <= self.applied:
+        if not lacking:
+            return
+        if not self._is_ordered:
+            self._install_commuting(snapshot)
+        elif snapshot.applied <= self.applied:
             # Only no-ops are missing. They have no place in the order, so the local state stays.
             for id in lacking:
                 self._learn(id, None, self._noop_deps(id))
-        elif lacking:
-            self._install(snapshot, tuple(map(max, snapshot.executed, self.executed)))
+        else:
+            cut = tuple(map(max, snapshot.executed, self.executed))
+            self._install(snapshot, cut, cut)
 
-    def _install_pending(self) -> None:
-        """Install the pending snapshot once this server has the entry of every command that it must execute again."""
-        snapshot = self._pending
-        if snapshot is not None and any(_between(self.executed, snapshot.executed)):
-            if not all(id in self._refetched for id in _between(snapshot.executed, self.log.floor)):
-                return
-            self.log.reopen(snapshot.executed, self._refetched)
-            self._install(snapshot, snapshot.executed)
-        self._pending = None
-        self._refetched.clear()
+    def _install_commuting(self, snapshot: Snapshot) -> None:
+        """Install a snapshot that covers all dropped entries, and keep the entries that came with it."""
+        if any(_between(snapshot.executed, self.log.floor)):
+            return
+        floor = tuple(map(max, self.log.floor, snapshot.floor or snapshot.executed))
+        entries = {one.id: committed_entry(one.command, one.deps) for one in snapshot.commits}
+        kept = list(_between(floor, snapshot.executed))
+        if all(id in entries for id in kept):
+            for id in kept:
+                self.log.write(id, entries[id])
+            self._stable = floor
+            self._install(snapshot, snapshot.executed, floor)
 
-    def _install(self, snapshot: Snapshot, cut: Vector) -> None:
+    def _install(self, snapshot: Snapshot, cut: Vector, floor: Vector) -> None:
         """Replace the state by that of `snapshot`, which stands for all commands up to `cut`."""
-        self.log.install(cut, snapshot.applied, snapshot.heard, snapshot.done, snapshot.state)
+        self.log.install(cut, floor, snapshot)
         self.execution.jump(cut)
         self.applied = snapshot.applied
         self._done = Index(len(self.members), snapshot.done)
@@ -113,7 +117,9 @@ class CatchingUpReplica(RecoveringReplica):
         for id in [id for id in self._timers if id[1] <= cut[id[0]]]:
             self._forget(id)
         for id in [id for id in self._contexts if id[1] <= cut[id[0]]]:
-            self._undecided.append(self._contexts.pop(id)[1])
+            command, context = self._contexts.pop(id)
+            if not self._is_barrier(command):
+                self._undecided.append(context)
         for id in self._waiting:
             self._attempts.pop(id, None)
         self.steps.append(("Install", None, cut))

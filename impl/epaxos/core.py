@@ -48,7 +48,8 @@ class EPaxosCore(CatchingUpReplica):
     `draw_timeout_ticks` returns how long a server waits for a command to be committed before it recovers it. Two
     commands interfere if `keys` gives them a common key; without `keys`, all commands interfere. Servers may apply
     commands that do not interfere in different orders, so with `keys` the number of an applied command only identifies
-    it. A server keeps state for at most `window` unexecuted commands of each owner.
+    it. A server keeps state for at most `window` unexecuted commands of each owner. With `keys`, a snapshot that
+    covers more than `barrier_commands` commands since the last barrier triggers the next; see `catch_up`.
     """
 
     # For the driver --------------------------------------------------------------------------------------------------
@@ -78,7 +79,6 @@ class EPaxosCore(CatchingUpReplica):
                     self._reads.ask(context)
                 case Compaction(data) if self._restore is None:  # else `data` predates the snapshot being restored
                     self._compact(data)
-        self._install_pending()
         self._conclude_all()
         return self._effects()
 
@@ -95,10 +95,6 @@ class EPaxosCore(CatchingUpReplica):
             "executed": sum(self.executed),
             "uncommitted": len(self._timers),
         }
-
-    def _compact(self, data: bytes) -> None:
-        needed = self._transfers.positions(self._timers.now)
-        self.log.compact(self.executed, self.applied, self._done.up_to(self.executed), data, needed)
 
     def _effects(self) -> Effects:
         apply = self._execute()
@@ -137,7 +133,7 @@ class EPaxosCore(CatchingUpReplica):
             case Accepted():
                 self._on_accepted(message)
             case Commit():
-                self._on_commit(message)
+                self._learn(message.id, message.command, message.deps)
             case Recover():
                 self._on_recover(message)
             case Joined():
@@ -166,6 +162,8 @@ class EPaxosCore(CatchingUpReplica):
     def _on_proposal(self, command: bytes, context: object) -> None:
         if not isinstance(command, bytes):
             raise TypeError(f"a command is bytes, not {type(command).__name__}")
+        if self._is_barrier(command):
+            raise ValueError(f"the command {command!r} is reserved")
         if self._held or self._is_blocked():
             self._held.append((command, context))
         else:

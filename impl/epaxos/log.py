@@ -1,16 +1,17 @@
 """The log of an EPaxos* server, and its changes that are not yet durable.
 
 A snapshot covers the commands up to `base`; `applied` counts those that were not no-ops. The covered entries stay in
-memory until the next snapshot, for servers that are slightly behind.
+memory until the next snapshot, for servers that are slightly behind. If commands commute, the entries after `floor`
+also stay on disk; see `catch_up`.
 """
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Iterator, Mapping
+from collections.abc import Iterable, Iterator
 from dataclasses import dataclass, field
 
 from .interference import Index
-from .messages import BLANK, Entry, Id, Vector
+from .messages import BLANK, Entry, Id, Snapshot, Vector
 
 ROUND_BLOCK = 2**32
 """Numbers for read rounds are reserved on disk in blocks of this size, so only the first read after a start writes.
@@ -30,6 +31,7 @@ class Persist:
     done: dict[bytes, Vector] = field(default_factory=dict)
     snapshot: bytes | None = None
     reserved_rounds: int = 0
+    floor: Vector = ()
 
 
 @dataclass(frozen=True, slots=True)
@@ -47,6 +49,8 @@ class DurableState:
     snapshot: bytes | None = None
     reserved_rounds: int = 0
     """No read round of this server has had a higher number."""
+    floor: Vector = ()
+    """The entries after this vector are kept although the snapshot covers them. If it is empty, none are."""
 
     def after(self, *persists: Persist) -> DurableState:
         """Return the state after `persists` have been written."""
@@ -57,22 +61,23 @@ class DurableState:
             if persist.snapshot is not None:
                 last = persist
         if last is not self:
-            entries = {id: entry for id, entry in entries.items() if id[1] > last.base[id[0]]}
+            entries = {id: entry for id, entry in entries.items() if id[1] > (last.floor or last.base)[id[0]]}
         rounds = max(one.reserved_rounds for one in (self, *persists))
-        return DurableState(entries, last.base, last.applied, last.heard, last.done, last.snapshot, rounds)
+        return DurableState(entries, last.base, last.applied, last.heard, last.done, last.snapshot, rounds, last.floor)
 
 
 class Log:
     """The log entries of one server in a cluster of `servers` servers."""
 
-    def __init__(self, durable: DurableState, servers: int) -> None:
+    def __init__(self, durable: DurableState, servers: int, commutes: bool = False) -> None:
+        self._commutes = commutes
         self.base = durable.base or (0,) * servers
         self.applied = durable.applied
         self.snapshot = durable.snapshot
         self.heard = Index(servers, durable.heard)
         self.heard_at_base = durable.heard
         self.done_at_base = durable.done
-        self.floor = self.base
+        self.floor = durable.floor or self.base
         """The entries up to this vector have been dropped from memory."""
         self._entries = dict(durable.entries)
         self._changed: dict[Id, Entry] = {}
@@ -84,6 +89,10 @@ class Log:
     def last_round(self) -> int:
         """An upper bound on the numbers that this server has given to read rounds."""
         return max(self._reserved_rounds, ROUND_BLOCK)
+
+    @property
+    def _durable_floor(self) -> Vector:
+        return self.floor if self._commutes and self.snapshot is not None else ()
 
     def reserve_round(self, number: int) -> None:
         """Make sure that the read round `number` is not used again after a restart."""
@@ -117,24 +126,11 @@ class Log:
         self._drop(tuple(map(min, zip(self.base, *needed, strict=True))))
         self._keep(base, applied, self.heard.up_to(base), done, snapshot)
 
-    def reopen(self, cut: Vector, refetched: Mapping[Id, Entry]) -> None:
-        """Make the entries between `cut` and `base` durable again, before a snapshot that lacks them is installed.
-
-        `refetched` supplies those that are no longer in memory.
-        """
-        for owner, last in enumerate(self.base):
-            for number in range(cut[owner] + 1, last + 1):
-                id = owner, number
-                self.write(id, refetched[id] if self.is_gone(id) else self._entries[id])
-        self.floor = tuple(map(min, self.floor, cut))
-
-    def install(
-        self, base: Vector, applied: int, heard: dict[bytes, Vector], done: dict[bytes, Vector], snapshot: bytes
-    ) -> None:
-        """Replace the entries up to `base` by another server's snapshot."""
-        self._drop(base)
-        self.heard.merge(heard)
-        self._keep(base, applied, self.heard.up_to(base), done, snapshot)
+    def install(self, base: Vector, floor: Vector, snapshot: Snapshot) -> None:
+        """Store another server's snapshot for the commands up to `base`, and drop the entries up to `floor`."""
+        self._drop(floor)
+        self.heard.merge(snapshot.heard)
+        self._keep(base, snapshot.applied, self.heard.up_to(base), snapshot.done, snapshot.state)
 
     def _keep(
         self, base: Vector, applied: int, heard: dict[bytes, Vector], done: dict[bytes, Vector], snapshot: bytes
@@ -159,12 +155,30 @@ class Log:
         if not self._has_new_snapshot:
             return Persist(changed, reserved_rounds=rounds)
         self._has_new_snapshot = False
-        return Persist(changed, self.base, self.applied, self.heard_at_base, self.done_at_base, self.snapshot, rounds)
+        return Persist(
+            changed,
+            self.base,
+            self.applied,
+            self.heard_at_base,
+            self.done_at_base,
+            self.snapshot,
+            rounds,
+            self._durable_floor,
+        )
 
     def durable_state(self) -> DurableState:
         """Return the complete durable state, including changes that are not persisted yet."""
-        entries = {id: entry for id, entry in self._entries.items() if id[1] > self.base[id[0]]}
+        entries = {
+            id: entry for id, entry in self._entries.items() if id[1] > (self._durable_floor or self.base)[id[0]]
+        }
         base = () if self.snapshot is None else self.base
         return DurableState(
-            entries, base, self.applied, self.heard_at_base, self.done_at_base, self.snapshot, self._reserved_rounds
+            entries,
+            base,
+            self.applied,
+            self.heard_at_base,
+            self.done_at_base,
+            self.snapshot,
+            self._reserved_rounds,
+            self._durable_floor,
         )

@@ -196,7 +196,8 @@ class Fetch:
 class Snapshot:
     """The state machine's state after the commands up to `executed`, of which `applied` were not no-ops.
 
-    `heard` and `done` are the interference indexes of those commands.
+    `heard` and `done` are the interference indexes of those commands. If commands commute, `commits` has those of them
+    that follow `floor`.
     """
 
     source: str
@@ -206,6 +207,8 @@ class Snapshot:
     heard: dict[bytes, Vector]
     done: dict[bytes, Vector]
     state: bytes
+    floor: Vector = ()
+    commits: tuple[Commit, ...] = ()
 
 
 Message: TypeAlias = (
@@ -280,9 +283,10 @@ def is_well_formed(message: object, servers: int) -> bool:
             fits = _are_numbers(number) and is_vector(heard) and is_vector(executed)
         case Fetch(_, _, executed):
             fits = is_vector(executed)
-        case Snapshot(_, _, executed, applied, heard, done, state):
+        case Snapshot(_, _, executed, applied, heard, done, state, floor, commits):
             fits = is_vector(executed) and _are_numbers(applied) and are_vectors(heard) and are_vectors(done)
-            fits = fits and type(state) is bytes
+            fits = fits and type(state) is bytes and (floor == () or is_vector(floor)) and isinstance(commits, tuple)
+            fits = fits and all(isinstance(one, Commit) and is_well_formed(one, servers) for one in commits)
         case _:
             return False
     return fits and isinstance(message.source, str) and isinstance(message.dest, str)

@@ -11,7 +11,7 @@ from ..quorum import distinct_peers, majority
 from ..replication import Decided
 from ..transfers import SnapshotTransfers, backoff_factor
 from .execution import Execution
-from .interference import EVERYTHING, Index
+from .interference import BARRIER, EVERYTHING, Index
 from .log import DurableState, Log
 from .messages import (
     ACCEPTED,
@@ -27,7 +27,6 @@ from .messages import (
     PreAccept,
     Recover,
     Refuse,
-    Snapshot,
     Validate,
     Vector,
 )
@@ -70,6 +69,7 @@ class Replica:
         *,
         keys: Callable[[bytes], Collection[bytes]] | None = None,
         window: int = 2**16,
+        barrier_commands: int = 1024,
     ) -> None:
         self.node_id = node_id
         self.peers = distinct_peers(node_id, peers)
@@ -83,16 +83,17 @@ class Replica:
         self.quorum = servers - self.faults
         self.fast_quorum = servers - self.fast_faults
         self.steps: list[Step] = []
-        self.log = Log(durable or DurableState(), servers)
+        self.log = Log(durable or DurableState(), servers, keys is not None)
         self.applied = self.log.applied
         self.execution = Execution(self.log.base, self._committed_deps)
         self._done = Index(servers, self.log.done_at_base)
         self._restore = self.log.snapshot
-        self._keys = keys or _touches_everything
+        self._keys_of = keys
         self._is_ordered = keys is None
         self._draw_timeout_ticks = draw_timeout_ticks
         self._ballots = Ballots(self.members)
         self._window = window
+        self._barrier_commands = barrier_commands
         self._timers = Timers()
         # How often each command's timer was restarted, and the size of the last command that this server heard of.
         self._restarts: dict[Id, int] = {}
@@ -119,9 +120,8 @@ class Replica:
         self._fetched_from = ""
         self._fetched_after: Vector = ()
         self._transfers = SnapshotTransfers[Vector](draw_timeout_ticks)
-        # A snapshot that cannot be installed yet, and the compacted entries that have been fetched again for it.
-        self._pending: Snapshot | None = None
-        self._refetched: dict[Id, Entry] = {}
+        # The commands that every server executes before the last barrier that this one has executed.
+        self._stable = self.log.floor
         # Each server's last command that this server knows to exist, and the last that has been given a timer.
         self._mentioned = list(self.log.base)
         self._timed = list(self.log.base)
@@ -146,6 +146,12 @@ class Replica:
     def executed(self) -> Vector:
         """The last command of each server that this one has executed."""
         return tuple(self.execution.executed)
+
+    def _keys(self, command: bytes) -> Collection[bytes]:
+        return (EVERYTHING,) if self._keys_of is None or command == BARRIER else self._keys_of(command)
+
+    def _is_barrier(self, command: bytes) -> bool:
+        return command == BARRIER and not self._is_ordered
 
     def _committed_deps(self, id: Id) -> Vector | None:
         entry = self.log.get(id)
@@ -175,8 +181,7 @@ class Replica:
 
     def _window_end(self, owner: int) -> int:
         """Return the last command of `owner` that this server keeps any state for, until it has executed more."""
-        pending = 0 if self._pending is None else self._pending.executed[owner]
-        return max(self.execution.executed[owner], pending) + self._window
+        return self.execution.executed[owner] + self._window
 
     def _mention(self, vector: Vector) -> None:
         """Note that the commands up to `vector` exist, and start a timer for each uncommitted one in the window."""
@@ -291,9 +296,12 @@ class Replica:
                 command = self.log.get(id).command
                 if command is None:
                     continue
-                self.applied += 1
                 self._done.add(id, self._keys(command))
                 _, context = self._contexts.pop(id, (command, None))
+                if self._is_barrier(command):
+                    self._stable = tuple(map(max, self._stable, self.log.get(id).deps))
+                    continue
+                self.applied += 1
                 number = self.applied if self._is_ordered else (id[1] - 1) * len(self.members) + id[0] + 1
                 decided.append(Decided(number, command, context))
             self.steps.append(("Execute", component[0], self.executed))
@@ -308,7 +316,3 @@ def committed_entry(command: bytes | None, deps: Vector) -> Entry:
 def with_own(deps: Vector, id: Id, number: int) -> Vector:
     """Return `deps` with the component of the owner of `id` set to `number`."""
     return (*deps[: id[0]], number, *deps[id[0] + 1 :])
-
-
-def _touches_everything(command: bytes) -> Collection[bytes]:
-    return (EVERYTHING,)

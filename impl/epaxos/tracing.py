@@ -8,7 +8,7 @@ from typing import Any
 from ..replication import Core
 from ..trace import Event, Function, Header, Value, record
 from .core import EPaxosCore
-from .interference import EVERYTHING
+from .interference import BARRIER, EVERYTHING
 from .messages import HEARD, Entry, Id, Vector
 
 SPEC = "EPaxosReads"
@@ -32,6 +32,7 @@ def make_header(
     if keys is not None:
         keyed = ((_value(command), keys(command)) for command in commands)
         pairs = tuple((name, frozenset(map(_value, found))) for name, found in keyed if EVERYTHING not in found)
+        constants["Command"] = frozenset(map(_value, [*commands, BARRIER]))
         constants["Keys"] = Function(pairs)
     return Header(SPEC, constants, tuple(nodes), ("log", "seen", "executed", "proposals", "checks", "lastRound"))
 

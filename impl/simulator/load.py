@@ -64,6 +64,11 @@ class Workload:
         """True if a core that sends one small entry for each round trip could not keep up with this load."""
         return self.is_padded or (self.interval_ms is not None and self.interval_ms[0] < 40)
 
+    @property
+    def is_heavy(self) -> bool:
+        """True if many requests pile up during a single timeout."""
+        return self.interval_ms is not None and self.interval_ms[0] < 5
+
 
 NO_LOAD = Workload()
 

@@ -65,11 +65,9 @@ BUGS = {
     # Bugs that the cores have had.
     "epaxos-reuses-read-rounds": _bug("epaxos", 0, "", (EPaxos.__init__, "self.log.last_round", "0")),
     "epaxos-starves-execution": _bug(
-        "epaxos", 0, "", (EPaxos._is_blocked, "return self._is_committed(", "return False and ("), _NO_EPAXOS_WINDOW
+        "epaxos", 0, "", (EPaxos._is_blocked, "return self._is_committed(", "return False and (")
     ),
-    "epaxos-refuses-snapshots": _bug(
-        "epaxos", 0, "", (EPaxos._on_snapshot, "self._fetch(snapshot.source)", "self._pending = None")
-    ),
+    "epaxos-drops-needed-entries": _bug("epaxos", 0, "", (EPaxos._compact, "not self._is_ordered", "False")),
     "epaxos-forgets-dependencies": _bug(
         "epaxos", 0, "", (EPaxos.__init__, "self._mention(with_own(entry.deps or self.log.base, id, id[1]))", "pass")
     ),

@@ -105,8 +105,9 @@ def draw_scenario(protocol: ReplicationProtocol, seed: int) -> ReplicationScenar
         # Servers that are behind must catch up without the help of new commands.
         scenario = replace(scenario, last_operations=0)
     settings = {name: random.choice(values) for name, values in protocol.settings.items()}
-    if workload.needs_batches and "max_message_bytes" in settings:
-        settings["max_message_bytes"] = PART_BYTES
+    if workload.needs_batches:
+        limits = {"max_message_bytes": PART_BYTES, "window": 2**16 if workload.is_heavy else 30}
+        settings = {name: limits.get(name, value) for name, value in settings.items()}
     # A core keeps its log for as long as the transfer of a large snapshot may take.
-    max_items = None if workload.snapshot_bytes else 120 + 30 * leaders
+    max_items = None if workload.snapshot_bytes or workload.is_heavy else 120 + 30 * leaders
     return replace(scenario, workload=workload, settings=tuple(settings.items()), max_items=max_items)

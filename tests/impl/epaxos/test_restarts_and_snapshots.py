@@ -38,7 +38,7 @@ def test_only_the_first_read_after_a_start_writes_to_the_disk() -> None:
 
 @pytest.mark.parametrize(("compactions", "restarts"), [(1, False), (1, True), (2, False)])
 @pytest.mark.parametrize("own_commands", [1, MAX_FETCHED + 5])
-def test_a_snapshot_that_lacks_compacted_commands_is_installed(
+def test_a_server_catches_up_although_it_has_compacted_other_commands(
     own_commands: int, compactions: int, restarts: bool
 ) -> None:
     cluster = TimedCluster(EPaxosCore, keys=lambda command: [command[:1]])
@@ -59,12 +59,27 @@ def test_a_snapshot_that_lacks_compacted_commands_is_installed(
         cluster.restart("a")
     cluster.give("a", Read("read"))
     cluster.run(40)
-    assert cluster.reads["read"] == [b"y1", b"y2", *own]
+    assert sorted(cluster.reads["read"]) == sorted([b"y1", b"y2", *own])
 
     cluster.isolate("a")
     cluster.restart("a")
     cluster.run(1)
-    assert cluster.applied["a"] == [b"y1", b"y2", *own]
+    assert sorted(cluster.applied["a"]) == sorted([b"y1", b"y2", *own])
+
+
+def test_two_servers_that_have_compacted_different_commands_catch_up_without_the_third() -> None:
+    cluster = TimedCluster(EPaxosCore, keys=lambda command: [command[:1]])
+    cluster.passes = lambda message: {message.source, message.dest} != {"a", "b"} and not isinstance(message, Known)
+    for name in "ab":
+        cluster.give(name, Proposal(name.encode()))
+    cluster.run(3)
+    assert (cluster.applied["a"], cluster.applied["b"]) == ([b"a"], [b"b"])
+    cluster.isolate("c")
+    for name in "ab":
+        cluster.compact(name)
+        cluster.restart(name)
+    cluster.run(100)
+    assert sorted(cluster.applied["a"]) == sorted(cluster.applied["b"]) == [b"a", b"b"]
 
 
 def test_a_fetch_continues_after_commands_that_cannot_be_executed_yet() -> None:
