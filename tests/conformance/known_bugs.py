@@ -1,4 +1,4 @@
-"""Bugs of the crash-tolerant cores that the scenario `random` must find by itself, each with the first seed that does.
+"""Bugs of the crash-tolerant cores that the scenario `random` must find by itself, each with a seed that does.
 
     python -m tests.conformance.known_bugs [NAME ...]
 
@@ -23,7 +23,6 @@ from comitia.impl.paxos import PaxosCore, PaxosLog
 from comitia.impl.raft.flow import Flow
 from comitia.impl.raft.log import Log as RaftLog
 from comitia.impl.raft.server import Server as RaftServer
-from comitia.impl.transfers import SnapshotTransfers
 from comitia.impl.zab import ZabCore as Zab
 from comitia.impl.zab.synchronisation import Follower
 
@@ -35,12 +34,18 @@ Edit = tuple[Callable[..., Any], str, str]
 
 @dataclass(frozen=True)
 class Bug:
-    """Edits that break a core. `failure` is the `Outcome.failure` of `seed`; `trace` means trace validation."""
+    """Edits that break a core. `failure` is the `Outcome.failure` of `seed`; `trace` means trace validation.
 
-    protocol: str
-    seed: int
+    `seed` is None if no seed is known to find the bug.
+    """
+
+    seed: int | None
     failure: str
     edits: tuple[Edit, ...]
+
+    @property
+    def protocol(self) -> str:
+        return self.edits[0][0].__module__.split(".")[2]
 
     def search(self, seeds: Iterable[int]) -> Outcome | None:
         """Return the first run that fails with the edits in place. Traces are validated only if this bug needs it."""
@@ -55,59 +60,49 @@ class Bug:
             return first_failure(run_seeds(self.protocol, seeds, validate=self.failure == "trace"))
 
 
-def _bug(protocol: str, seed: int, failure: str, *edits: Edit) -> Bug:
-    return Bug(protocol, seed, failure, edits)
+def _bug(seed: int | None, failure: str, *edits: Edit) -> Bug:
+    return Bug(seed, failure, edits)
 
-
-_NO_EPAXOS_WINDOW = (EPaxos._window_end, "self._window", "2**30")
 
 BUGS = {
     # Bugs that the cores have had.
-    "epaxos-reuses-read-rounds": _bug("epaxos", 0, "", (EPaxos.__init__, "self.log.last_round", "0")),
+    "epaxos-reuses-read-rounds": _bug(None, "linearizability", (EPaxos.__init__, "self.log.last_round", "0")),
     "epaxos-starves-execution": _bug(
-        "epaxos", 0, "", (EPaxos._is_blocked, "return self._is_committed(", "return False and (")
+        None, "progress", (EPaxos._is_blocked, "return self._is_committed(", "return 0 and (")
     ),
-    "epaxos-drops-needed-entries": _bug("epaxos", 0, "", (EPaxos._compact, "not self._is_ordered", "False")),
-    "epaxos-forgets-dependencies": _bug(
-        "epaxos", 0, "", (EPaxos.__init__, "self._mention(with_own(entry.deps or self.log.base, id, id[1]))", "pass")
-    ),
-    "epaxos-has-no-window": _bug("epaxos", 0, "", _NO_EPAXOS_WINDOW),
-    "epaxos-has-no-backoff": _bug("epaxos", 0, "", (EPaxos._restart_timer, " * factor", "")),
+    "epaxos-drops-needed-entries": _bug(None, "liveness", (EPaxos._compact, "not self._is_ordered", "False")),
+    "epaxos-has-no-backoff": _bug(None, "progress", (EPaxos._restart_timer, " * factor", "")),
     "multipaxos-obeys-deaf-candidates": _bug(
-        "multipaxos", 0, "", (MultiPaxos._on_prepare, "self._has_other_leader(request.source)", "False")
+        None, "progress", (MultiPaxos._on_prepare, "self._has_other_leader(request.source)", "False")
     ),
-    "paxos-resends-snapshots": _bug("paxos", 0, "", (SnapshotTransfers.begin, "not timer.is_due(now)", "False")),
-    "multipaxos-resends-entries": _bug("multipaxos", 0, "", (MultiPaxos._resend, "self._ticks >= due", "True")),
-    "multipaxos-has-no-window": _bug("multipaxos", 0, "", (MultiPaxos._is_far_ahead, "self._window", "2**30")),
-    "paxos-starves-a-server": _bug("paxos", 0, "", (PaxosLog._learn, "self._defeats += 1", "pass")),
+    "multipaxos-resends-entries": _bug(None, "progress", (MultiPaxos._resend, "self._ticks >= due", "True")),
     "raft-counts-a-wiped-member": _bug(
-        "raft", 0, "", (Flow.admits, "return response.joined_at ==", "return 1 or 0 ==")
+        133, "log matching", (Flow.admits, "return response", "return True or response")
     ),
     "zab-restarts-transfers": _bug(
-        "zab",
-        0,
-        "",
+        213,
+        "progress",
         (Follower.acknowledged, "last >= self._until", "True"),
         (Zab._ping, "not follower.is_synchronising", "True"),
         (Zab._serve, " if follower.is_in_broadcast", ""),
     ),
     # Bugs that an earlier simulator missed.
     "multipaxos-confirms-reads-alone": _bug(
-        "multipaxos", 0, "", (MultiPaxos._round_answered, "index_held_by_majority", "max")
+        2, "linearizability", (MultiPaxos._round_answered, "index_held_by_majority", "max")
     ),
-    "multipaxos-reads-before-recovery": _bug("multipaxos", 0, "", (MultiPaxos._read, "self._recovered", "0")),
+    "multipaxos-reads-before-recovery": _bug(9, "linearizability", (MultiPaxos._read, "self._recovered", "0")),
     "multipaxos-claims-old-votes": _bug(
-        "multipaxos", 0, "", (MultiPaxos._obeys, "request.ballot, 0", "request.ballot, self._held")
+        None, "trace", (MultiPaxos._obeys, "request.ballot, 0", "request.ballot, self._held")
     ),
-    "zab-reads-before-recovery": _bug("zab", 0, "", (Zab._read, "self._initial_last", "0")),
-    "zab-keeps-the-read-round": _bug("zab", 0, "", (Zab._follow, "self._round = 0", "pass")),
-    "paxos-keeps-old-votes": _bug("paxos", 0, "", (PaxosCore._start_ballot, "self._votes = set()", "pass")),
-    "paxos-reuses-tags": _bug("paxos", 0, "", (PaxosLog._propose, "self._start,", "1,")),
-    "raft-votes-during-a-lease": _bug("raft", 0, "", (RaftServer.__init__, "0 if config.lease_ticks else ", "")),
-    "raft-keeps-a-cut-membership": _bug("raft", 0, "", (RaftLog._forget_memberships_from, ">= index", "> index")),
-    "epaxos-counts-old-votes": _bug("epaxos", 0, "", (EPaxos._on_accepted, "attempt.ballot == vote.ballot", "True")),
-    "epaxos-prefers-joined-ballots": _bug("epaxos", 0, "", (EPaxos._choose, "entry.voted", "entry.ballot")),
-    "epaxos-yields-too-early": _bug("epaxos", 0, "", (EPaxos._yields, "> most", ">= most")),
+    "zab-reads-before-recovery": _bug(None, "trace", (Zab._read, "self._initial_last", "0")),
+    "zab-keeps-the-read-round": _bug(113, "linearizability", (Zab._follow, "self._round = 0", "pass")),
+    "paxos-keeps-old-votes": _bug(None, "trace", (PaxosCore._start_ballot, "self._votes = set()", "pass")),
+    "paxos-reuses-tags": _bug(32, "linearizability", (PaxosLog._propose, "self._start,", "1,")),
+    "raft-votes-during-a-lease": _bug(63, "lease", (RaftServer.__init__, "0 if config.lease_ticks else ", "")),
+    "raft-keeps-a-cut-membership": _bug(46, "membership", (RaftLog._forget_memberships_from, ">= index", "> index")),
+    "epaxos-counts-old-votes": _bug(None, "trace", (EPaxos._on_accepted, "attempt.ballot == vote.ballot", "True")),
+    "epaxos-prefers-joined-ballots": _bug(None, "trace", (EPaxos._choose, "entry.voted", "entry.ballot")),
+    "epaxos-yields-too-early": _bug(None, "trace", (EPaxos._yields, "> most", ">= most")),
 }
 
 

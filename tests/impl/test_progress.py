@@ -7,6 +7,7 @@ from typing import Any
 
 import pytest
 from comitia.impl.replication import Proposal, Read
+from comitia.impl.simulator.resources import check_memory
 
 from .timed_cluster import CORES, TimedCluster, snapshot_bytes
 
@@ -127,3 +128,19 @@ def test_a_server_that_never_receives_its_snapshot_is_sent_few_copies(protocol: 
         cluster.give(straggler, Read(tick))
         cluster.run(1)
     assert 0 < cluster.snapshot_bytes_sent <= 10 * 4 * MIB
+
+
+@pytest.mark.parametrize("protocol", ["multipaxos", "epaxos"])
+def test_a_server_that_cannot_fetch_what_it_missed_keeps_a_bounded_log(protocol: str) -> None:
+    cluster = TimedCluster(CORES[protocol], window=10)
+    leader = cluster.elect()
+    mute = next(name for name in cluster.names if name != leader)
+    cluster.isolate(mute)
+    for tick in range(60):
+        if tick == 6:
+            cluster.passes = lambda message: message.source != mute
+        cluster.give(leader, Proposal(b"%d" % tick))
+        cluster.run(1)
+    assert len(cluster.applied[leader]) > 50 and not cluster.applied[mute]
+    assert check_memory(mute, cluster.cores[mute], 20) is None
+    assert check_memory(leader, cluster.cores[leader], 20) is not None, "it has not compacted its log"

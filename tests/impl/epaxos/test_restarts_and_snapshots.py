@@ -7,8 +7,8 @@ from dataclasses import replace
 import pytest
 from comitia.impl.epaxos import EPaxosCore
 from comitia.impl.epaxos.catch_up import MAX_FETCHED
-from comitia.impl.epaxos.messages import Commit, Fetch, Known, Snapshot
-from comitia.impl.replication import Compaction, Proposal, Read, Receipt
+from comitia.impl.epaxos.messages import Commit, Fetch, Known, Recover, Snapshot
+from comitia.impl.replication import Compaction, Proposal, Read, Receipt, Tick
 
 from ..timed_cluster import TimedCluster
 
@@ -95,3 +95,10 @@ def test_state_saved_before_a_snapshot_arrived_does_not_overwrite_it() -> None:
     core = EPaxosCore("a", ["b", "c"], lambda: 10)
     core.handle([Receipt(Snapshot("b", "a", (0, 1, 0), 1, {}, {}, b"newer")), Compaction(b"older")])
     assert core.durable_state().snapshot == b"newer"
+
+
+def test_a_command_known_only_as_a_dependency_is_recovered_after_a_restart() -> None:
+    core = EPaxosCore("a", ["b", "c"], lambda: 10)
+    core.handle([Receipt(Commit("b", "a", (1, 1), b"x", (0, 0, 1)))])
+    core = EPaxosCore("a", ["b", "c"], lambda: 10, core.durable_state())
+    assert {message.id for message in core.handle([Tick()] * 10).send if isinstance(message, Recover)} == {(2, 1)}
