@@ -58,7 +58,7 @@ A file may import from its own folder and from lower layers, but not from other 
 PROTOCOLS = tuple(
     f"impl/{path.parent.name}"
     for path in sorted(ROOT.glob("impl/*/__init__.py"))
-    if path.parent.name not in ("runtime", "simulator")
+    if path.parent.name not in ("commands", "runtime", "simulator")
 )
 IMPL_LAYERS = (
     ("impl/trace", "impl/quorum", "impl/linearizability", "impl/ballots", "impl/reads", "impl/encoding"),
@@ -69,7 +69,7 @@ IMPL_LAYERS = (
     ("impl/checkpointing",),
     PROTOCOLS,
     ("impl/simulator", "impl/runtime"),
-    ("impl/commands", "impl/service_commands"),
+    ("impl/commands",),
 )
 PURE_IMPL_LAYERS = 7
 """The number of layers of `impl`, counted from the lowest, that must be free of side effects.
@@ -77,7 +77,7 @@ PURE_IMPL_LAYERS = 7
 They get time, randomness and I/O from their callers. These are the layers below the simulator and the runtime.
 """
 IMPURE_MODULES = frozenset({"time", "random", "asyncio", "socket", "os", "threading", "secrets", "subprocess"})
-IMPL_EXCEPTION = ("impl/commands", "model/writing")
+IMPL_EXCEPTION = ("impl/commands/simulation", "model/writing")
 """The only import allowed between `impl` and the checker. It lets all commands write files in the same way."""
 
 ENTRY_POINTS = (
@@ -97,8 +97,8 @@ ENTRY_POINTS = (
     "checker/commands/sweep",
     "checker/commands/types",
     "checker/symbolic/commands",
-    "impl/commands",
-    "impl/service_commands",
+    "impl/commands/simulation",
+    "impl/commands/services",
 )
 """Modules that are imported by name: the console script, its commands, and the plugins for pytest and setuptools."""
 

@@ -22,10 +22,10 @@ from .errors import (
     StorageRefused,
 )
 from .machine import Digestible, Keyed, Readable, StateMachine
+from .network.tls import Tls
 from .protocol import Raft, Replicated
 from .replica import Replica
-from .storage import Notebook, Recovered, Storage
-from .tls import Tls
+from .storage.interface import Notebook, Recovered, Storage
 
 __all__ = [
     "Client",

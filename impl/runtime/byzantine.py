@@ -7,20 +7,20 @@ from dataclasses import dataclass
 from functools import partial
 from pathlib import Path
 
-from .agreement_member import AgreementMember
 from .byzantine_client import ByzantineClient
-from .byzantine_member import ByzantineMember
 from .client import TIMEOUT_SECONDS, Local
-from .hotstuff import HOTSTUFF
 from .keys import Credentials
 from .machine import StateMachine
-from .member import Member
-from .operations import MAX_STATE_BYTES, service_config
-from .pbft_member import PbftMember
+from .members.agreement_member import AgreementMember
+from .members.byzantine_member import ByzantineMember
+from .members.hotstuff import HOTSTUFF
+from .members.member import Member
+from .members.operations import MAX_STATE_BYTES, service_config
+from .members.pbft_member import PbftMember
+from .members.tendermint import TENDERMINT
+from .network.tls import Tls
 from .protocol import OVERHEAD_BYTES, ServiceClient, Traits
-from .storage import Recovered
-from .tendermint import TENDERMINT
-from .tls import Tls
+from .storage.interface import Recovered
 
 
 @dataclass(frozen=True, slots=True)

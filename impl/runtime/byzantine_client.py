@@ -17,16 +17,16 @@ from ..pbft import ClientCore, ClientEffects, Config
 from ..pbft.messages import Reply, Signed, fault_of
 from .client import TIMEOUT_SECONDS, Caller, enters_new_loop, require_size
 from .errors import CommandFailed, NotLeader, OutcomeUnknown, ServiceError, reason_of
-from .handshake import OLD_VERSION, Identity
 from .keys import Credentials
 from .limits import Limit
-from .link import Link
 from .logs import Log
-from .operations import COMMAND, MAX_OPERATION_BYTES, NO_SUCH_OPERATION, QUERY, TOO_LARGE
-from .requests import Kind, Status
-from .sessions import Verdict
-from .tls import Tls
-from .value_codec import CLIENT_CODEC
+from .members.operations import COMMAND, MAX_OPERATION_BYTES, NO_SUCH_OPERATION, QUERY, TOO_LARGE
+from .members.sessions import Verdict
+from .network.handshake import OLD_VERSION, Identity
+from .network.link import Link
+from .network.requests import Kind, Status
+from .network.tls import Tls
+from .network.value_codec import CLIENT_CODEC
 
 TICK_SECONDS = 0.05
 CONNECT_SECONDS = 1.0

@@ -16,12 +16,12 @@ from typing import Any, TypeAlias
 import msgspec  # pyright: ignore[reportMissingImports]
 
 from .errors import CommandFailed, NotLeader, OutcomeUnknown, ServiceError, reason_of
-from .handshake import OLD_VERSION, REQUEST_BYTES, Dialled, Identity, dial, parse_address
 from .limits import Limit
 from .logs import Log
-from .requests import EXPORT_PART_BYTES, STATUSES, Answer, ChangeRequest, Kind, Status, pack_head, unpack
-from .sessions import MAX_COMMAND_BYTES, MAX_UNANSWERED, NEW_SESSION, envelope
-from .tls import Tls
+from .members.sessions import MAX_COMMAND_BYTES, MAX_UNANSWERED, NEW_SESSION, envelope
+from .network.handshake import OLD_VERSION, REQUEST_BYTES, Dialled, Identity, dial, parse_address
+from .network.requests import EXPORT_PART_BYTES, STATUSES, Answer, ChangeRequest, Kind, Status, pack_head, unpack
+from .network.tls import Tls
 
 TIMEOUT_SECONDS = 10.0
 ATTEMPT_SECONDS = 2.0

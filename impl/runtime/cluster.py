@@ -16,12 +16,12 @@ import msgspec  # pyright: ignore[reportMissingImports]
 from ..protocols import BYZANTINE, REGISTERED, find_protocol
 from .client import TIMEOUT_SECONDS, Client
 from .errors import ServiceError, reason_of
-from .files import make_folder, replace
-from .handshake import parse_address
 from .machine import StateMachine
+from .network.handshake import parse_address
+from .network.tls import Tls
 from .protocol import Consensus, Raft, Replicated, ServiceClient
 from .replica import Replica
-from .tls import Tls
+from .storage.files import make_folder, replace
 
 if TYPE_CHECKING:
     from .keys import Credentials

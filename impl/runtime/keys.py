@@ -16,7 +16,7 @@ from typing import BinaryIO
 
 from ..pbft import Authentication, Scheme
 from .errors import ServiceError, reason_of
-from .files import make_folder, sync, sync_folder
+from .storage.files import make_folder, sync, sync_folder
 
 try:
     from ..ed25519 import Ed25519Keyring, public_key_of

@@ -7,7 +7,7 @@ from dataclasses import dataclass
 from typing import Protocol
 
 from .errors import ServiceError, reason_of
-from .handshake import parse_address
+from .network.handshake import parse_address
 
 
 @dataclass(slots=True)

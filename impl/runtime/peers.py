@@ -18,11 +18,11 @@ import msgspec  # pyright: ignore[reportMissingImports]
 from ..quorum import majority, tolerated_byzantine_faults
 from ..signing import Authentication
 from .errors import Diverged, ServiceError, StorageFailed, StorageRefused
-from .lineage import Lineage, Sighting
 from .logs import Log
-from .member import Member
-from .results import Checksums, Mismatch
-from .roster import MANUAL, Origin, Roster, listed
+from .members.member import Member
+from .members.results import Checksums, Mismatch
+from .storage.lineage import Lineage, Sighting
+from .storage.roster import MANUAL, Origin, Roster, listed
 
 MAX_REPORT_BYTES = 2**22
 

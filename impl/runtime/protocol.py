@@ -10,13 +10,13 @@ from typing import Any, Protocol
 from ..protocols import ReplicationProtocol
 from ..raft import Config
 from .client import Client, Local
-from .core_member import MAX_STATE_BYTES, CoreMember
 from .machine import StateMachine
-from .member import Member
-from .raft_member import RaftMember
-from .sessions import MAX_COMMAND_BYTES
-from .storage import Recovered
-from .tls import Tls
+from .members.core_member import MAX_STATE_BYTES, CoreMember
+from .members.member import Member
+from .members.raft_member import RaftMember
+from .members.sessions import MAX_COMMAND_BYTES
+from .network.tls import Tls
+from .storage.interface import Recovered
 
 OVERHEAD_BYTES = 2**16
 

@@ -20,21 +20,21 @@ from typing import TypeVar
 
 import msgspec  # pyright: ignore[reportMissingImports]
 
-from .disk import DiskStorage
 from .errors import MachineFailed, ServiceError, StorageDamaged, StorageRefused
-from .handshake import Identity
 from .limits import Limit
 from .logs import Log
 from .machine import CheckedMachine, StateMachine
-from .member import Letter, Member
+from .members.member import Letter, Member
 from .metrics import Counters
+from .network.handshake import Identity
+from .network.requests import EXPORT_PART_BYTES, KINDS, MAX_RESULT_BYTES, Answer, Kind, Status, pack_head, unpack
+from .network.tls import Tls
+from .network.transport import Incoming, Receiver, Transport
 from .peers import Peers
 from .protocol import Consensus, Raft
-from .requests import EXPORT_PART_BYTES, KINDS, MAX_RESULT_BYTES, Answer, Kind, Status, pack_head, unpack
-from .roster import MANUAL, Origin, Roster, listed
-from .storage import Notebook, Recovered, Storage
-from .tls import Tls
-from .transport import Incoming, Receiver, Transport
+from .storage.disk import DiskStorage
+from .storage.interface import Notebook, Recovered, Storage
+from .storage.roster import MANUAL, Origin, Roster, listed
 
 TICK_SECONDS = 0.05
 MAX_TICKS_A_ROUND = 100

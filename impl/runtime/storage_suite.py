@@ -14,7 +14,7 @@ from __future__ import annotations
 import random
 from abc import ABC, abstractmethod
 
-from .storage import Recovered, Storage
+from .storage.interface import Recovered, Storage
 
 
 class StorageSuite(ABC):

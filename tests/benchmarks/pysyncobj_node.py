@@ -12,7 +12,7 @@ import json
 import sys
 
 import uvloop
-from comitia.impl.runtime.handshake import parse_address
+from comitia.impl.runtime.network.handshake import parse_address
 from pysyncobj import SyncObj, SyncObjConf, replicated
 
 

@@ -28,8 +28,8 @@ import click
 import uvloop
 from comitia.impl.protocols import BYZANTINE
 from comitia.impl.runtime.cluster import PROTOCOLS, make_cluster, open_client
-from comitia.impl.runtime.handshake import parse_address
 from comitia.impl.runtime.keyvalue import KeyValueClient
+from comitia.impl.runtime.network.handshake import parse_address
 from comitia.impl.runtime.processes import CLUSTER_FILE, Processes, free_addresses
 from rich.box import SIMPLE_HEAD
 from rich.console import Console

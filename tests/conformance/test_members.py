@@ -17,11 +17,11 @@ from comitia.impl.protocols import REGISTERED, find_protocol
 from comitia.impl.runtime import Raft, Recovered, Replicated
 from comitia.impl.runtime.byzantine import Byzantine
 from comitia.impl.runtime.keys import make_keys, read_credentials
-from comitia.impl.runtime.operations import COMMAND
-from comitia.impl.runtime.requests import Kind, Status
-from comitia.impl.runtime.sessions import NEW_SESSION, envelope
-from comitia.impl.runtime.tracing import merge
-from comitia.impl.runtime.value_codec import CLIENT_CODEC
+from comitia.impl.runtime.members.operations import COMMAND
+from comitia.impl.runtime.members.sessions import NEW_SESSION, envelope
+from comitia.impl.runtime.network.requests import Kind, Status
+from comitia.impl.runtime.network.value_codec import CLIENT_CODEC
+from comitia.impl.runtime.traces.tracing import merge
 
 from ..impl.runtime.harness import Counter
 from .harness import EXTENDED_RAFT, HOTSTUFF, SPECS, TENDERMINT, replay

@@ -7,7 +7,7 @@ from pathlib import Path
 
 import pytest
 from click.testing import CliRunner
-from comitia.impl import commands
+from comitia.impl.commands import simulation as commands
 from comitia.impl.protocols import REGISTERED
 from comitia.impl.simulator import OracleViolation
 from comitia.impl.simulator.pbft import PbftScenario

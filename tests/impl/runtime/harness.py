@@ -7,8 +7,8 @@ from collections.abc import Awaitable, Callable
 from contextlib import asynccontextmanager
 
 from comitia.impl.runtime import Replica
-from comitia.impl.runtime.memory import MemoryStorage
 from comitia.impl.runtime.processes import free_addresses
+from comitia.impl.runtime.storage.memory import MemoryStorage
 
 TICK_SECONDS = 0.01
 

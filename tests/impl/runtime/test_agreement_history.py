@@ -11,13 +11,14 @@ from click.testing import CliRunner
 from comitia.checker.cli import main
 from comitia.impl.ed25519 import public_key_of
 from comitia.impl.pbft.messages import Request
-from comitia.impl.runtime import Recovered, ServiceError, hotstuff, tendermint
-from comitia.impl.runtime.agreements import Stored
+from comitia.impl.runtime import Recovered, ServiceError
 from comitia.impl.runtime.byzantine import Byzantine
 from comitia.impl.runtime.keys import read_credentials
-from comitia.impl.runtime.operations import COMMAND
-from comitia.impl.runtime.requests import Kind
-from comitia.impl.runtime.value_codec import CLIENT_CODEC
+from comitia.impl.runtime.members import hotstuff, tendermint
+from comitia.impl.runtime.members.agreements import Stored
+from comitia.impl.runtime.members.operations import COMMAND
+from comitia.impl.runtime.network.requests import Kind
+from comitia.impl.runtime.network.value_codec import CLIENT_CODEC
 from comitia.impl.snapshots import CheckpointPolicy
 
 from .harness import Counter

@@ -1,11 +1,17 @@
 """Several commands in one entry of the Raft log."""
 
 from comitia.impl.raft import Config
-from comitia.impl.runtime.batches import MAX_BATCH_BYTES, MAX_BATCH_COMMANDS, pack_batch, split_batches, unpack_batch
-from comitia.impl.runtime.raft_member import RaftMember
-from comitia.impl.runtime.requests import Kind, Status
-from comitia.impl.runtime.sessions import NEW_SESSION, envelope
-from comitia.impl.runtime.storage import Recovered
+from comitia.impl.runtime.members.batches import (
+    MAX_BATCH_BYTES,
+    MAX_BATCH_COMMANDS,
+    pack_batch,
+    split_batches,
+    unpack_batch,
+)
+from comitia.impl.runtime.members.raft_member import RaftMember
+from comitia.impl.runtime.members.sessions import NEW_SESSION, envelope
+from comitia.impl.runtime.network.requests import Kind, Status
+from comitia.impl.runtime.storage.interface import Recovered
 from hypothesis import given
 from hypothesis import strategies as st
 

@@ -21,13 +21,13 @@ from comitia.impl.runtime import (
 )
 from comitia.impl.runtime.byzantine import Byzantine
 from comitia.impl.runtime.cluster import SIGNING_CLIENTS, make_cluster, write_cluster
-from comitia.impl.runtime.hotstuff import HOTSTUFF
 from comitia.impl.runtime.keys import make_keys, read_credentials
-from comitia.impl.runtime.operations import service_config
-from comitia.impl.runtime.pbft_codec import PBFT_CODEC
-from comitia.impl.runtime.pbft_tracing import TracedCore
+from comitia.impl.runtime.members.hotstuff import HOTSTUFF
+from comitia.impl.runtime.members.operations import service_config
+from comitia.impl.runtime.members.tendermint import TENDERMINT
+from comitia.impl.runtime.network.pbft_codec import PBFT_CODEC
 from comitia.impl.runtime.processes import free_addresses
-from comitia.impl.runtime.tendermint import TENDERMINT
+from comitia.impl.runtime.traces.pbft_tracing import TracedCore
 from comitia.impl.tendermint.messages import Prevote
 from hypothesis import given
 from hypothesis import strategies as st

@@ -10,12 +10,12 @@ import msgspec
 import pytest
 from comitia.impl.protocols import find_protocol
 from comitia.impl.runtime import Replicated, ServiceError, create_cluster, open_client, open_replica
-from comitia.impl.runtime.commuting import CommutingSessions
 from comitia.impl.runtime.keyvalue import Command, KeyValueClient, KeyValueStore, Operation
+from comitia.impl.runtime.members.commuting import CommutingSessions
+from comitia.impl.runtime.members.sessions import NEW_SESSION, Verdict, envelope
+from comitia.impl.runtime.network.requests import Kind, Status
 from comitia.impl.runtime.processes import free_addresses
-from comitia.impl.runtime.requests import Kind, Status
-from comitia.impl.runtime.sessions import NEW_SESSION, Verdict, envelope
-from comitia.impl.runtime.storage import Recovered
+from comitia.impl.runtime.storage.interface import Recovered
 
 from .harness import run, until
 

@@ -10,13 +10,14 @@ from contextlib import asynccontextmanager, closing, suppress
 
 import pytest
 import trustme
-from comitia.impl.runtime import Client, NotLeader, Replica, ServiceError, handshake, open_client
+from comitia.impl.runtime import Client, NotLeader, Replica, ServiceError, open_client
 from comitia.impl.runtime import client as client_module
 from comitia.impl.runtime import replica as replica_module
 from comitia.impl.runtime.errors import reason_of
 from comitia.impl.runtime.limits import Limit
-from comitia.impl.runtime.memory import MemoryStorage
+from comitia.impl.runtime.network import handshake
 from comitia.impl.runtime.processes import free_addresses
+from comitia.impl.runtime.storage.memory import MemoryStorage
 
 from .deployment import deployed
 from .harness import Counter, Service, run, service, until

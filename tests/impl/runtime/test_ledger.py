@@ -4,8 +4,8 @@ from __future__ import annotations
 
 import pytest
 from comitia.impl.pbft.messages import Request
-from comitia.impl.runtime.ledger import NOTHING, Ledger
-from comitia.impl.runtime.operations import COMMAND, service_config
+from comitia.impl.runtime.members.ledger import NOTHING, Ledger
+from comitia.impl.runtime.members.operations import COMMAND, service_config
 from comitia.impl.signing import Authentication, Scheme, Signature, Signed, SymmetricKeyring
 
 from .harness import Counter
@@ -49,7 +49,7 @@ def test_no_replica_votes_for_what_no_client_has_signed():
 
 def values_of(*messages):
     """Each message as it is in a batch."""
-    from comitia.impl.runtime.value_codec import CLIENT_CODEC
+    from comitia.impl.runtime.network.value_codec import CLIENT_CODEC
 
     return [CLIENT_CODEC.encode(message) for message in messages]
 

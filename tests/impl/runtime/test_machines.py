@@ -9,8 +9,8 @@ import pytest
 from comitia.impl.raft import Config
 from comitia.impl.runtime import Diverged, MachineFailed, Raft, StorageRefused
 from comitia.impl.runtime.cluster import PROTOCOLS
-from comitia.impl.runtime.results import DIGEST_INTERVAL, WINDOW, Mismatch, Results
-from comitia.impl.runtime.sessions import NEW_SESSION, Sessions, envelope
+from comitia.impl.runtime.members.results import DIGEST_INTERVAL, WINDOW, Mismatch, Results
+from comitia.impl.runtime.members.sessions import NEW_SESSION, Sessions, envelope
 
 from .deployment import deployed
 from .harness import Counter, run, service, until

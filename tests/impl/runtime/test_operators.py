@@ -8,8 +8,8 @@ import shutil
 import pytest
 from comitia.impl.runtime import NotLeader, ServiceError, StorageDamaged, StorageRefused, open_client
 from comitia.impl.runtime.cluster import PROTOCOLS, read_cluster
-from comitia.impl.runtime.lineage import MAX_RUNS, Lineage
 from comitia.impl.runtime.processes import free_addresses
+from comitia.impl.runtime.storage.lineage import MAX_RUNS, Lineage
 
 from .deployment import deployed
 from .harness import run, until

@@ -5,10 +5,10 @@ from __future__ import annotations
 from comitia.impl.raft import Config, Entry, Role
 from comitia.impl.raft.messages import AppendRequest, VoteResponse
 from comitia.impl.runtime.keyvalue import KeyValueStore
-from comitia.impl.runtime.raft_member import RaftMember, encode_message
-from comitia.impl.runtime.requests import Kind, Status
-from comitia.impl.runtime.sessions import NEW_SESSION
-from comitia.impl.runtime.storage import Recovered
+from comitia.impl.runtime.members.raft_member import RaftMember, encode_message
+from comitia.impl.runtime.members.sessions import NEW_SESSION
+from comitia.impl.runtime.network.requests import Kind, Status
+from comitia.impl.runtime.storage.interface import Recovered
 
 
 def test_the_outcome_of_an_overwritten_command_is_unknown():

@@ -15,8 +15,8 @@ from comitia.impl.runtime import (
     ServiceError,
     StorageFailed,
 )
-from comitia.impl.runtime.disk import DiskStorage
-from comitia.impl.runtime.memory import MemoryStorage
+from comitia.impl.runtime.storage.disk import DiskStorage
+from comitia.impl.runtime.storage.memory import MemoryStorage
 
 from .harness import Counter, Service, run, service, until
 

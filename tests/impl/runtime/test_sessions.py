@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import pytest
-from comitia.impl.runtime.sessions import MAX_UNANSWERED, NEW_SESSION, Applied, Sessions, Verdict, envelope
+from comitia.impl.runtime.members.sessions import MAX_UNANSWERED, NEW_SESSION, Applied, Sessions, Verdict, envelope
 from hypothesis import given, settings
 from hypothesis import strategies as st
 

@@ -8,11 +8,11 @@ import sys
 from pathlib import Path
 
 import pytest
-from comitia.impl.runtime import disk as disk_module
-from comitia.impl.runtime import files
-from comitia.impl.runtime.disk import DiskStorage
 from comitia.impl.runtime.errors import StorageDamaged, StorageFailed, StorageRefused
-from comitia.impl.runtime.memory import MemoryStorage
+from comitia.impl.runtime.storage import disk as disk_module
+from comitia.impl.runtime.storage import files
+from comitia.impl.runtime.storage.disk import DiskStorage
+from comitia.impl.runtime.storage.memory import MemoryStorage
 from comitia.impl.runtime.storage_suite import StorageSuite
 from hypothesis import given, settings
 from hypothesis import strategies as st
@@ -184,7 +184,7 @@ def test_a_folder_is_for_one_process_and_one_member(tmp_path):
     identity = {"cluster": "c", "member": "n1"}
     storage = DiskStorage(tmp_path, identity)
     storage.recover()
-    program = "import sys; from comitia.impl.runtime.disk import DiskStorage; DiskStorage(sys.argv[1]).recover()"
+    program = f"import sys; from {DiskStorage.__module__} import DiskStorage; DiskStorage(sys.argv[1]).recover()"
     other = subprocess.run([sys.executable, "-c", program, tmp_path], capture_output=True, text=True, check=False)
     assert f"{tmp_path}: another process uses this folder" in other.stderr
     storage.close()

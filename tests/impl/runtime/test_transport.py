@@ -11,9 +11,9 @@ import pytest
 import trustme
 from comitia.impl.raft import VoteRequest
 from comitia.impl.runtime import Client, NotLeader, Tls
-from comitia.impl.runtime import handshake as handshake_module
-from comitia.impl.runtime.handshake import MAGIC, OLD_VERSION, Hello, Welcome, parse_address
-from comitia.impl.runtime.raft_member import encode_message
+from comitia.impl.runtime.members.raft_member import encode_message
+from comitia.impl.runtime.network import handshake as handshake_module
+from comitia.impl.runtime.network.handshake import MAGIC, OLD_VERSION, Hello, Welcome, parse_address
 
 from .harness import Service, run, service
 

@@ -7,7 +7,7 @@ from pathlib import Path
 
 import pytest
 from click.testing import CliRunner, Result
-from comitia.impl.commands import measure
+from comitia.impl.commands.simulation import measure
 from comitia.impl.simulator.latency import Matrix, MatrixError, measure_latencies, read_matrix
 
 EXAMPLE = Path(__file__).parents[3] / "docs" / "examples" / "round-trips.csv"

@@ -5,7 +5,7 @@ from __future__ import annotations
 from pathlib import Path
 
 import pytest
-from comitia.impl.commands import bars, measurement_table
+from comitia.impl.commands.simulation import bars, measurement_table
 from comitia.impl.pbft import Scheme
 from comitia.impl.protocols import REGISTERED, find_protocol
 from comitia.impl.simulator.agreement.measure import (

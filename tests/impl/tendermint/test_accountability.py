@@ -5,7 +5,7 @@ from dataclasses import replace
 import pytest
 from comitia.impl.certificates import Certificate
 from comitia.impl.encoding import digest_of
-from comitia.impl.runtime.tendermint import TENDERMINT
+from comitia.impl.runtime.members.tendermint import TENDERMINT
 from comitia.impl.tendermint import Amnesia, Certified, Evidence, Refusal, investigate
 from comitia.impl.tendermint.messages import Precommit, Prevote
 

@@ -1,0 +1,487 @@
+"""`comitia cluster`, `comitia node` and `comitia client`: services on the command line."""
+
+from __future__ import annotations
+
+import asyncio
+import gc
+import os
+import signal
+import sys
+from collections.abc import Callable, Coroutine, Iterator, Sequence
+from contextlib import contextmanager, suppress
+from pathlib import Path
+from typing import TYPE_CHECKING, Any, TypeVar
+
+import click
+
+from ..protocols import BYZANTINE, REGISTERED, find_protocol
+from ..trace import write_lines
+
+if TYPE_CHECKING:
+    from ..runtime import Replica, Tls
+    from ..runtime.processes import Processes
+    from ..runtime.protocol import ServiceClient
+
+DEFAULT_FOLDER = Path("comitia-cluster")
+DEFAULT_NODES = {"raft": 3, **dict.fromkeys(BYZANTINE, 4), **dict.fromkeys(REGISTERED, 3)}
+ANSWER_IS_NO = 1
+NO_LEADER = 3
+OUTCOME_UNKNOWN = 4
+FAILED = 255
+
+Result = TypeVar("Result")
+
+
+@contextmanager
+def _told() -> Iterator[None]:
+    """Turn service errors and a missing extra into a message and an exit code."""
+    try:
+        from ..runtime import NotLeader, OutcomeUnknown, ServiceError
+    except ImportError as error:
+        raise click.UsageError(str(error)) from error
+    codes = {NotLeader: NO_LEADER, OutcomeUnknown: OUTCOME_UNKNOWN}
+    try:
+        yield
+    except ServiceError as error:
+        click.echo(f"Error: {error}", err=True)
+        raise click.exceptions.Exit(codes.get(type(error), FAILED)) from error
+
+
+def _run(main: Coroutine[Any, Any, Result]) -> Result:
+    """Run `main` with uvloop where it is installed."""
+    try:
+        from uvloop import run  # pyright: ignore[reportMissingImports]
+    except ImportError:
+        run = asyncio.run
+    return run(main)
+
+
+def _cluster_option(command: click.decorators.FC) -> click.decorators.FC:
+    return click.option(
+        "--cluster",
+        "file",
+        type=click.Path(path_type=Path, dir_okay=False),
+        default=DEFAULT_FOLDER / "cluster.json",
+        show_default=True,
+        envvar="COMITIA_CLUSTER",
+        show_envvar=True,
+        help="The cluster file.",
+    )(command)
+
+
+def _tls_options(command: click.decorators.FC) -> click.decorators.FC:
+    texts = {
+        "authority": "Use TLS, with this certificate authority.",
+        "key": "The key of the certificate.",
+        "certificate": "This side's certificate; a member's has its name.",
+    }
+    for name, text in texts.items():
+        kind = click.Path(path_type=Path, dir_okay=False, exists=True)
+        command = click.option(f"--{name}", type=kind, metavar="FILE", help=text)(command)
+    return command
+
+
+def _tls(certificate: Path | None, key: Path | None, authority: Path | None) -> Tls | None:
+    from ..runtime import Tls
+
+    if certificate is None and key is None and authority is None:
+        return None
+    if certificate is None or key is None or authority is None:
+        raise click.UsageError("TLS needs --certificate, --key and --authority")
+    return Tls(certificate, key, authority)
+
+
+# One member ----------------------------------------------------------------------------------------------------------
+
+
+@click.command()
+@click.argument("name")
+@_cluster_option
+@click.option("--folder", type=click.Path(path_type=Path, file_okay=False), help="Its data.  [default: beside FILE]")
+@click.option("--metrics", metavar="HOST:PORT", help="Serve Prometheus metrics there.")
+@click.option("--log", "log_kind", type=click.Choice(["text", "json"]), default="text", show_default=True)
+@click.option("--log-level", type=click.Choice(["debug", "info", "warning"]), default="info", show_default=True)
+@click.option("--trace", type=click.Path(path_type=Path, dir_okay=False), help="Write its part of a trace there.")
+@click.option(
+    "--log-megabytes",
+    type=click.FloatRange(min=0, min_open=True),
+    default=64,
+    show_default=True,
+    help="Replace the log by a checkpoint whenever it has grown by this much.",
+)
+@click.option("--joining", is_flag=True, help="Wait until the running cluster adds this member.")
+@click.option("--stop-with-input", is_flag=True, help="Stop when the standard input ends.")
+@_tls_options
+def node(
+    name: str,
+    file: Path,
+    folder: Path | None,
+    metrics: str | None,
+    log_kind: str,
+    log_level: str,
+    trace: Path | None,
+    log_megabytes: float,
+    joining: bool,
+    stop_with_input: bool,
+    certificate: Path | None,
+    key: Path | None,
+    authority: Path | None,
+) -> None:
+    """Run the member NAME of a cluster with the key-value store."""
+    with _told():
+        from ..runtime.cluster import open_replica
+        from ..runtime.keyvalue import KeyValueStore
+        from ..runtime.logs import write_logs
+
+        write_logs(log_kind, log_level)
+        _prefer_throughput()
+
+        async def serve() -> None:
+            replica = open_replica(
+                file,
+                name,
+                KeyValueStore(),
+                folder,
+                tls=_tls(certificate, key, authority),
+                is_joining=joining,
+                trace=trace,
+                compact_bytes=int(log_megabytes * 2**20),
+            )
+            await _serve(replica, metrics, stop_with_input)
+
+        _run(serve())
+
+
+def _prefer_throughput() -> None:
+    """Tune this process for many small inputs."""
+    # Entries, sessions and results are numerous, long-lived and acyclic, so collecting cycles is wasted time.
+    gc.set_threshold(50_000, 20, 100)
+    if sys.platform == "linux":
+        # Under this policy, Linux does not preempt the process for each client that an answer wakes.
+        with suppress(OSError):
+            os.sched_setscheduler(0, os.SCHED_BATCH, os.sched_param(0))
+
+
+async def _serve(replica: Replica, metrics: str | None, stop_with_input: bool) -> None:
+    """Run the replica until it fails or this process is told to stop."""
+    from ..runtime.metrics import serve_metrics
+
+    loop = asyncio.get_running_loop()
+    stopped = asyncio.Event()
+    for number in (signal.SIGINT, signal.SIGTERM):
+        loop.add_signal_handler(number, stopped.set)
+    if stop_with_input:
+        loop.add_reader(sys.stdin.fileno(), stopped.set)
+    async with replica:
+        if metrics is not None:
+            serve_metrics(metrics, replica)
+        running = asyncio.ensure_future(replica.run())
+        stopping = asyncio.ensure_future(stopped.wait())
+        await asyncio.wait([running, stopping], return_when=asyncio.FIRST_COMPLETED)
+        stopping.cancel()
+        if running.done():
+            running.result()
+    await running
+
+
+# A cluster on this machine -------------------------------------------------------------------------------------------
+
+
+@click.command(short_help="Run a cluster with the key-value store on this machine.")
+@click.argument("protocol", type=click.Choice(list(DEFAULT_NODES)))
+@click.option(
+    "--nodes",
+    type=click.IntRange(1, 9),
+    help="How many members.  [default: 3, or 4 for a Byzantine protocol]",
+)
+@click.option(
+    "--folder",
+    type=click.Path(path_type=Path, file_okay=False),
+    default=DEFAULT_FOLDER,
+    show_default=True,
+    help="The cluster's data, which is reused if it exists.",
+)
+@click.option(
+    "--trace",
+    type=click.Path(path_type=Path, dir_okay=False),
+    metavar="FILE",
+    help="On exit, write a trace of all runs since the first start, for comitia validate.",
+)
+def cluster(protocol: str, nodes: int | None, folder: Path, trace: Path | None) -> None:
+    """Run a cluster of PROTOCOL with the key-value store on this machine, until Ctrl-C."""
+    if trace is not None:
+        _require_writable(trace)
+    with _told():
+        from ..runtime.processes import Processes
+
+        processes = Processes(folder, _prepare(protocol, nodes, folder), is_traced=trace is not None)
+        try:
+            processes.start()
+            _run(_introduce(processes))
+            _watch(processes)
+        except KeyboardInterrupt:
+            click.echo("\nStopping.", err=True)
+        finally:
+            processes.stop()
+        if trace is not None:
+            _merge([processes.trace_of(name) for name in processes.cluster.nodes], trace)
+
+
+@click.command()
+@click.argument("traces", type=click.Path(path_type=Path, dir_okay=False), nargs=-1, required=True)
+@click.option("--out", type=click.Path(path_type=Path, dir_okay=False), metavar="FILE", required=True)
+def merge(traces: tuple[Path, ...], out: Path) -> None:
+    """Merge the TRACES of all members of a cluster into one, for `comitia validate`."""
+    _require_writable(out)
+    with _told():
+        _merge(traces, out)
+
+
+def _require_writable(file: Path) -> None:
+    """Refuse a file that cannot be written before the work begins."""
+    try:
+        file.open("ab").close()
+    except OSError as error:
+        raise click.FileError(str(file), hint=error.strerror) from error
+
+
+def _merge(traces: Sequence[Path], out: Path) -> None:
+    from ..runtime.traces.tracing import merge
+
+    write_lines(out, merge(traces))
+
+
+def _prepare(protocol: str, nodes: int | None, folder: Path) -> Any:
+    """Return the cluster in `folder`, or a new one."""
+    from ..runtime.cluster import make_cluster, read_cluster
+    from ..runtime.processes import CLUSTER_FILE, free_addresses
+
+    file = folder / CLUSTER_FILE
+    if not file.exists():
+        names = [f"n{number}" for number in range(1, (nodes or DEFAULT_NODES[protocol]) + 1)]
+        return make_cluster(folder, protocol, dict(zip(names, free_addresses(len(names)), strict=True)))
+    found = read_cluster(file)
+    if found.protocol != protocol or len(found.nodes) != (nodes or len(found.nodes)):
+        there = f"{folder} has a cluster of {found.protocol} with {len(found.nodes)} members"
+        raise click.UsageError(f"{there}: name another --folder, or delete it")
+    return found
+
+
+async def _introduce(processes: Processes) -> None:
+    """Wait for all members and a leader, and print how to use the cluster."""
+    from ..runtime import ServiceError
+    from ..runtime.cluster import open_client
+    from ..runtime.processes import CLUSTER_FILE
+
+    found = processes.cluster
+    client = open_client(processes.folder / CLUSTER_FILE)
+    try:
+        for name, process in processes.running.items():
+            while process.poll() is None:
+                try:
+                    await client.status(name)
+                    break
+                except ServiceError:
+                    await asyncio.sleep(0.05)
+        leader: str | None = await client.find_leader()
+    finally:
+        await client.close()
+    has_leader = BYZANTINE.get(found.protocol, True)
+    if found.protocol in REGISTERED:
+        has_leader = find_protocol(found.protocol).has_leader
+    if not has_leader:
+        leader = None
+    click.echo(f"{found.cluster}: {len(found.nodes)} members, data and logs in {processes.folder}")
+    for name, address in found.nodes.items():
+        click.echo(f"  {name}  {address}  process {processes.running[name].pid}{'  leads' * (name == leader)}")
+    where = processes.folder / CLUSTER_FILE
+    option = "" if processes.folder == DEFAULT_FOLDER else f" --cluster {where}"
+    click.echo("\nTalk to it from another terminal:")
+    for example in ("put colour green", "get colour", "status"):
+        click.echo(f"  comitia client{option} {example}")
+    click.echo("\nCtrl-C stops it. The same command starts it again, with its data.")
+
+
+def _watch(processes: Processes) -> None:
+    """Report each member that ends, until all have."""
+    import time
+
+    while processes.running:
+        for name, process in list(processes.running.items()):
+            if process.poll() is not None:
+                del processes.running[name]
+                click.echo(f"{name} has ended, see {processes.folder / name}.log; to start it again:", err=True)
+                click.echo(f"  comitia node {' '.join(processes.command(name))}", err=True)
+        time.sleep(0.2)
+
+
+# A client ------------------------------------------------------------------------------------------------------------
+
+
+@click.group()
+@_cluster_option
+@click.option("--timeout", type=click.FloatRange(min=0), default=10.0, show_default=True, metavar="SECONDS")
+@_tls_options
+@click.pass_context
+def client(
+    ctx: click.Context,
+    file: Path,
+    timeout: float,
+    certificate: Path | None,
+    key: Path | None,
+    authority: Path | None,
+) -> None:
+    """Use the key-value store of a cluster, or administer the cluster.
+
+    Exit codes: 1 if the answer is no, 3 if no leader answered, 4 if it is unknown whether the command was applied.
+    """
+
+    def call(talk: Callable[[ServiceClient], Coroutine[Any, Any, Result]]) -> Result:
+        with _told():
+            from ..runtime.cluster import open_client
+
+            async def main() -> Result:
+                one = open_client(file, tls=_tls(certificate, key, authority), timeout=timeout)
+                try:
+                    return await talk(one)
+                finally:
+                    await one.close()
+
+            return _run(main())
+
+    ctx.obj = call
+
+
+def _store(ctx: click.Context, talk: Callable[[Any], Coroutine[Any, Any, Result]]) -> Result:
+    """Call `talk` with a client of the key-value store."""
+
+    async def talk_to_store(one: ServiceClient) -> Result:
+        from ..runtime.keyvalue import KeyValueClient
+
+        return await talk(KeyValueClient(one))
+
+    return ctx.obj(talk_to_store)
+
+
+def _bytes(text: str) -> bytes:
+    """Return an argument's bytes, even if they are not UTF-8."""
+    return text.encode("utf-8", "surrogateescape")
+
+
+def _answer(ctx: click.Context, is_yes: bool, no: str) -> None:
+    if not is_yes:
+        click.echo(no, err=True)
+        ctx.exit(ANSWER_IS_NO)
+
+
+@client.command()
+@click.argument("key")
+@click.pass_context
+def get(ctx: click.Context, key: str) -> None:
+    """Print the value of KEY."""
+    value = _store(ctx, lambda store: store.get(key))
+    _answer(ctx, value is not None, f"{key}: no such key")
+    click.echo(value)
+
+
+@client.command()
+@click.argument("key")
+@click.argument("value")
+@click.pass_context
+def put(ctx: click.Context, key: str, value: str) -> None:
+    """Set KEY to VALUE."""
+    _store(ctx, lambda store: store.put(key, _bytes(value)))
+
+
+@client.command()
+@click.argument("key")
+@click.pass_context
+def delete(ctx: click.Context, key: str) -> None:
+    """Delete KEY."""
+    _answer(ctx, _store(ctx, lambda store: store.delete(key)), f"{key}: no such key")
+
+
+@client.command()
+@click.argument("key")
+@click.argument("values", metavar="[OLD] NEW", nargs=-1, required=True)
+@click.pass_context
+def cas(ctx: click.Context, key: str, values: tuple[str, ...]) -> None:
+    """Set KEY to NEW if its value is OLD; without OLD, if it does not exist."""
+    *old, new = values
+    if len(old) > 1:
+        raise click.UsageError(f"cas takes KEY, OLD and NEW, not {' '.join((key, *values))}")
+    expected = _bytes(old[0]) if old else None
+    done = _store(ctx, lambda store: store.compare_and_swap(key, expected, _bytes(new)))
+    _answer(ctx, done, f"{key}: {f'its value is not {old[0]}' if old else 'there is such a key'}")
+
+
+@client.command()
+@click.argument("prefix", default="")
+@click.option("--limit", type=click.IntRange(min=1), default=1000, show_default=True)
+@click.pass_context
+def keys(ctx: click.Context, prefix: str, limit: int) -> None:
+    """Print the keys that begin with PREFIX, in order."""
+    for key in _store(ctx, lambda store: store.keys(prefix, limit)):
+        click.echo(key)
+
+
+@client.command()
+@click.pass_context
+def status(ctx: click.Context) -> None:
+    """Print each member's status as a line of JSON."""
+    import json
+
+    async def ask(one: ServiceClient) -> list[dict[str, Any]]:
+        from ..runtime import ServiceError
+
+        async def member(name: str) -> dict[str, Any]:
+            try:
+                return await one.status(name, 2)
+            except ServiceError as error:
+                return {"name": name, "error": str(error)}
+
+        return await asyncio.gather(*map(member, one.nodes))
+
+    for found in ctx.obj(ask):
+        click.echo(json.dumps(found, ensure_ascii=False))
+
+
+@client.command()
+@click.argument("out", metavar="FILE", type=click.Path(path_type=Path, dir_okay=False))
+@click.pass_context
+def export(ctx: click.Context, out: Path) -> None:
+    """Save the state to FILE, as the initial_state of a new cluster."""
+    if out.exists():
+        raise click.FileError(str(out), hint="it exists already")
+    state = ctx.obj(lambda one: one.export())
+    from ..runtime.storage.files import replace
+
+    try:
+        os.close(replace(out, [state]))
+    except OSError as error:
+        raise click.FileError(str(out), hint=error.strerror) from error
+
+
+@client.command()
+@click.argument("name")
+@click.pass_context
+def transfer(ctx: click.Context, name: str) -> None:
+    """Make the member NAME the leader."""
+    ctx.obj(lambda one: one.transfer(name))
+
+
+@client.command()
+@click.argument("name")
+@click.argument("address")
+@click.pass_context
+def add(ctx: click.Context, name: str, address: str) -> None:
+    """Add the running member NAME (comitia node NAME --joining) at ADDRESS."""
+    ctx.obj(lambda one: one.add_member(name, address))
+
+
+@client.command()
+@click.argument("name")
+@click.pass_context
+def remove(ctx: click.Context, name: str) -> None:
+    """Remove the member NAME from the cluster."""
+    ctx.obj(lambda one: one.remove_member(name))

@@ -1,0 +1,310 @@
+"""`comitia simulate`, `comitia attack` and `comitia measure`: the simulator on the command line."""
+
+from __future__ import annotations
+
+import time
+from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
+from contextlib import contextmanager
+from dataclasses import dataclass
+from functools import partial
+from pathlib import Path
+from types import ModuleType
+from typing import BinaryIO
+
+import click
+from rich.box import SIMPLE_HEAD
+from rich.console import Console
+from rich.table import Table
+from rich.text import Text
+
+from ...model.writing import open_output, require_writable, write_text
+from ..simulator import OracleViolation
+from ..simulator.campaign import run_attacks
+from ..simulator.latency import Latencies, MatrixError, measure_latencies, read_matrix
+from ..simulator.measure import Measurement, measure_all
+from ..simulator.registry import SIMULATORS
+from ..simulator.simulation import Run
+
+# TLC's exit codes for a safety violation and a liveness violation.
+SAFETY_VIOLATION = 12
+LIVENESS_VIOLATION = 13
+
+
+@dataclass(frozen=True, slots=True)
+class Outcome:
+    """The exit code and the message of a finished simulation."""
+
+    exit_code: int
+    text: str
+
+
+PICTURES = ("svg", "png", "pdf")
+_ATTACKS = {name: tuple(simulator.attacks) for name, simulator in SIMULATORS.items() if simulator.attacks}
+
+
+def _names_by_protocol(table: Mapping[str, tuple[str, ...]]) -> str:
+    """List each protocol's names for a help text. Protocols with the same names share a sentence."""
+    protocols: dict[tuple[str, ...], list[str]] = {}
+    for protocol, names in table.items():
+        protocols.setdefault(names, []).append(protocol)
+    return " ".join(f"{', '.join(some).capitalize()}: {', '.join(names)}." for names, some in protocols.items())
+
+
+def write_trace(path: Path, lines: Iterable[str]) -> None:
+    """Write the lines of a trace. Raises OSError."""
+    write_text(path, (line + "\n" for line in lines))
+
+
+def run_simulation(protocol: str, seed: int, scenario: str, out: Path | None = None) -> Outcome:
+    """Simulate a cluster, and write its trace to `out` if given, also when an oracle stopped the run.
+
+    Raises KeyError if there is no scenario of that name, OSError if `out` cannot be written.
+    """
+    try:
+        run = SIMULATORS[protocol].run(seed, scenario)
+    except OracleViolation as violation:
+        if out is not None:
+            write_trace(out, violation.trace_lines)
+        is_liveness = violation.oracle in ("liveness", "progress")
+        return Outcome(LIVENESS_VIOLATION if is_liveness else SAFETY_VIOLATION, str(violation))
+    if out is not None:
+        write_trace(out, run.trace_lines)
+    return Outcome(
+        0,
+        f"seed {seed}, scenario {scenario}: {len(run.trace_lines) - 1} events in {run.time_ms} ms of simulated time, "
+        f"{run.summary}, {run.messages} messages",
+    )
+
+
+def _require_writable(path: Path | None) -> None:
+    """Refuse a file that cannot be written before the work begins."""
+    if path is not None:
+        with _told(path):
+            require_writable(path)
+
+
+@contextmanager
+def _told(path: Path | None) -> Iterator[None]:
+    """Turn an OSError into a message that names the file."""
+    try:
+        yield
+    except BrokenPipeError:
+        raise
+    except OSError as error:
+        raise click.FileError(str(path), hint=error.strerror) from error
+
+
+@click.command(short_help="Run a cluster in a simulated network with faults.")
+@click.argument("protocol", type=click.Choice(list(SIMULATORS)))
+@click.option(
+    "--seed", type=int, default=0, show_default=True, help="Seed of the run. The same seed gives the same run."
+)
+@click.option(
+    "--scenario",
+    metavar="NAME",
+    help="Faults and attacks. "
+    + _names_by_protocol({name: simulator.scenario_names for name, simulator in SIMULATORS.items()}),
+)
+@click.option("--out", type=click.Path(path_type=Path, dir_okay=False), metavar="FILE", help="Write the trace to FILE.")
+@click.pass_context
+def simulate(ctx: click.Context, protocol: str, seed: int, scenario: str | None, out: Path | None) -> None:
+    """Run a cluster of PROTOCOL in a simulated network with faults, judge every step, and record a trace.
+
+    The trace can be held against the specification with `comitia validate`.
+    """
+    scenarios, default = SIMULATORS[protocol].scenario_names, SIMULATORS[protocol].default
+    if scenario is not None and scenario not in scenarios:
+        raise click.BadParameter(f"{scenario!r} is not one of {', '.join(scenarios)}.", param_hint="--scenario")
+    _require_writable(out)
+    with _told(out):
+        outcome = run_simulation(protocol, seed, scenario or default, out)
+    click.echo(outcome.text, err=outcome.exit_code != 0)
+    ctx.exit(outcome.exit_code)
+
+
+@click.command(short_help="Attack simulated clusters and judge them.")
+@click.argument("protocol", type=click.Choice(list(_ATTACKS)), default="pbft")
+@click.option(
+    "--runs", type=click.IntRange(min=1), default=200, show_default=True, help="Number of runs, each with its own seed."
+)
+@click.option("--seed", type=int, default=0, show_default=True, help="Seed of the first run.")
+@click.option(
+    "--attack",
+    "kind",
+    metavar="NAME",
+    help="Use this attack in every run, instead of all in turn. " + _names_by_protocol(_ATTACKS),
+)
+@click.option(
+    "--traces",
+    type=click.Path(path_type=Path, file_okay=False),
+    metavar="DIR",
+    help="Write the trace of each run to DIR.",
+)
+@click.pass_context
+def attack(ctx: click.Context, protocol: str, runs: int, seed: int, kind: str | None, traces: Path | None) -> None:
+    """Attack clusters of PROTOCOL, by default PBFT, with as many faulty replicas as they tolerate, and judge every step
+    of the others.
+
+    Agreement, validity and, once the network is live, progress must hold in every run.
+    """
+    simulator, attacks = SIMULATORS[protocol], _ATTACKS[protocol]
+    if kind is not None and kind not in attacks:
+        raise click.BadParameter(f"{kind!r} is not one of {', '.join(attacks)}.", param_hint="--attack")
+    if traces is not None:
+        with _told(traces):
+            traces.mkdir(parents=True, exist_ok=True)
+
+    def keep(run: Run) -> None:
+        if traces is not None:
+            with _told(traces):
+                write_trace(traces / f"{run.scenario.name}-{run.seed}.ndjson", run.trace_lines)
+
+    start = time.perf_counter()
+    campaign = run_attacks(simulator, range(seed, seed + runs), kind, keep)
+    seconds = time.perf_counter() - start
+    for violation in campaign.violations:
+        click.echo(str(violation), err=True)
+    click.echo(
+        f"{runs} runs, {len(campaign.violations)} violations, in {seconds:.1f} s: "
+        f"{simulator.totals.format_map(campaign.counts)}, {campaign.counts['refusals']} messages refused"
+    )
+    ctx.exit(SAFETY_VIOLATION if campaign.violations else 0)
+
+
+@click.command(short_help="Measure the messages, delays and latency of a decision.")
+@click.option("--faults", type=click.IntRange(1, 8), default=3, show_default=True, help="Maximum number of faults.")
+@click.option(
+    "--latency",
+    type=click.Path(path_type=Path, dir_okay=False),
+    metavar="FILE",
+    help="Measure commit latency instead. FILE is a CSV matrix of round-trip times between sites, in milliseconds.",
+)
+@click.option("--leader", metavar="SITE", help="With --latency: the site of the leader.  [default: the first]")
+@click.option(
+    "--plot",
+    type=click.Path(path_type=Path, dir_okay=False),
+    metavar="FILE",
+    help="Plot the results, as .svg, .png or .pdf. Needs comitia[plot].",
+)
+@click.pass_context
+def measure(ctx: click.Context, faults: int, latency: Path | None, leader: str | None, plot: Path | None) -> None:
+    """Count what a decision costs, without faults, in simulated clusters that tolerate 1, 2, … faults.
+
+    Every figure is compared with its closed form; one that differs is marked, and the exit code is 1.
+
+    With --latency, run every protocol with a member at each site, and print how long a client at each site waits.
+    """
+    if latency is not None:
+        if ctx.get_parameter_source("faults") is not click.core.ParameterSource.DEFAULT:
+            raise click.UsageError("--faults does not apply to --latency, where the sites determine the cluster")
+        _measure_latency(latency, leader, plot)
+        return
+    if leader is not None:
+        raise click.UsageError("--leader needs --latency")
+    plots = None if plot is None else _load_plots(plot)
+    measured = measure_all(faults)
+    console = Console()
+    console.print(measurement_table(measured))
+    console.print(bars(measured))
+    if plot is not None and plots is not None:
+        _write_plot(plot, partial(plots.draw, measured))
+    ctx.exit(0 if all(one.cost == one.expected for one in measured) else 1)
+
+
+def _measure_latency(file: Path, leader: str | None, plot: Path | None) -> None:
+    try:
+        matrix = read_matrix(file)
+    except MatrixError as error:
+        raise click.UsageError(str(error)) from error
+    except OSError as error:
+        raise click.UsageError(f"{file}: {error.strerror}") from error
+    site = 0 if leader is None else matrix.find(leader)
+    if site is None:
+        raise click.BadParameter(f"{leader!r} is not one of {', '.join(matrix.sites)}.", param_hint="--leader")
+    if plot is not None and plot.exists() and plot.samefile(file):
+        raise click.UsageError(f"--plot would overwrite {file}")
+    plots = None if plot is None else _load_plots(plot)
+    measured = measure_latencies(matrix, site)
+    table = latency_table(matrix.sites, measured, site)
+    # The table keeps its width on a narrow terminal, where Rich would otherwise cut off digits.
+    Console(width=_UNLIMITED_COLUMNS).print(table)
+    if plot is not None and plots is not None:
+        _write_plot(plot, partial(plots.draw_latencies, matrix.sites, measured, site))
+
+
+def _load_plots(file: Path) -> ModuleType:
+    """Return the plotting module. Raises click.ClickException if `file` cannot be drawn, before the work begins."""
+    if file.suffix.removeprefix(".") not in PICTURES:
+        raise click.UsageError(f"--plot draws files that end in {', '.join(f'.{one}' for one in PICTURES)}, not {file}")
+    try:
+        from ..simulator import plots
+    except ImportError as error:
+        raise click.UsageError("drawing needs matplotlib: pip install 'comitia[plot]'") from error
+    _require_writable(file)
+    return plots
+
+
+def _write_plot(file: Path, draw: Callable[[BinaryIO, str], None]) -> None:
+    with _told(file), open_output(file) as stream:
+        draw(stream, file.suffix.removeprefix("."))
+
+
+def latency_table(sites: Sequence[str], measured: Sequence[Latencies], leader: int) -> Table:
+    """Return a table with a column for each protocol and a row for each site."""
+    table = Table(
+        title=Text(f"Commit latency in ms, with the leader in {sites[leader]}"),
+        caption="Tendermint and HotStuff: mean over all first proposers.",
+        box=SIMPLE_HEAD,
+        collapse_padding=True,
+        pad_edge=False,
+        show_edge=False,
+    )
+    table.add_column("client in")
+    for one in measured:
+        table.add_column(one.protocol, justify="right")
+    for number, site in enumerate(sites):
+        cells = [f"{one.means_ms[number]:.1f}" for one in measured]
+        table.add_row(Text(site), *cells, end_section=number == len(sites) - 1)
+    table.add_row("faults tolerated", *[str(one.faults) for one in measured])
+    return table
+
+
+def measurement_table(measured: Sequence[Measurement]) -> Table:
+    """Return a table with a row for each cluster. An unexpected figure is shown with the expected one."""
+    table = Table(
+        title="One decision, without faults", box=SIMPLE_HEAD, collapse_padding=True, pad_edge=False, show_edge=False
+    )
+    table.add_column("protocol", no_wrap=True)
+    for heading in ("f", "n", *_COLUMNS.values()):
+        table.add_column(heading, justify="right")
+    for one in measured:
+        cells = [_cell(getattr(one.cost, name), getattr(one.expected, name)) for name in _COLUMNS]
+        table.add_row(one.protocol, str(one.faults), str(one.servers), *cells)
+    return table
+
+
+def bars(measured: Sequence[Measurement]) -> Table:
+    """Return a bar chart of the messages between servers."""
+    longest = max(one.cost.messages for one in measured)
+    table = Table(title="Messages between servers", box=None, show_header=False)
+    for one in measured:
+        bar = "█" * max(1, round(_BAR_CHARACTERS * one.cost.messages / longest))
+        table.add_row(one.protocol, f"f={one.faults}", f"n={one.servers}", f"{bar} {one.cost.messages:g}")
+    return table
+
+
+_BAR_CHARACTERS = 36
+_UNLIMITED_COLUMNS = 1000
+_COLUMNS = {
+    "messages": "sent",
+    "client_messages": "client's",
+    "signatures_made": "signed",
+    "signatures_checked": "verified",
+    "codes_made": "MACs",
+    "codes_checked": "checked",
+    "delays": "delays",
+}
+
+
+def _cell(value: float, expected: float) -> str:
+    return f"{value:g}" if value == expected else f"{value:g}, not {expected:g}"

@@ -1,0 +1,1 @@
+"""The adapters that run each protocol's core with a state machine and its clients."""

@@ -1,0 +1,185 @@
+"""Runs a Tendermint or HotStuff core with its ledger as a member of a service.
+
+On disk, a log record is a tuple of `Persist` updates. A checkpoint has the number of records so far, the core's durable
+state and the ledger's state. Format 1 stores these bare; later formats wrap them in `Stored`.
+
+Checkpoint messages are encoded twice, so that they travel as a byte string. A member without checkpoints then refuses
+them as malformed. It would close the connection on a class that it does not know.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Mapping
+from dataclasses import replace
+from pathlib import Path
+from typing import Any
+
+from ...agreement import DurableState, Effects, Persist, Send
+from ...pbft import Config
+from ...pbft.messages import ClientRecord, Request
+from ...signing import Signed
+from ...snapshots import is_checkpoint_message
+from ...trace import Event
+from ..errors import StorageRefused
+from ..keys import Credentials
+from ..logs import Log
+from ..machine import StateMachine
+from ..storage.interface import Recovered
+from ..traces.trace_file import TraceFile
+from .agreements import Agreement, Stored
+from .byzantine_member import ByzantineMember
+from .ledger import Ledger
+from .member import Round
+
+FORMAT = 2
+
+
+class AgreementMember(ByzantineMember):
+    """The cluster member that owns `credentials`."""
+
+    def __init__(
+        self,
+        protocol: Agreement,
+        nodes: Mapping[str, str],
+        machine: StateMachine,
+        recovered: Recovered,
+        config: Config,
+        credentials: Credentials,
+        cluster: str,
+        trace: Path | None = None,
+    ) -> None:
+        self._name = credentials.name
+        super().__init__(protocol.title, credentials.authentication(cluster), nodes, config.clients, protocol.codec)
+        self._protocol = protocol
+        self._machine = machine
+        self.ledger = Ledger(config, self._authentication, machine)
+        durable = self._restore(recovered)
+        self.core = protocol.make_core(self._name, config.replicas, self._authentication, self.ledger, durable)
+        # The members that have signed contradictory statements.
+        self._accused: set[str] = set()
+        self._log = Log(member=self._name)
+        self._persists: list[Persist[Any, Any]] = []
+        self._events: list[Event] = []
+        self._trace: TraceFile | None = None
+        if trace is not None:
+            head = {"protocol": protocol.name, "node": self._name, "replicas": config.replicas}
+            self._trace = TraceFile(trace, head, records=self._records, may_begin=recovered == Recovered())
+            if not self._trace.is_new:
+                self._events.append(protocol.restart_event(self._name, self.core.position))
+
+    def _restore(self, recovered: Recovered) -> DurableState[Any, Any]:
+        """Return the core's durable state, and bring the ledger up to its last decision."""
+        saved, state, self._records = self._protocol.first_state, None, 0
+        if recovered.checkpoint is not None:
+            self._records, saved, state = self._unpack(recovered.checkpoint)
+        self._records += len(recovered.records)
+        durable = saved.after(*[persist for record in recovered.records for persist in self._unpack(record)])
+        if durable.snapshot is not None and durable.snapshot is not saved.snapshot:
+            state = durable.snapshot.state
+        self.ledger.restore(state, [decision.value for decision in durable.decisions], durable.pruned)
+        return durable
+
+    def _unpack(self, data: bytes) -> Any:
+        """Return the content of a record or checkpoint. Raises StorageRefused if a later version wrote it."""
+        stored = self._codec.decode(data)
+        if not isinstance(stored, Stored):
+            return stored
+        if stored.format > FORMAT:
+            raise StorageRefused(f"the data of {self._name} has format {stored.format}; this version reads {FORMAT}")
+        return stored.content
+
+    @property
+    def leader(self) -> str | None:
+        """This member itself: replicas take turns to propose, so each accepts requests."""
+        return self._name
+
+    # Rounds ----------------------------------------------------------------------------------------------------------
+
+    def _tick(self, done: Round) -> None:
+        self._give(self.core.tick, done)
+
+    def _decode(self, frame: bytes) -> object:
+        message = super()._decode(frame)
+        return super()._decode(message) if isinstance(message, bytes) else message
+
+    def _take(self, message: Any, done: Round) -> None:
+        if isinstance(message, Signed) and isinstance(message.content, Request):
+            self.ledger.request(message)
+            self._answer(done)
+            self._give(self.core.got_work, done)
+        else:
+            self._give(lambda: self.core.step(message), done)
+
+    def _last_executed(self, client: str) -> ClientRecord | None:
+        return self.ledger.last_executed(client)
+
+    def _give(self, call: Callable[[], Effects[Any, Any, Any]], done: Round) -> None:
+        """Give the core one input, collect its effects, and apply all decisions that follow from it.
+
+        The state machine may run ahead of the disk, because a restart rebuilds it from the disk.
+        """
+        while True:
+            before, effects = self.core.position, call()
+            if self._trace is not None:
+                self._events += self._protocol.derive_events(self._name, before, effects, self.core.position)
+            self._collect(effects, done)
+            if effects.restore is not None:
+                self.ledger.load(effects.restore.state)
+                self._log.info("loaded a snapshot from another member", extra={"height": self.ledger.height})
+            elif effects.decided is not None:
+                self.ledger.decide(effects.decided.height, effects.decided.value)
+                self.results.note_digest(self._machine, effects.decided.height)
+            else:
+                return
+            self._answer(done)
+            call = self.core.applied_decision
+
+    def _collect(self, effects: Effects[Any, Any, Any], done: Round) -> None:
+        if effects.persist is not None:
+            # The member's own snapshot need not be logged. The log still has the decisions that it replaces, until
+            # `make_checkpoint` stores the one and drops the others.
+            persist = effects.persist
+            self._persists.append(persist if effects.restore else Persist(persist.position, persist.decision))
+        self._post(map(self._wrap, effects.send), done)
+        for culprit in {evidence.culprit for evidence in effects.evidence} - self._accused:
+            self._accused.add(culprit)
+            self._log.warning("a member is faulty: it has contradicted itself", extra={"peer": culprit})
+
+    def _wrap(self, send: Send[Any]) -> Send[Any]:
+        return replace(send, message=self._codec.encode(send.message)) if is_checkpoint_message(send.message) else send
+
+    def _answer(self, done: Round) -> None:
+        replies, self.ledger.replies = self.ledger.replies, []
+        self._post([Send(self._authentication.sign(reply), (reply.client,)) for reply in replies], done)
+
+    def _take_record(self) -> bytes | None:
+        # An update that only changes the position is superseded by the next one.
+        persists = tuple([one for one in self._persists[:-1] if one.decision or one.snapshot] + self._persists[-1:])
+        self._persists = []
+        self._records += bool(persists)
+        if self._trace is not None:
+            self._trace.write(self._events, self._records)
+            self._events = []
+        return self._codec.encode(Stored(FORMAT, persists)) if persists else None
+
+    # Checkpoints and status ------------------------------------------------------------------------------------------
+
+    def make_checkpoint(self) -> bytes | None:
+        return self._codec.encode(Stored(FORMAT, (self._records, self.core.durable_state(), self.ledger.save())))
+
+    def status(self) -> dict[str, object]:
+        return {
+            "protocol": self._protocol.name,
+            "role": "replica",
+            "leader": self.leader,
+            **self._protocol.where(self.core.position),
+            "applied": self.ledger.height,
+            "stable": 0 if self.core.snapshot is None else self.core.snapshot.height,
+            "pruned": self.core.pruned,
+            "accused": sorted(self._accused),
+            "refused": sum(self.core.refusals.values()) + self.ledger.refused,
+        }
+
+    def close(self, reason: str) -> None:
+        if self._trace is not None:
+            self._trace.close()

@@ -1,0 +1,115 @@
+"""Membership changes that clients ask of a Raft leader.
+
+A change takes effect as soon as it is in the log. If the new voters have no working majority, the cluster stops, and
+cannot undo the change. So a request waits until a majority of the new voters has sent a message since it arrived.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from dataclasses import dataclass
+
+import msgspec  # pyright: ignore[reportMissingImports]
+
+from ...raft import Membership, RaftCore, Role
+from ...raft.inputs import Change, Input
+from ..network.handshake import parse_address
+from ..network.requests import Answer, ChangeRequest, Status
+
+PATIENCE_TIMEOUTS = 3
+"""A voter that is silent for this many election timeouts counts as down."""
+MIN_PATIENCE_TICKS = 30
+
+
+@dataclass(slots=True)
+class _Waiting:
+    request: ChangeRequest
+    answer: Answer
+    heard: set[str]
+    ticks: int = 0
+
+
+class Changes:
+    """The `waiting` requests for changes at the member with `core`. `nodes` has the configured addresses."""
+
+    def __init__(self, core: RaftCore, nodes: Mapping[str, str]) -> None:
+        self.waiting: list[_Waiting] = []
+        self._core = core
+        self._nodes = nodes
+        self._patience_ticks = max(MIN_PATIENCE_TICKS, PATIENCE_TIMEOUTS * core.config.election_ticks)
+
+    def request(self, request: ChangeRequest, answer: Answer) -> None:
+        """Queue a request."""
+        self.waiting.append(_Waiting(request, answer, {self._core.node_id}))
+
+    def heard(self, sender: str) -> None:
+        """Note that a member is running."""
+        for one in self.waiting:
+            one.heard.add(sender)
+
+    def take(self, ticks: int) -> list[tuple[Input, Answer | None]]:
+        """Return the changes that are safe now, as inputs with their callbacks. Refuse those that never will be."""
+        if self._core.role is not Role.LEADER:
+            self.cancel()
+        ready: list[tuple[Input, Answer | None]] = []
+        waiting, self.waiting = self.waiting, []
+        for one in waiting:
+            one.ticks += ticks
+            try:
+                membership = self._judge(one)
+            except ValueError as error:
+                one.answer(Status.REFUSED, str(error).encode())
+                continue
+            if membership is None:
+                self.waiting.append(one)
+            else:
+                ready.append((Change(membership), one.answer))
+        return ready
+
+    def cancel(self) -> None:
+        """Send all waiting clients to another member."""
+        for one in self.waiting:
+            one.answer(Status.NOT_LEADER, b"")
+        self.waiting.clear()
+
+    def _judge(self, one: _Waiting) -> Membership | None:
+        """Return the new membership, or None if the request must wait. Raises ValueError to refuse it."""
+        if not self._core.config.membership_changes:
+            raise ValueError("the configuration of this cluster does not allow membership changes")
+        name, address, _ = one.request
+        membership = self._membership_after(one.request)
+        is_moved = address != self._addresses().get(name)
+        working = one.heard - {name} if is_moved else one.heard
+        if membership.is_quorum(working):
+            return membership
+        if one.ticks <= self._patience_ticks:
+            return None
+        voters, silent = ", ".join(sorted(membership.voters)), ", ".join(sorted(membership.voters - working))
+        raise ValueError(f"the voters {voters} would have no working majority: no answer from {silent}")
+
+    def _membership_after(self, request: ChangeRequest) -> Membership:
+        now, (name, address, is_voter) = self._core.membership, request
+        voters, learners = now.voters - {name}, now.learners - {name}
+        addresses = addresses_in(now)
+        addresses.pop(name, None)
+        if address:
+            parse_address(address)
+            for other, known in self._addresses().items():
+                if known == address and other != name and other in now.members:
+                    raise ValueError(f"{address} is the address of {other}")
+            addresses[name] = address
+            if is_voter or name in now.voters:
+                voters |= {name}
+            else:
+                learners |= {name}
+        if not voters:
+            raise ValueError("the last voter cannot leave")
+        return Membership(voters, learners, data=msgspec.msgpack.encode(addresses))
+
+    def _addresses(self) -> dict[str, str]:
+        return {**self._nodes, **addresses_in(self._core.membership)}
+
+
+def addresses_in(membership: Membership) -> dict[str, str]:
+    """Return the addresses of the members that have joined or moved since the cluster began."""
+    return msgspec.msgpack.decode(membership.data, type=dict[str, str]) if membership.data else {}

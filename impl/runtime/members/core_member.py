@@ -1,0 +1,252 @@
+"""Runs a core of `comitia.impl.replication` with its state machine and client sessions as a member of a service."""
+
+from __future__ import annotations
+
+import random
+from collections import deque
+from collections.abc import Mapping
+from dataclasses import dataclass
+from pathlib import Path
+from typing import Any, NamedTuple, cast
+
+import msgspec  # pyright: ignore[reportMissingImports]
+
+from ...protocols import ReplicationProtocol
+from ...replication import Compaction, Effects, Input, Proposal, Read, Receipt, Tick
+from ...trace import Event, Value
+from ..machine import Readable, StateMachine, require_state_size
+from ..network.codec import Codec
+from ..network.requests import Answer, Kind, Status
+from ..storage.interface import Recovered
+from ..traces.trace_file import TraceFile
+from .commuting import CommutingSessions
+from .member import Member, Round
+from .sessions import STATUS_OF, Sessions, check_envelope, read_machine
+
+MAX_STATE_BYTES = 2**31
+"""The largest checkpoint, which some protocols send in one frame."""
+MAX_WAITING = 20_000
+MAX_INPUTS_A_ROUND = 4096
+MAX_TICKS_AFTER_PAUSE = 2
+TIMEOUT_TICKS = 10, 20
+"""The range of the cores' random timeouts."""
+PROPOSED = "Proposed"
+"""In a member's trace: a command that a client has asked for, `v`, and its `keys` if commands commute."""
+COMMUTING_TAG = 128
+"""The first message tag of members that let commands commute. They must not understand members that do not: those
+would take two commuting commands for a conflict, and could replace a committed one by a no-op."""
+
+
+class _Checkpoint(NamedTuple):
+    """The durable state after `records` records."""
+
+    records: int
+    durable: msgspec.Raw
+
+
+@dataclass(frozen=True, slots=True, eq=False)
+class _Request:
+    """A client's pending command or query."""
+
+    answer: Answer
+    query: bytes | None = None
+
+
+class CoreMember(Member):
+    """The member `name` of a cluster with the fixed members `nodes`. See `Replicated` for `commuting`."""
+
+    def __init__(
+        self,
+        protocol: ReplicationProtocol,
+        name: str,
+        nodes: Mapping[str, str],
+        machine: StateMachine,
+        recovered: Recovered,
+        trace: Path | None = None,
+        commuting: bool = False,
+    ) -> None:
+        self._protocol = protocol
+        self._codec: Codec[Any] = Codec(protocol.message_types, COMMUTING_TAG if commuting else 0)
+        self._encode = msgspec.msgpack.Encoder().encode
+        self._records = 0
+        durable = self._restore(recovered)
+        self._commuting = CommutingSessions(machine) if commuting else None
+        self.sessions = Sessions(machine) if self._commuting is None else self._commuting
+        options: dict[str, Any] = {} if self._commuting is None else {"keys": self._commuting.keys}
+        peers = [node for node in nodes if node != name]
+        self.core = protocol.make_core(name, peers, _draw_timeout, durable, **options)
+        self._trace: TraceFile | None = None
+        if trace is not None:
+            head = {"protocol": protocol.name, "node": name, "nodes": sorted(nodes)}
+            self._trace = TraceFile(trace, head, records=self._records, may_begin=recovered == Recovered())
+            self._tracer = protocol.make_tracer(self.core, not self._trace.is_new)
+            self._trace.write(self._tracer.take(), self._records)
+        self._nodes = nodes
+        self.results = self.sessions.results
+        self.members = self.voters = frozenset(nodes)
+        self.addresses = {node: nodes[node] for node in nodes if node != name}
+        self._inputs: deque[Input] = deque()
+        # The requests that the core has taken and not yet answered.
+        self._taken: set[_Request] = set()
+        self._effects = Effects()
+        self._has_applied = self._is_replayed = False
+        self._compaction: Compaction | None = None
+
+    def _restore(self, recovered: Recovered) -> Any:
+        """Return the core's durable state, or None at the first start."""
+        if recovered == Recovered():
+            return None
+        durable = self._protocol.durable_type()
+        if recovered.checkpoint is not None:
+            self._records, raw = msgspec.msgpack.decode(recovered.checkpoint, type=_Checkpoint)
+            durable = msgspec.msgpack.decode(raw, type=self._protocol.durable_type)
+        self._records += len(recovered.records)
+        decode = msgspec.msgpack.Decoder(self._protocol.persist_type).decode
+        return durable.after(*map(decode, recovered.records))
+
+    # Inputs ----------------------------------------------------------------------------------------------------------
+
+    def message_received(self, sender: str, frame: bytes) -> None:
+        message = self._codec.decode(frame)
+        if message.source != sender:
+            raise ValueError(f"{sender} sends a message of {message.source}")
+        self._inputs.append(Receipt(message))
+
+    def request_received(self, client: str, kind: Kind, body: bytes, answer: Answer) -> None:
+        if self.core.leader != self.core.node_id:
+            answer(Status.NOT_LEADER, self._place_of_leader())
+        elif kind is Kind.LEADER_STATUS:
+            answer(Status.DONE, msgspec.json.encode(self.status()))
+        elif len(self._inputs) + len(self._taken) >= MAX_WAITING:
+            answer(Status.BUSY, b"")
+        else:
+            try:
+                self._inputs.append(self._input_of(kind, body, answer))
+            except ValueError as error:
+                answer(Status.REFUSED, str(error).encode())
+
+    def _input_of(self, kind: Kind, body: bytes, answer: Answer) -> Input:
+        match kind:
+            case Kind.SUBMIT:
+                check_envelope(body)
+                return Proposal(body, _Request(answer))
+            case Kind.READ:
+                if not isinstance(self.sessions.machine, Readable):
+                    raise ValueError("this service answers no queries")
+                enveloped = None if self._commuting is None else self._commuting.query_envelope(body)
+                if enveloped is None:
+                    return Read(_Request(answer, body))
+                check_envelope(enveloped)
+                return Proposal(enveloped, _Request(answer))
+            case Kind.TRANSFER:
+                raise ValueError(f"members that run {self._protocol.title} cannot hand over the lead")
+            case Kind.CHANGE:
+                raise ValueError(f"the members of a cluster that runs {self._protocol.title} stay the same")
+        raise ValueError(f"{self._protocol.title} has no requests of the kind {kind.name}")
+
+    # Rounds ----------------------------------------------------------------------------------------------------------
+
+    @property
+    def has_work(self) -> bool:
+        return bool(self._inputs) or self._compaction is not None or self.core.has_more
+
+    @property
+    def leader(self) -> str | None:
+        return self.core.leader
+
+    @property
+    def waiting(self) -> int:
+        return len(self._inputs)
+
+    def handle(self, ticks: int) -> Round:
+        inputs: list[Input] = []
+        compaction, self._compaction = self._compaction, None
+        if compaction is not None:
+            inputs.append(compaction)
+        # After a pause of this process, read the queued messages before any timeout can expire.
+        inputs += [Tick()] * min(ticks, MAX_TICKS_AFTER_PAUSE)
+        inputs += [self._inputs.popleft() for _ in range(min(len(self._inputs), MAX_INPUTS_A_ROUND))]
+        self._taken.update(cast(_Request, one.context) for one in inputs if isinstance(one, Proposal | Read))
+        effects = self._effects = self.core.handle(inputs)
+        done = Round(send=[(message.dest, self._codec.encode(message)) for message in effects.send])
+        if effects.persist is not None:
+            self._records += 1
+            if compaction is not None or effects.restore is not None:
+                done.checkpoint = self._encode(_Checkpoint(self._records, self._encoded_state()))
+            else:
+                done.record = self._encode(effects.persist)
+        if self._trace is not None:
+            events = [self._proposed_event(one.command) for one in inputs if isinstance(one, Proposal)]
+            self._trace.write([*events, *self._tracer.take()], self._records)
+        return done
+
+    def _proposed_event(self, command: bytes) -> Event:
+        args: dict[str, Value] = {"v": command.decode("latin-1")}
+        if self._commuting is not None:
+            args["keys"] = [key.decode("latin-1") for key in self._commuting.keys(command)]
+        return Event(self.core.node_id, PROPOSED, args, {})
+
+    def _encoded_state(self) -> msgspec.Raw:
+        return msgspec.Raw(self._encode(self.core.durable_state()))
+
+    def apply(self) -> None:
+        """Do nothing: commands are applied once they are durable, in `saved`."""
+
+    def saved(self) -> None:
+        effects, self._effects = self._effects, Effects()
+        if effects.restore is not None:
+            self.sessions.load(effects.restore)
+        for decided in effects.apply:
+            applied = self.sessions.apply(decided.number, decided.command)
+            self._answer(decided.context, STATUS_OF[applied.verdict], applied.result)
+        self._has_applied |= bool(effects.apply)
+        for context in effects.reads:
+            applied = read_machine(self.sessions.machine, cast(_Request, context).query or b"")
+            self._answer(context, STATUS_OF[applied.verdict], applied.result)
+        for context in effects.refused:
+            self._answer(context, Status.NOT_LEADER, self._place_of_leader())
+        for context in effects.undecided:
+            self._answer(context, Status.UNDECIDED, b"")
+
+    def _answer(self, context: object, status: Status, result: bytes) -> None:
+        if context is not None:
+            request = cast(_Request, context)
+            self._taken.discard(request)
+            request.answer(status, result)
+
+    def _place_of_leader(self) -> bytes:
+        leader = self.core.leader
+        return b"" if leader is None or leader == self.core.node_id else f"{leader} {self._nodes[leader]}".encode()
+
+    # Checkpoints -----------------------------------------------------------------------------------------------------
+
+    def make_checkpoint(self) -> None:
+        """Save the state for the core. The core's durable state after the next round is then the checkpoint."""
+        # A checkpoint during the replay after a start would keep most of the log.
+        self._is_replayed |= self._has_applied and not self.core.has_more
+        if self._has_applied and self._is_replayed:
+            self._has_applied = False
+            self._compaction = Compaction(require_state_size(self.sessions.save(), MAX_STATE_BYTES))
+
+    def checkpoint_written(self) -> None:
+        """Do nothing: this member writes no checkpoint in the background."""
+
+    # Status ----------------------------------------------------------------------------------------------------------
+
+    def status(self) -> dict[str, object]:
+        status = self.core.status()
+        role = str(status["role"]).lower()
+        return {"protocol": self._protocol.name, **status, "role": role, "sessions": len(self.sessions)}
+
+    def close(self, reason: str) -> None:
+        waiting = [cast(_Request, one.context) for one in self._inputs if isinstance(one, Proposal | Read)]
+        for request in (*self._taken, *waiting):
+            request.answer(Status.UNDECIDED, b"")
+        self._taken.clear()
+        self._inputs.clear()
+        if self._trace is not None:
+            self._trace.close()
+
+
+def _draw_timeout() -> int:
+    return random.randint(*TIMEOUT_TICKS)

@@ -1,0 +1,53 @@
+"""Describes HotStuff to the runtime."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+
+from ...agreement import Persist
+from ...certificates import Certificate
+from ...hotstuff import Config, DurableState, HotStuffCore, Position, messages
+from ...hotstuff.tracing import derive_events, make_header, restart_event
+from ...signing import Authentication
+from ..network.value_codec import ValueCodec
+from .agreements import CHECKPOINT_CLASSES, CHECKPOINTS, Agreement
+from .ledger import MAX_VALUE_BYTES, Ledger
+
+_CODEC = ValueCodec(
+    (
+        messages.Header,
+        messages.Vote,
+        messages.Timeout,
+        messages.Fetch,
+        Certificate,
+        messages.Block,
+        messages.Proposal,
+        messages.NewView,
+        messages.Chain,
+        Position,
+        Persist,
+        DurableState,
+        *CHECKPOINT_CLASSES,
+        messages.Anchor,
+    )
+)
+
+
+def _make_core(
+    name: str, replicas: Sequence[str], authentication: Authentication, ledger: Ledger, durable: DurableState
+) -> HotStuffCore:
+    config = Config(tuple(replicas), view_ticks=6, max_value_bytes=MAX_VALUE_BYTES, checkpoints=CHECKPOINTS)
+    return HotStuffCore(name, config, authentication, ledger, durable)
+
+
+HOTSTUFF = Agreement(
+    name="hotstuff",
+    title="HotStuff",
+    codec=_CODEC,
+    first_state=DurableState(),
+    make_core=_make_core,
+    derive_events=lambda name, before, effects, after: derive_events(name, effects),
+    restart_event=restart_event,
+    make_header=lambda replicas, faulty: make_header(Config(tuple(replicas)), faulty),
+    where=lambda position: {"view": position.view},
+)

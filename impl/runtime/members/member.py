@@ -1,0 +1,102 @@
+"""The interface between a replica and its protocol: an adapter around the core and the state machine.
+
+The replica passes all inputs to a `Member`, and then runs rounds. In a round, `handle` gives the waiting inputs to the
+core and returns what to send and store, and `apply` updates the state machine and answers clients.
+"""
+
+from __future__ import annotations
+
+from abc import ABC, abstractmethod
+from collections.abc import Mapping
+from dataclasses import dataclass, field
+from typing import TypeAlias
+
+from ...signing import Authentication
+from ..network.requests import Answer, Kind
+from .results import Results
+
+Letter: TypeAlias = tuple[str, tuple[bytes, ...]]
+"""The destination of a frame, and its parts."""
+
+
+@dataclass(slots=True)
+class Round:
+    """The effects of one round, in the order in which they are carried out.
+
+    `early` is sent at once. Then `record` is appended to the log, or `checkpoint` replaces the whole log. With
+    `is_compacted`, the checkpoint that was written last takes effect first. `send` is sent once all that is durable.
+    """
+
+    early: list[Letter] = field(default_factory=list)
+    record: bytes | None = None
+    checkpoint: bytes | None = None
+    is_compacted: bool = False
+    send: list[Letter] = field(default_factory=list)
+
+
+class Member(ABC):
+    """One member of a cluster. Only `handle` and `apply` change the core or the state machine."""
+
+    results: Results
+    """The checksums of the state machine's recent results."""
+    addresses: Mapping[str, str]
+    """The members to keep connections to. It is replaced by a new object whenever the membership changes."""
+    members: frozenset[str]
+    voters: frozenset[str]
+    signer: Authentication | None = None
+    """The member's keys, if other members may be faulty."""
+
+    @abstractmethod
+    def message_received(self, sender: str, frame: bytes) -> None:
+        """Queue a message. Raises ValueError if the frame is malformed."""
+
+    @abstractmethod
+    def request_received(self, client: str, kind: Kind, body: bytes, answer: Answer) -> None:
+        """Queue a client's request, or answer it at once. Raises ValueError if the body is malformed."""
+
+    @property
+    @abstractmethod
+    def has_work(self) -> bool:
+        """True if `handle` has work even without ticks."""
+
+    @property
+    @abstractmethod
+    def leader(self) -> str | None:
+        """The member that clients should ask, as far as this one knows."""
+
+    @property
+    @abstractmethod
+    def waiting(self) -> int:
+        """The number of queued inputs."""
+
+    @abstractmethod
+    def handle(self, ticks: int) -> Round:
+        """Give the core `ticks` ticks and the queued inputs."""
+
+    @abstractmethod
+    def apply(self) -> None:
+        """Apply what the last `handle` decided, before its record is written."""
+
+    @abstractmethod
+    def saved(self) -> None:
+        """Continue after the effects of the last `handle` are durable and sent."""
+
+    @abstractmethod
+    def make_checkpoint(self) -> bytes | None:
+        """Return a checkpoint that replaces everything stored so far. Called between rounds.
+
+        Returns None if nothing is new, or if the next `handle` will return the checkpoint. Raises MachineFailed if the
+        state cannot be saved.
+        """
+
+    @abstractmethod
+    def checkpoint_written(self) -> None:
+        """Note that the last checkpoint is written, so that a later `handle` can put it into effect."""
+
+    @abstractmethod
+    def status(self) -> dict[str, object]:
+        """Return `role`, `leader`, `applied` and protocol-specific values, for operators and metrics."""
+
+    @abstractmethod
+    def close(self, reason: str) -> None:
+        """Answer all waiting clients, because this member has stopped."""

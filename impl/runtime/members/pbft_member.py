@@ -1,0 +1,136 @@
+"""Runs a PBFT core with its state machine as a member of a service."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from pathlib import Path
+
+from ...pbft import Config, DurableState, Effects, Execution, Outcome, PbftCore, Persist
+from ...pbft.inputs import Executed, Input, Receipt, Tick, give
+from ...pbft.messages import ClientRecord, Message
+from ..keys import Credentials
+from ..machine import StateMachine
+from ..network.pbft_codec import PBFT_CODEC
+from ..storage.interface import Recovered
+from ..traces.pbft_tracing import TracedCore
+from .byzantine_member import ByzantineMember
+from .member import Round
+from .operations import execute
+
+CHECKPOINT_FORMAT = 2
+"""Format 1 is a bare `DurableState`. Format 2 is a tuple: this number, the number of records so far, and the state."""
+
+
+def restore(recovered: Recovered) -> tuple[int, DurableState]:
+    """Return the number of durable records and the core's durable state. Raises ValueError for other data."""
+    match DurableState() if recovered.checkpoint is None else PBFT_CODEC.decode(recovered.checkpoint):
+        case DurableState() as durable:
+            records = 0
+        case (number, int(records), DurableState() as durable) if number == CHECKPOINT_FORMAT:
+            pass
+        case _:
+            raise ValueError("the checkpoint has an unknown format")
+    for record in recovered.records:
+        persists = PBFT_CODEC.decode(record)
+        assert isinstance(persists, tuple)
+        for persist in persists:
+            assert isinstance(persist, Persist)
+            durable = durable.after(persist)
+    return records + len(recovered.records), durable
+
+
+class PbftMember(ByzantineMember):
+    """The cluster member that owns `credentials`."""
+
+    def __init__(
+        self,
+        nodes: Mapping[str, str],
+        machine: StateMachine,
+        recovered: Recovered,
+        config: Config,
+        credentials: Credentials,
+        cluster: str,
+        trace: Path | None = None,
+    ) -> None:
+        name = credentials.name
+        authentication = credentials.authentication(cluster)
+        super().__init__("PBFT", authentication, nodes, config.clients, PBFT_CODEC)
+        self._records, self._durable = restore(recovered)
+        self._machine = machine
+        if self._durable.state is not None:
+            machine.load(self._durable.state.service)
+        self.core = PbftCore(name, config, authentication, self._durable)
+        self._persists: list[Persist] = []
+        self._trace: TracedCore | None = None
+        if trace is not None:
+            self._trace = TracedCore(self.core, trace, is_first_start=recovered == Recovered(), records=self._records)
+
+    @property
+    def leader(self) -> str | None:
+        return self.core.primary if self.core.is_active else None
+
+    # Rounds ----------------------------------------------------------------------------------------------------------
+
+    def _tick(self, done: Round) -> None:
+        self._carry_out(self._give(Tick()), done)
+
+    def _take(self, message: Message, done: Round) -> None:
+        self._carry_out(self._give(Receipt(message)), done)
+
+    def _take_record(self) -> bytes | None:
+        self._records += bool(self._persists)
+        if self._trace is not None:
+            self._trace.write(self._records)
+        persists, self._persists = tuple(self._persists), []
+        for persist in persists:
+            self._durable = self._durable.after(persist)
+        return PBFT_CODEC.encode(persists) if persists else None
+
+    def _last_executed(self, client: str) -> ClientRecord | None:
+        return self.core.clients.last(client)
+
+    def _give(self, cause: Input) -> Effects:
+        return give(self.core, cause) if self._trace is None else self._trace.give(cause)
+
+    def _carry_out(self, effects: Effects, done: Round) -> None:
+        """Collect the effects of an input, and execute all batches that follow from it.
+
+        The state machine may run ahead of the disk, because a restart rebuilds it from the disk.
+        """
+        while True:
+            if effects.persist is not None:
+                self._persists.append(effects.persist)
+            self._post(effects.send, done)
+            if effects.restore is not None:
+                self._machine.load(effects.restore)
+            if effects.apply is None:
+                return
+            effects = self._give(Executed(self._execute(effects.apply)))
+
+    def _execute(self, execution: Execution) -> Outcome:
+        results = tuple([execute(self._machine, request.operation) for request in execution.requests])
+        self.results.note_digest(self._machine, execution.sequence)
+        return Outcome(results, self._machine.save() if execution.is_checkpoint else None)
+
+    # Checkpoints -----------------------------------------------------------------------------------------------------
+
+    def make_checkpoint(self) -> bytes | None:
+        return PBFT_CODEC.encode((CHECKPOINT_FORMAT, self._records, self._durable))
+
+    # Status ----------------------------------------------------------------------------------------------------------
+
+    def status(self) -> dict[str, object]:
+        core = self.core
+        return {
+            "protocol": "pbft",
+            "role": "primary" if core.is_primary else "backup",
+            "leader": self.leader,
+            "view": core.view,
+            "applied": core.executed,
+            "stable": core.low,
+            "refused": sum(core.refusals.values()),
+        }
+
+    def close(self, reason: str) -> None:
+        if self._trace is not None:
+            self._trace.close()

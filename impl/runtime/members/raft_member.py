@@ -1,0 +1,419 @@
+"""Runs a Raft core with its state machine and client sessions as a member of a service."""
+
+from __future__ import annotations
+
+import random
+from collections import deque
+from collections.abc import Mapping, Sequence
+from dataclasses import replace
+from pathlib import Path
+from typing import NamedTuple, TypeAlias, cast
+
+import msgspec  # pyright: ignore[reportMissingImports]
+
+from ...raft import (
+    Config,
+    DurableState,
+    Effects,
+    Entry,
+    Membership,
+    Message,
+    Persist,
+    Position,
+    RaftCore,
+    Refusal,
+    Role,
+)
+from ...raft.effects import MachineSnapshot
+from ...raft.inputs import Compaction, Input, Proposals, Read, Receipt, Tick, Transfer
+from ...raft.messages import MESSAGE_TYPES
+from ...raft.tracing import Tracer
+from ..machine import Readable, StateMachine, require_state_size
+from ..network.codec import Codec
+from ..network.requests import Answer, ChangeRequest, Kind, Status
+from ..storage.interface import Recovered
+from ..traces.trace_file import TraceFile
+from .batches import MAX_BATCH_COMMANDS, pack_batch, split_batches, unpack_batch
+from .changes import Changes, addresses_in
+from .member import Letter, Member, Round
+from .sessions import STATUS_OF, Sessions, check_envelope, read_machine
+
+MAX_WAITING = 20_000
+MAX_INPUTS_A_ROUND = 4096
+MAX_TICKS_AFTER_PAUSE = 2
+
+
+class _Record(NamedTuple):
+    term: int
+    voted_for: str | None
+    truncate_from: int | None
+    entries: tuple[Entry, ...]
+
+
+class _Checkpoint(NamedTuple):
+    term: int
+    voted_for: str | None
+    entries: tuple[Entry, ...]
+    snapshot: MachineSnapshot | None
+    records: int = 0
+    """The number of records that were durable before it."""
+
+
+class _Count(NamedTuple):
+    """A checkpoint, decoded only for its last field."""
+
+    term: msgspec.Raw
+    voted_for: msgspec.Raw
+    entries: msgspec.Raw
+    snapshot: msgspec.Raw
+    records: int = 0
+
+
+_encode = msgspec.msgpack.Encoder().encode
+_decode_record = msgspec.msgpack.Decoder(_Record).decode
+_decode_checkpoint = msgspec.msgpack.Decoder(_Checkpoint).decode
+_decode_change = msgspec.msgpack.Decoder(ChangeRequest).decode
+_CODEC: Codec[Message] = Codec(MESSAGE_TYPES)
+encode_message, decode_message = _CODEC.encode, _CODEC.decode
+
+# Python 3.11 is slow to look up enumeration members, and every command needs these.
+_LEADER, _SUBMIT = Role.LEADER, Kind.SUBMIT
+_Reading: TypeAlias = tuple[Answer, bytes]
+
+
+def restore(recovered: Recovered) -> DurableState:
+    """Return the core's durable state."""
+    durable = DurableState()
+    if recovered.checkpoint is not None:
+        saved = _decode_checkpoint(recovered.checkpoint)
+        durable = DurableState(saved.term, saved.voted_for, saved.entries, saved.snapshot)
+    for data in recovered.records:
+        record = _decode_record(data)
+        durable = durable.after(Persist(record.term, record.voted_for, record.truncate_from, record.entries))
+    return durable
+
+
+def count_records(recovered: Recovered) -> int:
+    """Return the number of records that have ever been durable."""
+    before = 0 if recovered.checkpoint is None else msgspec.msgpack.decode(recovered.checkpoint, type=_Count).records
+    return before + len(recovered.records)
+
+
+class RaftMember(Member):
+    """The member `name` of a Raft cluster. `nodes` has the addresses of members.
+
+    `founders` are the first members of the cluster, by default `nodes`. It is empty for a member that joins later.
+    """
+
+    def __init__(
+        self,
+        name: str,
+        nodes: Mapping[str, str],
+        machine: StateMachine,
+        recovered: Recovered,
+        config: Config,
+        *,
+        founders: Mapping[str, str] | None = None,
+        trace: Path | None = None,
+    ) -> None:
+        durable = restore(recovered)
+        founders = nodes if founders is None else founders
+        self.sessions = Sessions(machine)
+        self.results = self.sessions.results
+        if durable.snapshot is not None:
+            self.sessions.load(durable.snapshot.data)
+        self.core = RaftCore(
+            name,
+            [node for node in founders if node != name],
+            replace(config, max_entries_per_apply=max(1, config.max_entries_per_apply // MAX_BATCH_COMMANDS)),
+            lambda: random.randint(config.election_ticks, 2 * config.election_ticks),
+            durable,
+            None if founders else Membership(frozenset()),
+        )
+        self._trace: TraceFile | None = None
+        self._records = count_records(recovered)
+        if trace is not None:
+            head = {"protocol": "raft", "node": name, "voters": sorted(founders)}
+            self._trace = TraceFile(trace, head, records=self._records, may_begin=recovered == Recovered())
+            self._tracer = Tracer(self.core, is_restart=not self._trace.is_new)
+        self._nodes = {**founders, **nodes}
+        self._changes = Changes(self.core, self._nodes)
+        self._is_replayed = False
+        self._inputs: deque[tuple[Input, Answer | None]] = deque()
+        # The queued commands, which the core gets as one input, and the callback for each.
+        self._commands: list[bytes] = []
+        self._answers: list[Answer] = []
+        self._effects = Effects()
+        self._connected: tuple[tuple[str, ...], Membership] | None = None
+        # For each proposed entry, by index: its term, and a callback for each of its commands.
+        self._proposed: dict[int, tuple[int, list[Answer]]] = {}
+        self._unanswered = 0
+        # The callbacks of the membership change in progress.
+        self._changing: list[Answer] = []
+        # The checkpoint that is being written, and its input once it is.
+        self._checkpoint: MachineSnapshot | None = None
+        self._compaction: Compaction | None = None
+        self._follow_membership()
+
+    # Inputs ----------------------------------------------------------------------------------------------------------
+
+    def message_received(self, sender: str, frame: bytes) -> None:
+        message = decode_message(frame)
+        if message.source != sender:
+            raise ValueError(f"{sender} sends a message of {message.source}")
+        self._inputs.append((Receipt(message), None))
+        if self._changes.waiting:
+            self._changes.heard(sender)
+
+    def request_received(self, client: str, kind: Kind, body: bytes, answer: Answer) -> None:
+        if self.core.role is not _LEADER:
+            answer(Status.NOT_LEADER, self._place_of(self.core.leader))
+        elif kind is _SUBMIT:
+            self._submit(body, answer)
+        elif kind is Kind.LEADER_STATUS:
+            answer(Status.DONE, msgspec.json.encode(self.status()))
+        elif kind is Kind.TRANSFER and body.decode() in (self.core.node_id, self.core.transferring_to):
+            # The client repeats the request until the new leader confirms it.
+            answer(Status.DONE if body.decode() == self.core.node_id else Status.BUSY, b"")
+        elif self._is_full():
+            answer(Status.BUSY, b"")
+        elif kind is Kind.CHANGE:
+            self._changes.request(_decode_change(body), answer)
+        else:
+            try:
+                self._inputs.append((self._input_of(kind, body, answer), answer))
+            except ValueError as error:
+                answer(Status.REFUSED, str(error).encode())
+
+    def _submit(self, body: bytes, answer: Answer) -> None:
+        if self._is_full():
+            answer(Status.BUSY, b"")
+            return
+        try:
+            check_envelope(body)
+        except ValueError as error:
+            answer(Status.REFUSED, str(error).encode())
+        else:
+            self._commands.append(body)
+            self._answers.append(answer)
+
+    def _is_full(self) -> bool:
+        return len(self._inputs) + len(self._commands) + self._unanswered >= MAX_WAITING
+
+    def _input_of(self, kind: Kind, body: bytes, answer: Answer) -> Input:
+        match kind:
+            case Kind.READ:
+                if not isinstance(self.sessions.machine, Readable):
+                    raise ValueError("this service answers no queries")
+                return Read((answer, body))
+            case Kind.TRANSFER:
+                return Transfer(body.decode())
+        raise ValueError(f"Raft has no requests of kind {kind}")
+
+    # Rounds ----------------------------------------------------------------------------------------------------------
+
+    @property
+    def has_work(self) -> bool:
+        return bool(self._inputs or self._commands) or self._compaction is not None or self.core.has_more
+
+    @property
+    def leader(self) -> str | None:
+        return self.core.leader
+
+    @property
+    def waiting(self) -> int:
+        return len(self._inputs) + len(self._commands)
+
+    def handle(self, ticks: int) -> Round:
+        # The compaction comes first, so that no snapshot from a leader can supersede it within the round.
+        first: list[Input] = [] if self._compaction is None else [self._compaction]
+        self._compaction = None
+        taken = [self._inputs.popleft() for _ in range(min(len(self._inputs), MAX_INPUTS_A_ROUND))]
+        if not self.core.config.lease_ticks:
+            # After a pause of this process, read the queued messages before any timeout can expire.
+            ticks = min(ticks, MAX_TICKS_AFTER_PAUSE)
+        first += [Tick()] * ticks
+        if self._changes.waiting:
+            # A change comes before the messages, which could alter the membership that it was derived from.
+            taken[:0] = self._changes.take(ticks)
+        inputs = first + [cause for cause, _ in taken]
+        submitted, self._commands = self._commands[:MAX_INPUTS_A_ROUND], self._commands[MAX_INPUTS_A_ROUND:]
+        answers, self._answers = self._answers[:MAX_INPUTS_A_ROUND], self._answers[MAX_INPUTS_A_ROUND:]
+        batches = list(split_batches(submitted))
+        if batches:
+            inputs.append(Proposals(tuple([pack_batch(submitted[batch]) for batch in batches])))
+        effects = self._effects = self.core.handle(inputs)
+        self._records += effects.persist is not None
+        if self._trace is not None:
+            # These events stand even if the record is lost, because their messages may be sent before it is durable.
+            self._trace.write(self._tracer.take())
+            if effects.persist is not None or effects.send:
+                self._trace.write(self._tracer.saved(), self._records)
+        for (cause, answer), outcome in zip(taken, effects.outcomes[len(first) :], strict=False):
+            if answer is not None:
+                self._note([[answer]], outcome)
+                if isinstance(cause, Transfer) and outcome is None:
+                    answer(Status.BUSY, b"")
+        if batches:
+            self._note([answers[batch] for batch in batches], effects.outcomes[-1])
+        return self._round(effects)
+
+    def _note(self, batches: Sequence[list[Answer]], outcome: Position | Refusal | None) -> None:
+        """Remember the callbacks for the entries that begin at a position, or report a refusal to them."""
+        match outcome:
+            case None:
+                return
+            case Position(first, term):
+                for index, answers in enumerate(batches, first):
+                    self._proposed[index] = term, answers
+                    self._unanswered += len(answers)
+                return
+            case Refusal.NOT_LEADER | Refusal.TRANSFERRING:
+                told = Status.NOT_LEADER, self._place_of(self.core.transferring_to or self.core.leader)
+            case Refusal.CHANGE_UNDER_WAY:
+                told = Status.BUSY, b""
+            case Refusal():
+                told = Status.REFUSED, outcome.value.encode()
+        for answers in batches:
+            _tell(answers, *told)
+
+    def _round(self, effects: Effects) -> Round:
+        done = Round(early=_letters(effects.early), send=_letters(effects.send))
+        persist = effects.persist
+        if persist is not None and effects.restore is not None:
+            done.checkpoint = self._encoded_state(effects.restore)
+            self._checkpoint = None
+        elif persist is not None:
+            done.record = _encode(_Record(persist.term, persist.voted_for, persist.truncate_from, persist.entries))
+            done.is_compacted = persist.snapshot is not None
+        self._follow_membership()
+        return done
+
+    def _follow_membership(self) -> None:
+        peers, membership = self.core.peers, self.core.membership
+        if (peers, membership) != self._connected:
+            self._connected = peers, membership
+            known = self._addresses()
+            self.addresses = {peer: known[peer] for peer in peers if peer in known}
+            self.members, self.voters = membership.members, membership.voters
+
+    def _addresses(self) -> dict[str, str]:
+        return {**self._nodes, **addresses_in(self.core.membership)}
+
+    def _place_of(self, member: str | None) -> bytes:
+        """Return a member's name and address for a redirect, because the client may not know it yet."""
+        address = None if member is None else self._addresses().get(member)
+        return b"" if address is None else f"{member} {address}".encode()
+
+    def apply(self) -> None:
+        effects, self._effects = self._effects, Effects()
+        if effects.persist is not None and effects.persist.truncate_from is not None:
+            # Another member may still have these entries, and commit them as a later leader.
+            self._give_up(effects.persist.truncate_from)
+        if effects.restore is not None:
+            self.sessions.load(effects.restore.data)
+        self._apply_entries(*effects.committed)
+        for context in effects.reads:
+            answer, query = cast(_Reading, context)
+            applied = read_machine(self.sessions.machine, query)
+            answer(STATUS_OF[applied.verdict], applied.result)
+        for context in effects.failed_reads:
+            answer, _ = cast(_Reading, context)
+            answer(Status.NOT_LEADER, self._place_of(self.core.leader))
+        if self.core.role is not _LEADER and (self._proposed or self._changing):
+            # Another leader may still commit them, and then answers a retry in the same session.
+            self._give_up(0)
+
+    def _apply_entries(self, first: int, entries: Sequence[Entry]) -> None:
+        apply, proposed = self.sessions.apply, self._proposed
+        for index, entry in enumerate(entries, first):
+            value = entry.value
+            results = [apply(index, one) for one in unpack_batch(value)] if isinstance(value, bytes) else None
+            if index in proposed:
+                term, answers = proposed.pop(index)
+                self._unanswered -= len(answers)
+                if term != entry.term:
+                    _tell(answers, Status.LOST)
+                elif results is None:
+                    self._changing += answers
+                else:
+                    for answer, applied in zip(answers, results, strict=True):
+                        answer(STATUS_OF[applied.verdict], applied.result)
+            if isinstance(value, Membership) and not value.is_joint:
+                self._end_change(Status.DONE)
+
+    def _give_up(self, first: int) -> None:
+        """Tell the clients that wait for an entry at `first` or later that this member will not learn the outcome."""
+        for index in [index for index in self._proposed if index >= first]:
+            _, answers = self._proposed.pop(index)
+            self._unanswered -= len(answers)
+            _tell(answers, Status.UNDECIDED)
+        self._end_change(Status.UNDECIDED)
+
+    def _end_change(self, status: Status) -> None:
+        _tell(self._changing, status)
+        self._changing.clear()
+
+    # Checkpoints -----------------------------------------------------------------------------------------------------
+
+    def saved(self) -> None:
+        """Do nothing: the core counts its own entries with the next inputs."""
+
+    def make_checkpoint(self) -> bytes | None:
+        log, index = self.core.log, self.core.last_applied
+        # A checkpoint during the replay after a start would keep most of the log.
+        backlog = self.core.commit_index - index
+        self._is_replayed |= index > log.snapshot_index and backlog <= self.core.config.max_entries_per_apply
+        if index <= log.snapshot_index or not self._is_replayed:
+            return None
+        data = require_state_size(self.sessions.save(), self.core.config.max_snapshot_bytes)
+        self._checkpoint = MachineSnapshot(index, log.term_at(index), log.membership_at(index), data)
+        return self._encoded_state(self._checkpoint)
+
+    def checkpoint_written(self) -> None:
+        if self._checkpoint is not None:
+            self._compaction = Compaction(self._checkpoint.index, self._checkpoint.data)
+            self._checkpoint = None
+
+    def _encoded_state(self, snapshot: MachineSnapshot) -> bytes:
+        """Encode the durable state after the last effects, with `snapshot` in place of the entries that it covers."""
+        core = self.core
+        entries = core.log.slice(snapshot.index + 1, core.log.last_index)
+        return _encode(_Checkpoint(core.current_term, core.voted_for, entries, snapshot, self._records))
+
+    # Status ----------------------------------------------------------------------------------------------------------
+
+    def status(self) -> dict[str, object]:
+        core, members = self.core, self.core.membership
+        return {
+            "protocol": "raft",
+            "role": core.role.value.lower(),
+            "leader": core.leader,
+            "term": core.current_term,
+            "committed": core.commit_index,
+            "applied": core.last_applied,
+            "log": [core.log.first_index, core.log.last_index],
+            "voters": sorted(members.voters),
+            "learners": sorted(members.learners),
+            "matched": dict(core.match_index) if core.role is Role.LEADER else {},
+            "sessions": len(self.sessions),
+        }
+
+    def close(self, reason: str) -> None:
+        self._give_up(0)
+        self._changes.cancel()
+        _tell([answer for _, answer in self._inputs if answer is not None] + self._answers, Status.UNDECIDED)
+        self._answers.clear()
+        self._inputs.clear()
+        self._commands.clear()
+        if self._trace is not None:
+            self._trace.close()
+
+
+def _tell(answers: Sequence[Answer], status: Status, body: bytes = b"") -> None:
+    for answer in answers:
+        answer(status, body)
+
+
+def _letters(messages: Sequence[Message]) -> list[Letter]:
+    return [(message.dest, encode_message(message)) for message in messages]

@@ -1,0 +1,208 @@
+"""Client sessions, which apply a command once however often it is sent (Ongaro's thesis, section 6.3).
+
+Each command is replicated in an envelope with its session, its number, and the number up to which the client has all
+results. Replicas keep each result until the client has it, and repeat it for a duplicate. An envelope of session 0
+opens a session, whose name is the index of that entry. Above MAX_SESSIONS the least recently used one ends. That
+depends only on the log, so it happens at the same entry on all replicas.
+"""
+
+from __future__ import annotations
+
+import struct
+import zlib
+from collections import OrderedDict
+from collections.abc import Callable
+from dataclasses import dataclass, field
+from enum import IntEnum
+from typing import Any, NamedTuple
+
+import msgspec  # pyright: ignore[reportMissingImports]
+
+from ..errors import MachineFailed
+from ..logs import LOGGER
+from ..machine import Readable, StateMachine
+from ..network.requests import Status
+from .results import DIGEST_INTERVAL, Results
+
+MAX_COMMAND_BYTES = 2**20
+MAX_SESSIONS = 10_000
+MAX_UNANSWERED = 1024
+"""The most results that a session stores, and so the most commands that a client has in flight."""
+ENVELOPE = struct.Struct(">QQQ")
+ENVELOPE_BYTES = ENVELOPE.size
+NEW_SESSION = ENVELOPE.pack(0, 0, 0)
+
+
+class Verdict(IntEnum):
+    """The outcome of applying an envelope."""
+
+    APPLIED = 0
+    FAILED = 1
+    """The state machine raised; the result names the exception."""
+    EXPIRED = 2
+    """The session has ended, so it is unknown whether the command was applied before."""
+    TOO_MANY = 3
+    """The session has MAX_UNANSWERED results already; the command was not applied."""
+
+
+STATUS_OF = (Status.DONE, Status.FAILED, Status.EXPIRED, Status.BUSY)
+"""The status that a client gets, by verdict."""
+
+_APPLIED = Verdict.APPLIED
+"""Python 3.11 is slow to look up enumeration members, and every command needs this one."""
+
+
+class Applied(msgspec.Struct, frozen=True, gc=False):
+    """The verdict on an envelope, and the result if there is one."""
+
+    verdict: Verdict
+    result: bytes = b""
+
+
+_OUT_OF_MEMORY = Applied(Verdict.FAILED, b"MemoryError")
+
+
+def envelope(session: int, number: int, answered: int, command: bytes) -> bytes:
+    """Wrap `command` as number `number` of a session whose client has all results up to `answered`."""
+    return ENVELOPE.pack(session, number, answered) + command
+
+
+def check_envelope(body: bytes) -> None:
+    """Raise ValueError if `body` is too short for an envelope, or its command is too long."""
+    if not ENVELOPE_BYTES <= len(body) <= MAX_COMMAND_BYTES + ENVELOPE_BYTES:
+        raise ValueError(f"a command has at most {MAX_COMMAND_BYTES} bytes")
+
+
+@dataclass(slots=True)
+class _Session:
+    answered: int = 0
+    results: dict[int, Applied] = field(default_factory=dict)
+
+    def forget(self, answered: int) -> None:
+        """Drop the results up to `answered`, which the client has."""
+        if answered == self.answered + 1:
+            self.results.pop(answered, None)
+        elif answered - self.answered > len(self.results):
+            self.results = {number: result for number, result in self.results.items() if number > answered}
+        else:
+            for number in range(self.answered + 1, answered + 1):
+                self.results.pop(number, None)
+        self.answered = answered
+
+
+class _SavedSession(NamedTuple):
+    name: int
+    answered: int
+    results: list[tuple[int, int, bytes]]
+
+
+class _Saved(NamedTuple):
+    sessions: list[_SavedSession]
+    machine: Any
+    """Bytes. An earlier release stored a string if `save` returned one."""
+
+
+_encode = msgspec.msgpack.Encoder().encode
+_decode = msgspec.msgpack.Decoder(_Saved).decode
+
+
+class Sessions:
+    """The state machine `machine` with its clients' sessions. `results` has the checksums of its results.
+
+    Without `is_ordered`, members may apply independent commands in different orders, so their states are not compared.
+    """
+
+    def __init__(self, machine: StateMachine, max_sessions: int = MAX_SESSIONS, *, is_ordered: bool = True) -> None:
+        self.machine = machine
+        self.results = Results()
+        self._is_ordered = is_ordered
+        self._max_sessions = max_sessions
+        # The least recently used session comes first.
+        self._sessions: OrderedDict[int, _Session] = OrderedDict()
+
+    def __len__(self) -> int:
+        return len(self._sessions)
+
+    def apply(self, index: int, enveloped: bytes) -> Applied:
+        """Apply the entry at `index` of the log."""
+        name, number, answered = ENVELOPE.unpack_from(enveloped)
+        session = self._sessions.get(name)
+        if session is None:
+            return self._begin(index) if name == 0 else Applied(Verdict.EXPIRED)
+        self._sessions.move_to_end(name)
+        if answered > session.answered:
+            session.forget(answered)
+        known = session.results.get(number)
+        if known is not None:
+            return known
+        if number <= session.answered:
+            # This is a delayed copy: the client has the result, or has given up.
+            return Applied(Verdict.EXPIRED)
+        if len(session.results) >= MAX_UNANSWERED:
+            return Applied(Verdict.TOO_MANY)
+        checksums = self.results.fresh
+        if index % DIGEST_INTERVAL == 0 and self._is_ordered and index not in checksums:
+            self.results.note_digest(self.machine, index)
+        result = session.results[number] = apply_command(self.machine, enveloped[ENVELOPE_BYTES:])
+        checksums[index] = zlib.crc32(result.result, checksums.get(index, 0) + result.verdict)
+        return result
+
+    def save(self) -> bytes:
+        """Return the state of the sessions and the machine."""
+        sessions = [
+            _SavedSession(name, one.answered, [(n, past.verdict, past.result) for n, past in one.results.items()])
+            for name, one in self._sessions.items()
+        ]
+        return _encode(_Saved(sessions, self.machine.save()))
+
+    def load(self, state: bytes) -> None:
+        """Replace the state by one that `save` returned."""
+        saved = _decode(state)
+        self._sessions.clear()
+        for one in saved.sessions:
+            results = {number: Applied(Verdict(verdict), result) for number, verdict, result in one.results}
+            self._sessions[one.name] = _Session(one.answered, results)
+        self.machine.load(saved.machine.encode() if isinstance(saved.machine, str) else saved.machine)
+
+    def _begin(self, index: int) -> Applied:
+        self._sessions[index] = _Session()
+        if len(self._sessions) > self._max_sessions:
+            self._expire()
+        return Applied(Verdict.APPLIED, b"%d" % index)
+
+    def _expire(self) -> None:
+        """End the least recently used session."""
+        self._sessions.popitem(last=False)
+
+
+def apply_command(machine: StateMachine, command: bytes) -> Applied:
+    """Return the outcome of `command`, even if the machine raises, so that no client can stop every replica.
+
+    Raises MachineFailed for a MemoryError, which depends on the computer and would make the replicas diverge.
+    """
+    applied = _attempt(machine.apply, command)
+    if applied is _OUT_OF_MEMORY:
+        raise MachineFailed(
+            "the state machine ran out of memory, which other members may not; give it more and start again"
+        )
+    return applied
+
+
+def read_machine(machine: StateMachine, query: bytes) -> Applied:
+    """Return the answer to `query`, even if the machine raises."""
+    assert isinstance(machine, Readable)
+    return _attempt(machine.read, query)
+
+
+def _attempt(operation: Callable[[bytes], bytes], argument: bytes) -> Applied:
+    """Call `operation`. Keep only the class of an exception, because its text may differ between replicas."""
+    try:
+        result = operation(argument)
+        if not isinstance(result, bytes):
+            raise TypeError(f"the state machine returned {type(result).__name__}, not bytes")
+    except Exception as error:
+        LOGGER.exception("the state machine raised")
+        return (
+            _OUT_OF_MEMORY if isinstance(error, MemoryError) else Applied(Verdict.FAILED, type(error).__name__.encode())
+        )
+    return Applied(_APPLIED, result)

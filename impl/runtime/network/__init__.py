@@ -1,0 +1,1 @@
+"""Connections, the handshake, TLS, and the encodings of requests and messages."""

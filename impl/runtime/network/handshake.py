@@ -1,0 +1,301 @@
+"""The start of a connection, and the keepalives that follow.
+
+    Hello      "comitia", version, cluster, sender, dest, role, and the sender's address if it is a member
+    Welcome    the reason for a refusal; empty if the connection is accepted
+
+Both are MessagePack arrays in one frame. Version 3 adds control frames, which begin with a byte that no message begins
+with. A member of version 2 refuses version 3, and is then dialled again with version 2.
+
+The dialling side sends a keepalive every second, and the accepting side answers if anything has arrived. So the
+dialling side notices silence in either direction, and replaces the connection. Silence is counted in timer calls, not
+in seconds, so that a pause of this process does not end its connections.
+"""
+
+from __future__ import annotations
+
+import asyncio
+import ssl
+import struct
+import time
+from abc import abstractmethod
+from collections.abc import Callable
+from dataclasses import dataclass
+from typing import Literal, NamedTuple, TypeVar
+
+import msgspec  # pyright: ignore[reportMissingImports]
+
+from ..errors import ServiceError
+from .connection import Connection
+from .tls import Tls, names_in
+
+VERSION = 3
+OLD_VERSION = 2
+HANDSHAKE_SECONDS = 5.0
+HANDSHAKE_BYTES = 4096
+KEEPALIVE_SECONDS = 1.0
+REQUEST_BYTES = 2**21
+"""The largest frame that a client may send."""
+MAGIC = "comitia"
+Role = Literal["member", "client"]
+
+_CONTROL = b"\xc1"
+_KEEPALIVE, REPORT = _CONTROL + b"k", _CONTROL + b"r"
+_PROGRESS = struct.Struct(">Q?")
+"""The body of a keepalive: the bytes received so far, and a flag that is set while a large frame is arriving."""
+_OTHER_VERSION = "it speaks"
+
+
+class Hello(NamedTuple):
+    """The first frame of the dialling side."""
+
+    magic: str
+    version: int
+    cluster: str
+    sender: str
+    dest: str
+    role: Role
+    address: str
+
+
+class Welcome(NamedTuple):
+    """The first frame of the accepting side."""
+
+    refusal: str = ""
+
+
+class Refused(ServiceError):
+    """One side has refused the connection; the message has its reason."""
+
+
+class _OldVersion(Refused):
+    """The other side does not speak the version that was offered."""
+
+
+@dataclass(frozen=True, slots=True)
+class Identity:
+    """The local side of connections. Only a member has an `address`."""
+
+    cluster: str
+    name: str
+    role: Role
+    tls: Tls | None = None
+    address: str = ""
+
+
+_encode = msgspec.msgpack.Encoder().encode
+_decode_hello = msgspec.msgpack.Decoder(Hello).decode
+_decode_welcome = msgspec.msgpack.Decoder(Welcome).decode
+
+
+class Greeted(Connection):
+    """Either side of a connection that begins with the handshake. Later frames have up to `frame_limit` bytes.
+
+    `acknowledged_bytes` is the number of bytes that the other side had received at its last keepalive.
+    """
+
+    max_silent_beats: int
+
+    def __init__(self, identity: Identity, frame_limit: int) -> None:
+        super().__init__(HANDSHAKE_BYTES)
+        self.identity = identity
+        self.version = VERSION
+        self.is_greeted = False
+        self.acknowledged_bytes = 0
+        self._later_limit = frame_limit
+        self._timer: asyncio.TimerHandle | None = None
+        self._silent_beats = 0
+        self._received_at_beat = 0
+
+    @abstractmethod
+    def greeting_received(self, frame: bytes) -> None:
+        """Handle the first frame."""
+
+    @abstractmethod
+    def greeted(self) -> None:
+        """React to a successful handshake."""
+
+    @abstractmethod
+    def message_received(self, frame: bytes) -> None:
+        """Handle a frame after the handshake."""
+
+    def report_received(self, report: bytes) -> None:
+        """Handle a report (see `peers`), which only members exchange."""
+        raise ValueError("a report on a client's connection")
+
+    def opened(self) -> None:
+        self._timer = self._loop.call_later(HANDSHAKE_SECONDS, self._time_out_handshake)
+
+    def frame_received(self, frame: bytes) -> None:
+        if not self.is_greeted:
+            self.greeting_received(frame)
+        elif frame[:1] != _CONTROL or self.version == OLD_VERSION:
+            self.message_received(frame)
+        elif frame.startswith(REPORT):
+            self.report_received(frame[len(REPORT) :])
+        elif frame.startswith(_KEEPALIVE) and len(frame) == len(_KEEPALIVE) + _PROGRESS.size:
+            self.acknowledged_bytes, is_in_large_frame = _PROGRESS.unpack_from(frame, len(_KEEPALIVE))
+            if is_in_large_frame:
+                self.large_frame_at = time.monotonic()
+        else:
+            raise ValueError("an unknown control frame")
+
+    def closed(self, error: Exception | None) -> None:
+        if self._timer is not None:
+            self._timer.cancel()
+
+    def finish_handshake(self) -> None:
+        """Start to accept messages and to send keepalives."""
+        assert self._timer is not None
+        self._timer.cancel()
+        if self.version != OLD_VERSION:
+            self._timer = self._loop.call_later(KEEPALIVE_SECONDS, self._beat)
+        self.frame_limit = self._later_limit
+        self.is_greeted = True
+        self.greeted()
+
+    def _beat(self) -> None:
+        is_alive = self.received_bytes > self._received_at_beat or self.is_held
+        self._silent_beats = 0 if is_alive else self._silent_beats + 1
+        self._received_at_beat = self.received_bytes
+        if self._silent_beats >= self.max_silent_beats:
+            self.abort(ConnectionError(f"nothing has arrived for {self._silent_beats * KEEPALIVE_SECONDS:g} s"))
+            return
+        if self._sends_keepalive():
+            self.send(_KEEPALIVE, _PROGRESS.pack(self.received_bytes, self.has_seen_large_frame))
+            self.has_seen_large_frame = False
+        self._timer = self._loop.call_later(KEEPALIVE_SECONDS, self._beat)
+
+    def _sends_keepalive(self) -> bool:
+        return True
+
+    def _time_out_handshake(self) -> None:
+        self.abort(TimeoutError(f"no handshake within {HANDSHAKE_SECONDS:g} s"))
+
+
+class Dialled(Greeted):
+    """A connection to the member `dest`.
+
+    `established` is done when the connection is usable or has failed. `over` is done when it has ended, and `failure`
+    is then the reason.
+    """
+
+    max_silent_beats = 8
+
+    def __init__(self, identity: Identity, dest: str, frame_limit: int) -> None:
+        super().__init__(identity, frame_limit)
+        self.dest = dest
+        self.established: asyncio.Future[None] = self._loop.create_future()
+        self.over: asyncio.Future[None] = self._loop.create_future()
+        self.failure: Exception = ConnectionError(f"{dest} has closed the connection")
+
+    def opened(self) -> None:
+        super().opened()
+        own = self.identity
+        self.send(_encode(Hello(MAGIC, self.version, own.cluster, own.name, self.dest, own.role, own.address)))
+
+    def greeting_received(self, frame: bytes) -> None:
+        refusal = _decode_welcome(frame).refusal
+        if refusal:
+            kind = _OldVersion if refusal.startswith(_OTHER_VERSION) else Refused
+            self.close(kind(f"{self.dest} refuses the connection: {refusal}"))
+        else:
+            self.finish_handshake()
+
+    def greeted(self) -> None:
+        _resolve(self.established)
+
+    def closed(self, error: Exception | None) -> None:
+        super().closed(error)
+        self.failure = error or self.failure
+        _resolve(self.established)
+        _resolve(self.over)
+
+
+class Accepted(Greeted):
+    """A connection from `sender`. With TLS, `certified` has the names in its certificate."""
+
+    # A client's program may block its event loop for a while.
+    max_silent_beats = 120
+
+    def __init__(self, identity: Identity, frame_limit: int) -> None:
+        super().__init__(identity, frame_limit)
+        self.sender = self.address = ""
+        self.role: Role = "client"
+        self.certified: frozenset[str] = frozenset()
+
+    def greeting_received(self, frame: bytes) -> None:
+        hello = _decode_hello(frame)
+        self.certified = names_in(self.transport.get_extra_info("peercert"))
+        refusal = self.refusal(hello)
+        self.send(_encode(Welcome(refusal)))
+        if refusal:
+            self.close(Refused(f"{hello.role} {hello.sender!r}: {refusal}"))
+            return
+        self.version, self.sender, self.role, self.address = hello.version, hello.sender, hello.role, hello.address
+        if self.role == "client":
+            self._later_limit = min(self._later_limit, REQUEST_BYTES)
+        self.finish_handshake()
+
+    def refusal(self, hello: Hello) -> str:
+        """Return the reason to refuse the connection, or an empty string."""
+        own = self.identity
+        if hello.magic != MAGIC or hello.version not in (OLD_VERSION, VERSION):
+            return f"{_OTHER_VERSION} {hello.magic} {hello.version}, not {MAGIC} {OLD_VERSION} or {VERSION}"
+        if hello.cluster != own.cluster:
+            return f"it is of the cluster {hello.cluster!r}, not of {own.cluster!r}"
+        if hello.dest != own.name:
+            return f"it wants {hello.dest!r}, and this is {own.name!r}"
+        if hello.role == "member" and own.tls is not None and hello.sender not in self.certified:
+            return f"its certificate is for {', '.join(sorted(self.certified)) or 'nobody'}"
+        return ""
+
+    def pause_writing(self) -> None:
+        # This bounds the answers that wait for a client that does not read them.
+        self.hold("unread answers")
+
+    def resume_writing(self) -> None:
+        self.release("unread answers")
+
+    def _sends_keepalive(self) -> bool:
+        return self._silent_beats == 0 and not self.transport.get_write_buffer_size()
+
+
+Kind = TypeVar("Kind", bound=Dialled)
+
+
+async def dial(make: Callable[[], Kind], address: tuple[str, int], context: ssl.SSLContext | None) -> Kind:
+    """Return a usable connection, made by `make`, to `address`. Raises OSError, ServiceError or ValueError."""
+    try:
+        return await _dial(make(), VERSION, address, context)
+    except _OldVersion:
+        return await _dial(make(), OLD_VERSION, address, context)
+
+
+async def _dial(connection: Kind, version: int, address: tuple[str, int], context: ssl.SSLContext | None) -> Kind:
+    connection.version = version
+    try:
+        async with asyncio.timeout(HANDSHAKE_SECONDS):
+            await asyncio.get_running_loop().create_connection(
+                lambda: connection, *address, ssl=context, server_hostname=connection.dest if context else None
+            )
+        await connection.established
+    except BaseException:
+        connection.abort()
+        raise
+    if not connection.is_open:
+        raise connection.failure
+    return connection
+
+
+def _resolve(future: asyncio.Future[None]) -> None:
+    """Complete `future`, unless it is done. It is cancelled if the task that waited for it was."""
+    if not future.done():
+        future.set_result(None)
+
+
+def parse_address(text: str) -> tuple[str, int]:
+    """Split `host:port`. A host with colons must be in brackets. Raises ValueError."""
+    host, _, port = text.rpartition(":")
+    if not host or not port.isdecimal() or int(port) > 65535 or (":" in host and host[0] + host[-1] != "[]"):
+        raise ValueError(f"an address is HOST:PORT, such as 127.0.0.1:7001, not {text!r}")
+    return host.strip("[]"), int(port)

@@ -1,0 +1,88 @@
+"""A connection to a member that is dialled again whenever it ends, with exponential backoff."""
+
+from __future__ import annotations
+
+import asyncio
+import random
+import ssl
+import zlib
+from collections.abc import Callable
+from typing import Generic, TypeVar
+
+from ..errors import ServiceError, reason_of
+from ..logs import Log
+from .connection import LARGE_FRAME_BYTES
+from .handshake import OLD_VERSION, Dialled, dial, parse_address
+
+MAX_UNSENT_BYTES = 64 * 2**20
+FIRST_DELAY_SECONDS = 0.05
+LAST_DELAY_SECONDS = 2.0
+
+Kind = TypeVar("Kind", bound=Dialled)
+
+
+class Link(Generic[Kind]):
+    """Successive connections to the member `dest` at `address`, made by `make`.
+
+    While there is a `connection`, `ready` is set. Otherwise `reason` says why there is none.
+    """
+
+    def __init__(
+        self, dest: str, make: Callable[[], Kind], address: str, context: ssl.SSLContext | None, log: Log
+    ) -> None:
+        self.address = address
+        self.connection: Kind | None = None
+        self.reason = "not connected yet"
+        self.ready = asyncio.Event()
+        self._dest = dest
+        self._make = make
+        self._context = context
+        self._log = log
+        # The large frames in flight: where each ends in the connection's byte stream, by its checksum.
+        self._in_flight: dict[int, int] = {}
+        self._task = asyncio.create_task(self._keep_connected())
+
+    def send(self, parts: tuple[bytes, ...]) -> bool:
+        """Send one frame. Return False if it is dropped."""
+        connection = self.connection
+        if connection is None or connection.transport.get_write_buffer_size() > MAX_UNSENT_BYTES:
+            return False
+        if len(parts[-1]) < LARGE_FRAME_BYTES or connection.version == OLD_VERSION:
+            connection.send(*parts)
+            return True
+        # A core retransmits by its timer, however slow the link is. TCP will deliver the first copy.
+        self._in_flight = {one: end for one, end in self._in_flight.items() if end > connection.acknowledged_bytes}
+        checksum = zlib.crc32(parts[-1])
+        if checksum in self._in_flight:
+            return False
+        connection.send(*parts)
+        self._in_flight[checksum] = connection.sent_bytes
+        return True
+
+    async def close(self) -> None:
+        """End the connection, and stop dialling."""
+        self._task.cancel()
+        await asyncio.wait([self._task])
+        if self.connection is not None:
+            self.connection.close()
+
+    async def _keep_connected(self) -> None:
+        delay = FIRST_DELAY_SECONDS
+        while True:
+            try:
+                connection = await dial(self._make, parse_address(self.address), self._context)
+            except (OSError, ServiceError, ValueError) as error:
+                if reason_of(error) != self.reason:
+                    self.reason = reason_of(error)
+                    fields = {"peer": self._dest, "address": self.address, "reason": self.reason}
+                    self._log.warning("cannot reach a member", extra=fields)
+            else:
+                self._log.info("connected to a member", extra={"peer": self._dest})
+                self.connection, delay = connection, FIRST_DELAY_SECONDS
+                self._in_flight.clear()
+                self.ready.set()
+                await connection.over
+                self.ready.clear()
+                self.connection, self.reason = None, reason_of(connection.failure)
+            await asyncio.sleep(delay * random.uniform(0.5, 1))
+            delay = min(2 * delay, LAST_DELAY_SECONDS)

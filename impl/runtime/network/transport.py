@@ -1,0 +1,246 @@
+"""The connections of one member. It dials every other member, and sends only on the connections that it has dialled.
+
+A message that cannot be sent at once is dropped, because every core tolerates loss and memory must stay bounded.
+Two members exchange reports (see `peers`) before any message, and either side may end the connection then.
+"""
+
+from __future__ import annotations
+
+import asyncio
+import resource
+import ssl
+import sys
+from abc import ABC, abstractmethod
+from collections.abc import Mapping
+from typing import Protocol
+
+from ..errors import ServiceError, reason_of
+from ..limits import Limit
+from ..logs import Log
+from .connection import Connection
+from .handshake import HANDSHAKE_SECONDS, OLD_VERSION, REPORT, Accepted, Dialled, Hello, Identity, parse_address
+from .link import Link
+
+OVERLOAD = "overload"
+"""The reason for which all connections are held while too many inputs wait."""
+RESERVED_DESCRIPTORS = 256
+"""The file descriptors that clients must leave for files and members, but at most a quarter of all."""
+
+
+class Receiver(ABC):
+    """The consumer of messages and requests. A ValueError ends the connection that the frame came from."""
+
+    @abstractmethod
+    def message_received(self, sender: str, frame: bytes) -> None:
+        """Handle a frame from the member `sender`."""
+
+    @abstractmethod
+    def request_received(self, connection: Incoming, frame: bytes) -> None:
+        """Handle a frame from a client, and answer on `connection`."""
+
+
+class Gatekeeper(Protocol):
+    """The judge of other members' connections."""
+
+    def is_member(self, name: str) -> bool:
+        """Return True if a certificate for `name` may connect as a member."""
+        ...
+
+    def first_report(self) -> bytes:
+        """Return the report for a new connection."""
+        ...
+
+    def report_received(self, sender: str, data: bytes) -> None:
+        """Handle a report. Raises ValueError if the connection must end."""
+        ...
+
+
+class Incoming(Accepted):
+    """A connection from a member or a client. `export` is the state that a client is downloading."""
+
+    def __init__(self, transport: Transport) -> None:
+        super().__init__(transport.identity, transport.frame_limit)
+        self.export = b""
+        self._owner = transport
+        self._awaits_report = False
+        self._open_files = 0
+
+    def opened(self) -> None:
+        super().opened()
+        # The system assigns the lowest free descriptor, so all lower ones are in use.
+        self._open_files = self.transport.get_extra_info("socket").fileno()
+        if self._open_files > self._owner.max_open_files:
+            self.abort()
+
+    def refusal(self, hello: Hello) -> str:
+        if reason := super().refusal(hello):
+            return reason
+        limit = self._owner.client_limit
+        if hello.role == "client" and not limit.admits(self._open_files):
+            return f"it has too many connections ({limit.maximum} open files); raise its limit with ulimit -n"
+        if hello.role == "member" and self.identity.tls and not self._owner.gatekeeper.is_member(hello.sender):
+            return f"{hello.sender!r} is not a member of the cluster"
+        return ""
+
+    def will_flush(self) -> None:
+        self._owner.will_flush(self)
+
+    def greeted(self) -> None:
+        self._owner.incoming.add(self)
+        self._owner.log.debug("accepted a connection", extra={"peer": self.sender, "role": self.role})
+        if self.role == "member" and self.version != OLD_VERSION:
+            self._awaits_report = True
+            self.send(REPORT, self._owner.gatekeeper.first_report())
+
+    def report_received(self, report: bytes) -> None:
+        if self.role != "member":
+            super().report_received(report)
+        self._owner.gatekeeper.report_received(self.sender, report)
+        self._awaits_report = False
+
+    def message_received(self, frame: bytes) -> None:
+        if self.role != "member":
+            self._owner.receiver.request_received(self, frame)
+        elif self._awaits_report:
+            raise ValueError("a message before the first report")
+        else:
+            self._owner.receiver.message_received(self.sender, frame)
+
+    def closed(self, error: Exception | None) -> None:
+        super().closed(error)
+        self._owner.incoming.discard(self)
+        if error is not None and not isinstance(error, ConnectionError):
+            address = self.transport.get_extra_info("peername")
+            fields = {"peer": self.sender or None, "address": address, "reason": reason_of(error)}
+            self._owner.log.warning("ended a connection", extra=fields)
+
+
+class Outgoing(Dialled):
+    """A connection to another member. Only control frames come back on it."""
+
+    def __init__(self, transport: Transport, dest: str) -> None:
+        super().__init__(transport.identity, dest, transport.frame_limit)
+        self._owner = transport
+
+    def will_flush(self) -> None:
+        self._owner.will_flush(self)
+
+    def greeted(self) -> None:
+        if self.version == OLD_VERSION:
+            super().greeted()
+        else:
+            self.send(REPORT, self._owner.gatekeeper.first_report())
+
+    def report_received(self, report: bytes) -> None:
+        self._owner.gatekeeper.report_received(self.dest, report)
+        super().greeted()
+
+    def message_received(self, frame: bytes) -> None:
+        raise ValueError("a member answers on a connection of its own")
+
+
+class Transport:
+    """All connections of one member. `frame_limit` is the largest message or request, in bytes."""
+
+    def __init__(self, identity: Identity, receiver: Receiver, gatekeeper: Gatekeeper, frame_limit: int) -> None:
+        self.identity = identity
+        self.receiver = receiver
+        self.gatekeeper = gatekeeper
+        self.frame_limit = frame_limit
+        self.log = Log(member=identity.name)
+        self.connecting: ssl.SSLContext | None = identity.tls.connecting() if identity.tls else None
+        self.incoming: set[Incoming] = set()
+        self.links: dict[str, Link[Outgoing]] = {}
+        descriptors, _ = resource.getrlimit(resource.RLIMIT_NOFILE)
+        if descriptors == resource.RLIM_INFINITY:
+            descriptors = sys.maxsize
+        reserve = min(RESERVED_DESCRIPTORS, descriptors // 4)
+        self.client_limit = Limit("open files", descriptors - reserve, self.log)
+        # Above this number, a connection is dropped before it can say whether it is a member's.
+        self.max_open_files = descriptors - reserve // 2
+        self._is_held = False
+        self._unsent: list[Connection] = []
+        self._is_flush_due = False
+        self._server: asyncio.Server | None = None
+
+    async def listen(self, address: str) -> None:
+        """Accept connections at `address`. Raises ServiceError."""
+        host, port = parse_address(address)
+        context = self.identity.tls.accepting() if self.identity.tls else None
+        timeout = HANDSHAKE_SECONDS if context else None
+        try:
+            self._server = await asyncio.get_running_loop().create_server(
+                lambda: Incoming(self), host, port, ssl=context, ssl_handshake_timeout=timeout
+            )
+        except OSError as error:
+            raise ServiceError(f"cannot listen at {address}: {reason_of(error)}") from error
+
+    async def connect(self, addresses: Mapping[str, str]) -> None:
+        """Keep connections to these members, and to no others."""
+        for dest, link in list(self.links.items()):
+            if addresses.get(dest) != link.address:
+                del self.links[dest]
+                await link.close()
+        for dest, address in addresses.items():
+            if dest not in self.links:
+                self.links[dest] = self._link(dest, address)
+
+    def _link(self, dest: str, address: str) -> Link[Outgoing]:
+        return Link(dest, lambda: Outgoing(self, dest), address, self.connecting, self.log)
+
+    def send(self, dest: str, *parts: bytes) -> bool:
+        """Send one frame to a member. Return False if it is dropped."""
+        link = self.links.get(dest) or self._link_back(dest)
+        return link is not None and link.send(parts)
+
+    def send_report(self, report: bytes) -> None:
+        """Send a report to every connected member that understands it."""
+        for link in self.links.values():
+            if link.connection is not None and link.connection.version != OLD_VERSION:
+                link.send((REPORT, report))
+
+    def _link_back(self, dest: str) -> Link[Outgoing] | None:
+        """Dial a member that is known only from its own connection, such as a leader that was added recently."""
+        for connection in self.incoming:
+            if connection.role == "member" and connection.sender == dest and connection.address:
+                self.links[dest] = self._link(dest, connection.address)
+                return self.links[dest]
+        return None
+
+    def will_flush(self, connection: Connection) -> None:
+        """Have `connection` flushed by the end of this turn of the event loop."""
+        if not self._is_flush_due:
+            self._is_flush_due = True
+            asyncio.get_running_loop().call_soon(self._end_turn)
+        self._unsent.append(connection)
+
+    def _end_turn(self) -> None:
+        self._is_flush_due = False
+        self.flush()
+
+    def flush(self) -> None:
+        """Write the pending frames now, not at the end of this turn of the event loop."""
+        unsent, self._unsent = self._unsent, []
+        for connection in unsent:
+            connection.flush()
+
+    def hold(self) -> None:
+        """Stop reading from all incoming connections until `release`."""
+        self._is_held = True
+        for connection in self.incoming:
+            connection.hold(OVERLOAD)
+
+    def release(self) -> None:
+        """Resume reading."""
+        if self._is_held:
+            self._is_held = False
+            for connection in self.incoming:
+                connection.release(OVERLOAD)
+
+    async def close(self) -> None:
+        """End all connections."""
+        if self._server is not None:
+            self._server.close()
+        await self.connect({})
+        for connection in list(self.incoming):
+            connection.close()

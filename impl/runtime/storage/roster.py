@@ -1,0 +1,162 @@
+"""The durable knowledge of a member about itself and its cluster, kept as notes beside the log.
+
+    member.json   the cluster's founders and initial state, the folder's history, and the sightings of other members
+    location      identifies the folder's files, so that a copy is noticed
+    stopped       the reason why the member must not start again
+
+Releases without these notes ignore them. A folder that lacks them takes the settings of its next start.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Collection
+
+import msgspec  # pyright: ignore[reportMissingImports]
+
+from ..errors import StorageDamaged, StorageRefused
+from .interface import Notebook
+from .lineage import Lineage, Sighting
+
+FORMAT = 1
+MANUAL = "see docs/operations.md"
+_MEMBER, _LOCATION, _STOPPED = "member.json", "location", "stopped"
+
+
+class Origin(msgspec.Struct, frozen=True):
+    """The start of a cluster: its first members with their addresses, and a digest of its initial state, if any.
+
+    A Raft member that joined later has no `founders`. Without `is_certain` they were taken from the node list of a
+    later start, which may include members that joined.
+    """
+
+    founders: dict[str, str]
+    state: str = ""
+    is_certain: bool = True
+
+    def difference(self, other: Origin) -> str | None:
+        """Return why a member with the origin `other` is not of this cluster, or None."""
+        if self.state != other.state:
+            return "it began with another initial state"
+        is_known = all(one.founders and one.is_certain for one in (self, other))
+        if is_known and self.founders.keys() != other.founders.keys():
+            return f"it began with the members {listed(other.founders)}, not {listed(self.founders)}"
+        return None
+
+
+class _Note(msgspec.Struct):
+    format: int
+    origin: Origin
+    lineage: Lineage
+    sightings: dict[str, Sighting]
+
+
+class Roster:
+    """The notes of one member. Without a `notebook` nothing is stored, and the member has no lineage.
+
+    `origin` describes the current settings. It replaces the stored one only if the member `is_new`, which means that it
+    has never stored a vote. `is_copy` is True if the folder has been copied since its last run. Raises ServiceError if
+    the notes forbid a start.
+    """
+
+    def __init__(self, notebook: Notebook | None, origin: Origin, *, is_new: bool) -> None:
+        self.origin = origin
+        self.sightings: dict[str, Sighting] = {}
+        self.is_copy = False
+        self._notebook = notebook
+        self._lineage: Lineage | None = None
+        self._is_changed = False
+        if notebook is None:
+            return
+        reason = notebook.read_note(_STOPPED)
+        if reason is not None:
+            raise StorageRefused(f"{notebook.path_of_note(_STOPPED)}: {reason.decode(errors='replace').strip()}")
+        note = _read(notebook)
+        if note is None:
+            self._lineage = Lineage.begin(notebook.writes)
+            return
+        if notebook.recovered_writes < note.lineage.runs[-1].writes:
+            where = notebook.path_of_note(_MEMBER)
+            raise StorageDamaged(where, 0, "the log is older than this file, so the folder is incomplete")
+        self.origin, self.sightings = origin if is_new else note.origin, note.sightings
+        self._lineage = note.lineage.restarted(notebook.recovered_writes)
+        self.is_copy = notebook.read_note(_LOCATION) not in (None, notebook.location.encode())
+
+    @property
+    def lineage(self) -> Lineage | None:
+        """The folder's history up to its last write."""
+        return None if self._lineage is None or self._notebook is None else self._lineage.at(self._notebook.writes)
+
+    @property
+    def location_note(self) -> str:
+        """The path of the note that marks the folder as a copy."""
+        return _LOCATION if self._notebook is None else str(self._notebook.path_of_note(_LOCATION))
+
+    def begin_run(self) -> None:
+        """Store the new run. This must precede the first report."""
+        self._write()
+        if not self.is_copy:
+            self.accept_location()
+
+    def accept_location(self) -> None:
+        """Stop treating the folder as a copy."""
+        self.is_copy = False
+        notebook = self._notebook
+        if notebook is not None and notebook.read_note(_LOCATION) != notebook.location.encode():
+            notebook.write_note(_LOCATION, notebook.location.encode())
+
+    def sight(self, peer: str, lineage: Lineage, *, is_member: bool) -> None:
+        """Remember how far a peer has come. A new run is stored at once, and mere progress by the next `save`."""
+        before = self.sightings.get(peer)
+        now = msgspec.structs.replace(lineage.sighting(before), is_retired=not is_member)
+        self.sightings[peer] = now
+        self._is_changed |= now != before
+        if before is None or (before.run.id, before.is_retired) != (now.run.id, now.is_retired):
+            self._write()
+
+    def retire_all_but(self, members: Collection[str]) -> None:
+        """Allow a new folder for each name that is no longer a member."""
+        gone = [name for name, seen in self.sightings.items() if name not in members and not seen.is_retired]
+        for name in gone:
+            self.sightings[name] = msgspec.structs.replace(self.sightings[name], is_retired=True)
+        if gone:
+            self._write()
+
+    def adopt_generation(self, seen: Sighting) -> None:
+        """Take the generation that follows from a peer's sighting of this member, if it is higher."""
+        if self._lineage is not None and seen.generation_of(self._lineage.mark) > self._lineage.generation:
+            self._lineage = msgspec.structs.replace(self._lineage, generation=seen.generation_of(self._lineage.mark))
+            self._write()
+
+    def forbid_start(self, reason: str) -> None:
+        """Refuse every later start with `reason`, so that a supervisor's restart does not hide it."""
+        if self._notebook is not None:
+            self._notebook.write_note(_STOPPED, reason.encode() + b"\n")
+
+    def save(self) -> None:
+        """Store the peers' progress, if there is any."""
+        if self._is_changed:
+            self._write()
+
+    def _write(self) -> None:
+        self._is_changed = False
+        if self._notebook is not None and (lineage := self.lineage) is not None:
+            note = _Note(FORMAT, self.origin, lineage, self.sightings)
+            self._notebook.write_note(_MEMBER, msgspec.json.encode(note) + b"\n")
+
+
+def listed(names: Collection[str]) -> str:
+    """Return names in alphabetical order, for a message."""
+    return ", ".join(sorted(names))
+
+
+def _read(notebook: Notebook) -> _Note | None:
+    content, path = notebook.read_note(_MEMBER), notebook.path_of_note(_MEMBER)
+    if content is None:
+        return None
+    try:
+        found = msgspec.json.decode(content, type=dict[str, object])
+        if found.get("format") != FORMAT:
+            raise StorageRefused(f"{path}: format {found.get('format')} is unknown; this version reads {FORMAT}")
+        return msgspec.convert(found, _Note)
+    except ValueError as error:
+        raise StorageDamaged(path, 0, str(error)) from error

@@ -1,0 +1,1 @@
+"""The traces that members write, and their merging."""
