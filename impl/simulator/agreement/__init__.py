@@ -9,7 +9,7 @@ from .ledger import INVALID
 from .node import CoreFactory
 from .oracles import Oracles
 from .run import CLUSTER, AgreementSimulation, Run
-from .scenarios import AgreementScenario, Attack, attack_scenario, attacks_of, calm_scenario
+from .scenarios import AgreementScenario, Attack, attack_scenario, attacks_of, calm_scenario, vary_agreement
 
 __all__ = [
     "CLUSTER",
@@ -26,4 +26,5 @@ __all__ = [
     "behaviours",
     "calm_scenario",
     "simulator_of",
+    "vary_agreement",
 ]

@@ -33,6 +33,7 @@ def behaviours(
     bad_proofs: type[Behaviour],
     early_timeouts: type[Behaviour],
     old_proofs: type[Behaviour],
+    staggering: type[Behaviour],
 ) -> dict[Attack, tuple[type[Behaviour], ...]]:
     """Return the behaviours of each attack. A faulty replica picks one of them at random intervals."""
     return {
@@ -49,6 +50,7 @@ def behaviours(
         Attack.MIXED: (Behaviour, Silence, Delay, withholding, equivocation, forgery, Replay, bad_proofs, Mutation),
         Attack.EARLY_TIMEOUTS: (early_timeouts,),
         Attack.OLD_PROOFS: (old_proofs,),
+        Attack.STAGGERING: (staggering,),
         Attack.GARBLING: (Garbling,),
         Attack.FLOODING: (Flooding,),
         Attack.NAGGING: (Nagging,),

@@ -122,6 +122,10 @@ class AgreementSimulation(AttackSimulation):
         """Like `state_in`, for a message that brings decided values to a lagging replica."""
 
     @abstractmethod
+    def values_stored(self, before: Any, effects: AnyEffects, after: Any) -> int:
+        """Return the bytes of the values that a step has added to the replica's history."""
+
+    @abstractmethod
     def round_of(self, message: Any) -> int | None:
         """Return a number for the round or view of a message, or None if it has none."""
 
@@ -161,15 +165,17 @@ class AgreementSimulation(AttackSimulation):
         self.object(self._oracles.stepped(node, self.correct[node].core, effects))
         for reply in self.correct[node].ledger.replies:
             self.history.computed(reply.client, reply.timestamp, reply.result)
-        if effects.decided is not None and self.quorum:
-            self.transfers.installed(node, len(effects.decided.value))
-        if effects.restore is not None and self.quorum:
-            self.transfers.installed(node, effects.restore.offer.checkpoint.size)
+        if self.quorum and effects.persist is not None:
+            snapshot_bytes = 0 if effects.restore is None else effects.restore.offer.checkpoint.size
+            self.transfers.installed(node, snapshot_bytes + self.values_stored(before, effects, after))
 
     def state_in(self, message: Any) -> tuple[int, int] | None:
         if isinstance(message, Part):
             return len(message.data), self._scenario.state_bytes + _RECORDS_BYTES
         return self.values_in(message)
+
+    def is_milestone(self, before: Any, after: Any) -> bool:
+        return self.has_given_up(before, after)
 
     def restarted(self, node: str, after: Any) -> None:
         self.recorder.record([self.restart_event(node, after)])

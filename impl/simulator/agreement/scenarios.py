@@ -29,6 +29,7 @@ class Attack(Enum):
     MIXED = "mixed"
     EARLY_TIMEOUTS = "early-timeouts"
     OLD_PROOFS = "old-proofs"
+    STAGGERING = "staggering"
     GARBLING = "garbling"
     FLOODING = "flooding"
     NAGGING = "nagging"
@@ -64,26 +65,31 @@ class AgreementScenario(AttackScenario):
         return pbft.Config(self.replica_ids, self.all_client_ids)
 
     def vary(self, random: Random) -> Self:
-        """Return this scenario with a random configuration. Subclasses vary their own parameters too."""
-        is_busy = random.random() < 0.3
-        value_bytes = random.choice((0, 0, 500, 5000))
-        # A state that is much larger than the values would postpone checkpoints beyond the end of the run.
-        state_bytes = random.choice((0, 1500, 8 * value_bytes))
-        part_bytes = (state_bytes + 400) // random.choice((1, 3, 6))
-        policy = CheckpointPolicy(random.choice((1, 1, 2, 4)), part_bytes, random.choice((0, 0, 4000)))
-        return replace(
-            self,
-            is_busy=is_busy,
-            # Without a pause, a busy replica that is a quorum by itself would decide without end in zero time.
-            pause_ticks=random.choice((1, 3) if is_busy else (0, 1, 3)),
-            value_bytes=value_bytes,
-            state_bytes=state_bytes,
-            checkpoints=policy if random.random() < 0.7 else None,
-            has_round_faults=random.random() < 0.4,
-        )
+        """Return this scenario with a random configuration."""
+        raise NotImplementedError
 
 
 AnyScenario = TypeVar("AnyScenario", bound=AgreementScenario)
+
+
+def vary_agreement(scenario: AnyScenario, random: Random) -> AnyScenario:
+    """Return `scenario` with random values for the parameters that both protocols have."""
+    is_busy = random.random() < 0.3
+    value_bytes = random.choice((0, 0, 500, 5000))
+    # A state that is much larger than the values would postpone checkpoints beyond the end of the run.
+    state_bytes = random.choice((0, 1500, 8 * value_bytes))
+    part_bytes = (state_bytes + 400) // random.choice((1, 3, 6))
+    policy = CheckpointPolicy(random.choice((1, 1, 2, 4)), part_bytes, random.choice((0, 0, 4000)))
+    return replace(
+        scenario,
+        is_busy=is_busy,
+        # Without a pause, a busy replica that is a quorum by itself would decide without end in zero time.
+        pause_ticks=random.choice((1, 3) if is_busy else (0, 1, 3)),
+        value_bytes=value_bytes,
+        state_bytes=state_bytes,
+        checkpoints=policy if random.random() < 0.7 else None,
+        has_round_faults=random.random() < 0.4,
+    )
 
 
 def attack_scenario(

@@ -14,7 +14,7 @@ from dataclasses import dataclass, field
 from typing import Any
 
 from ...encoding import DIGEST_BYTES
-from ...pbft.messages import Request
+from ...pbft.messages import Reply, Request
 from ...signing import Authentication, Signed
 from ..node import Node
 from .mutations import kind_of, malformed_value, parts_at, parts_of, pick_part, with_part, wrong_value
@@ -92,6 +92,10 @@ class Behaviour:
     def accepts(self, message: Any) -> bool:
         """Return True if the replica's core gets this received message."""
         return True
+
+    def blocks(self, dest: str, message: Any) -> bool:
+        """Return True to drop a message for a correct replica. Attackers control the network until it is healed."""
+        return False
 
     def transform(self, dest: str, message: Any) -> Iterable[Unicast]:
         """Return what to send in place of `message` to `dest`."""
@@ -207,19 +211,25 @@ class Flooding(Behaviour):
         super().__init__(arsenal)
         self._dest = arsenal.random.choice(arsenal.victims)
 
+    def transform(self, dest: str, message: Any) -> Iterable[Unicast]:
+        yield dest, message
+        if dest == self._dest and self.arsenal.random.random() < 0.08:
+            yield from self._burst(message)
+
     def spontaneous(self) -> Iterable[Unicast]:
         arsenal, chance = self.arsenal, self.arsenal.random
-        latest = [message for kind, message in arsenal.collusion.latest.items() if kind is not Request]
-        if not latest or chance.random() > 0.07:
-            return
-        message = arsenal.adopt(chance.choice(latest), self._dest)
-        keys = [(path, part) for path, part in parts_of(message) if "content" in path[-2:] and _is_key(part)]
-        if keys:
-            path, part = chance.choice(keys)
-            start = chance.choice((1, chance.randrange(1 << 20)))
-            for number in range(start, start + self.BURST):
-                fresh = part + number if type(part) is int else chance.randbytes(DIGEST_BYTES)
-                yield self._dest, arsenal.change(message, path, fresh, self._dest)
+        latest = [message for kind, message in arsenal.collusion.latest.items() if kind not in (Request, Reply)]
+        if latest and chance.random() < 0.02:
+            yield from self._burst(arsenal.adopt(chance.choice(latest), self._dest))
+
+    def _burst(self, message: Any) -> Iterable[Unicast]:
+        arsenal, chance = self.arsenal, self.arsenal.random
+        for path, part in parts_of(message):
+            if "content" in path[-2:] and _is_key(part):
+                start = chance.choice((1, chance.randrange(1 << 20)))
+                for number in range(start, start + self.BURST):
+                    fresh = part + number if type(part) is int else chance.randbytes(DIGEST_BYTES)
+                    yield self._dest, arsenal.change(message, path, fresh, self._dest)
 
 
 def _is_key(part: Any) -> bool:
@@ -234,16 +244,12 @@ class Attacker:
         self._arsenal = arsenal
         self._kinds = kinds
         self._ticks_left = 0
-        self._behaviour = Behaviour(arsenal)
+        self.behaviour = Behaviour(arsenal)
 
     def settle_on(self, kind: type[Behaviour]) -> None:
         """Keep one behaviour, with the same targets, from now on."""
         self._kinds = ()
-        self._behaviour = kind(self._arsenal)
-
-    def accepts(self, message: Any) -> bool:
-        """Return True if the replica's core gets this received message."""
-        return self._behaviour.accepts(message)
+        self.behaviour = kind(self._arsenal)
 
     def received(self, message: Any) -> None:
         """Record a well-formed message that the replica has received."""
@@ -254,14 +260,14 @@ class Attacker:
         self._ticks_left -= 1
         if self._ticks_left < 0 and self._kinds:
             self._ticks_left = self._arsenal.random.randint(8, 40)
-            self._behaviour = self._arsenal.random.choice(self._kinds)(self._arsenal)
-        return self._behaviour.spontaneous()
+            self.behaviour = self._arsenal.random.choice(self._kinds)(self._arsenal)
+        return self.behaviour.spontaneous()
 
     def transformed(self, messages: Iterable[Unicast]) -> Iterable[Unicast]:
         """Return what to send in place of the core's messages."""
         for dest, message in messages:
             self._arsenal.collusion.learn(message)
-            yield from self._behaviour.transform(dest, message)
+            yield from self.behaviour.transform(dest, message)
 
 
 class Tampering(Node[Any, Any, Any, Any, Any, Any]):
@@ -284,7 +290,7 @@ class Tampering(Node[Any, Any, Any, Any, Any, Any]):
         self.attacker = Attacker(arsenal, kinds)
 
     def receive(self, envelope: Any) -> None:
-        if self.attacker.accepts(envelope.payload):
+        if self.attacker.behaviour.accepts(envelope.payload):
             super().receive(envelope)
 
     def give(self, core: Any, cause: Any) -> Any:

@@ -69,6 +69,7 @@ class AttackSimulation(ABC, Simulation[Any]):
         ]
         self._copies: dict[str, list[Any]] = {}
         self._from_faulty: Counter[str] = Counter()
+        self._milestones = self.randomness.stream("milestones")
         self._round_faults = self.make_round_faults()
         self._make_replicas()
         self._make_clients()
@@ -109,6 +110,10 @@ class AttackSimulation(ABC, Simulation[Any]):
     @abstractmethod
     def check_step(self, node: str, cause: Any, before: Any, effects: Any, after: Any) -> None:
         """Trace and check a step of a correct replica."""
+
+    @abstractmethod
+    def is_milestone(self, before: Any, after: Any) -> bool:
+        """Return True if a step rests on messages of others that a crash could make the replica forget."""
 
     @abstractmethod
     def restarted(self, node: str, after: Any) -> None:
@@ -158,9 +163,8 @@ class AttackSimulation(ABC, Simulation[Any]):
 
     def begin_liveness_phase(self) -> None:
         """Heal the quorum and submit the last commands. With lasting faults, most attackers keep one behaviour."""
-        for node in self.correct.values():
-            if self.scenario.has_power_cut and node.core is not None:
-                node.crash()
+        if self.scenario.has_power_cut:
+            self._crash(*self.correct)
         self.quorum = self._faults.end_chaos(self.scenario.must_progress)
         for client in self.clients:
             self._submit(client, self.scenario.last_commands)
@@ -186,6 +190,12 @@ class AttackSimulation(ABC, Simulation[Any]):
         """The inputs that the correct replicas have refused since they last started, by reason."""
         return sum((Counter(core.refusals) for core in self.cores), Counter())
 
+    def _crash(self, *names: str) -> None:
+        """Crash those of the replicas that are up, unless the liveness phase has begun."""
+        for name in names:
+            if not self.quorum and self.correct[name].core is not None:
+                self.correct[name].crash()
+
     def _wait(self, end_ms: int, holds: Callable[[], bool]) -> bool:
         if not holds():
             self.clock.run_until(end_ms, holds)
@@ -208,6 +218,8 @@ class AttackSimulation(ABC, Simulation[Any]):
 
     def stepped(self, node: str, cause: Any, before: Any, effects: Any, after: Any) -> None:
         self.check_step(node, cause, before, effects, after)
+        if self.is_milestone(before, after) and self._milestones.random() < self.scenario.crash_at_milestone_share:
+            self.clock.after(self._milestones.randint(0, 5), lambda: self._crash(node))
         for send in effects.send:
             if self.scenario.is_overheard and self.faulty:
                 self._collusion.learn(send.message)
@@ -292,11 +304,18 @@ class AttackSimulation(ABC, Simulation[Any]):
             if dest in self.correct:
                 self.correct[dest].receive(envelope)
             return
-        if not self.quorum and self._round_faults is not None and not self._round_faults.passes(dest, message):
+        if not self.quorum and self._is_dropped(dest, message):
             return
         for node in self._copies[dest]:
             if self.quorum or not self.scenario.has_twins or self.twins_pass(source, node.node_id, message):
                 node.receive(envelope)
+
+    def _is_dropped(self, dest: str, message: Any) -> bool:
+        """Return True if a round fault or the first faulty replica drops a message of the safety phase."""
+        if self._round_faults is not None and not self._round_faults.passes(dest, message):
+            return True
+        first = (self._copies[replica][0].attacker for replica in self.faulty[:1])
+        return dest in self.correct and any(attacker.behaviour.blocks(dest, message) for attacker in first)
 
 
 def _command(client: str, number: int) -> bytes:

@@ -25,6 +25,7 @@ class AttackScenario(Scenario):
     `last_commands` more in the liveness phase. With `load_interval_ms`, one more client sends requests during the whole
     run and never waits for an answer. The service's state has `state_bytes`. With `is_overheard`, faulty replicas see
     every message that correct ones send. With `has_power_cut`, all correct replicas crash when the safety phase ends.
+    `crash_at_milestone_share` is the probability of a crash just after a step such as a view change.
     """
 
     attack: Any = None
@@ -39,6 +40,7 @@ class AttackScenario(Scenario):
     state_bytes: int = field(default=0, kw_only=True)
     is_overheard: bool = field(default=False, kw_only=True)
     has_power_cut: bool = field(default=False, kw_only=True)
+    crash_at_milestone_share: float = field(default=0.0, kw_only=True)
 
     @property
     def replica_ids(self) -> tuple[str, ...]:
@@ -97,4 +99,5 @@ def vary_attack(attacks: Sequence[AnyScenario], random: Random) -> AnyScenario:
         state_bytes=random.choice((0, 0, 10_000, 150_000)),
         is_overheard=random.random() < 0.7,
         has_power_cut=random.random() < 0.4,
+        crash_at_milestone_share=random.choice((0.0, 0.2, 0.7)),
     )

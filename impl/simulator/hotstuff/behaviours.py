@@ -26,7 +26,7 @@ from ...hotstuff.messages import (
 )
 from ...signing import Signature, make_votes
 from .. import agreement, byzantine
-from ..agreement import INVALID, Attack, behaviours
+from ..agreement import INVALID, behaviours
 from ..byzantine import Arsenal, Behaviour, Unicast
 
 
@@ -215,16 +215,17 @@ class EarlyTimeouts(Behaviour):
 class OldProofs(Behaviour):
     """As leader, extends an old block, and passes on the certificate that it has collected only as proof of entry.
 
-    It sends nothing else, so the votes of the previous view are lost unless the others learn from that proof.
+    Each replica gets a different block, so none is certified. The votes of the previous view are lost unless the
+    replicas learn from the proof.
     """
 
     def transform(self, dest: str, message: Any) -> Iterable[Unicast]:
         if not isinstance(message, Proposal):
             return []
         position, header = self.arsenal.core().position, message.header.content
-        older = position.locked
-        fork = replace(header, parent=older.vote.block, height=max(1, header.height - 1))
-        return [(dest, Proposal(self.arsenal.sign(fork), message.value, older, message.entry or message.justify))]
+        older, value = position.locked, dest.encode()
+        fork = Header(header.view, max(1, header.height - 1), older.vote.block, digest_of(value))
+        return [(dest, Proposal(self.arsenal.sign(fork), value, older, message.entry or message.justify))]
 
 
 class Staggering(Behaviour):
@@ -261,5 +262,4 @@ class Staggering(Behaviour):
         return [config.leader(view + turn) for turn in range(1, len(config.replicas))]
 
 
-BEHAVIOURS = behaviours(Withholding, Equivocation, Forgery, BadProofs, EarlyTimeouts, OldProofs)
-BEHAVIOURS[Attack.EARLY_TIMEOUTS] += (Staggering,)
+BEHAVIOURS = behaviours(Withholding, Equivocation, Forgery, BadProofs, EarlyTimeouts, OldProofs, Staggering)

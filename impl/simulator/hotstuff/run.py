@@ -56,6 +56,11 @@ class _HotStuffSimulation(AgreementSimulation):
             return None
         return sum(len(block.value) for block in message.blocks), 2 * self.config.max_value_bytes
 
+    def values_stored(self, before: Position, effects: Effects, after: Position) -> int:
+        """Count each block when it is stored. A long fetched chain is decided only once it is complete."""
+        blocks = after.blocks if effects.decided is None else (*after.blocks, effects.decided)
+        return sum(len(block.value) for block in blocks if block not in before.blocks)
+
     def derive_events(self, node: str, before: Position, effects: Effects, after: Position) -> list[Event]:
         return derive_events(node, effects)
 

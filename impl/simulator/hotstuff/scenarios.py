@@ -8,7 +8,7 @@ from typing import Self
 
 from ...hotstuff import Config
 from .. import agreement
-from ..agreement import AgreementScenario, Attack, attacks_of, calm_scenario
+from ..agreement import AgreementScenario, Attack, attacks_of, calm_scenario, vary_agreement
 
 
 @dataclass(frozen=True, slots=True)
@@ -36,7 +36,7 @@ class HotStuffScenario(AgreementScenario):
 
     def vary(self, random: Random) -> Self:
         return replace(
-            AgreementScenario.vary(self, random),
+            vary_agreement(self, random),
             phase_ticks=random.choice((2, 4, 6)),
             status_ticks=random.choice((1, 2, 4)),
         )

@@ -150,6 +150,13 @@ class _PbftSimulation(AttackSimulation):
         if effects.restore is not None and self.quorum:
             self.transfers.installed(node, len(effects.restore))
 
+    def is_milestone(self, before: Snapshot, after: Snapshot) -> bool:
+        return (before.view, before.is_active, before.last_checkpoint) != (
+            after.view,
+            after.is_active,
+            after.last_checkpoint,
+        )
+
     def restarted(self, node: str, after: Snapshot) -> None:
         self.recorder.record([self._tracer.restart_event(self.correct[node].core)])
         self._oracles.restored(node, after)
@@ -166,7 +173,7 @@ class _PbftSimulation(AttackSimulation):
         super().accepted(request, result)
 
     def state_in(self, message: Any) -> tuple[int, int] | None:
-        return (len(message.state.service),) * 2 if isinstance(message, StateBody) else None
+        return (len(message.state.service), len(message.state.service)) if isinstance(message, StateBody) else None
 
     def max_items(self, core: PbftCore) -> int:
         """Allow for the rate limits: one per replica for statuses and for each batch in the window."""

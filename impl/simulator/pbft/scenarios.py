@@ -100,8 +100,11 @@ def draw_scenario(seed: int) -> PbftScenario:
     """Return a scenario whose attack, faults and configuration are drawn from `seed`."""
     random = parameters_of(seed)
     interval = random.choice((1, 2, 2, 4))
+    scenario = vary_attack(list(ATTACKS.values()), random)
     return replace(
-        vary_attack(list(ATTACKS.values()), random),
+        scenario,
+        # A primary can ignore one client unnoticed only while it serves another.
+        load_interval_ms=(20, 60) if scenario.attack is Attack.CENSORSHIP else scenario.load_interval_ms,
         checkpoint_interval=interval,
         window=interval * random.choice((2, 2, 3)),
         request_timeout_ticks=random.choice((4, 8, 12, 20)),

@@ -24,6 +24,7 @@ from ...tendermint.messages import (
 from .. import agreement, byzantine
 from ..agreement import INVALID, behaviours
 from ..byzantine import Arsenal, Behaviour, Unicast
+from ..byzantine.mutations import kind_of
 
 Place = tuple[int, int]
 
@@ -175,21 +176,33 @@ class EarlyTimeouts(Behaviour):
 class OldProofs(Behaviour):
     """Makes polkas for different values at one height, then proposes an old one to replicas locked on a later one.
 
-    It prevotes for every proposal, so that polkas form, and never precommits, so that the height goes on. Its proposal
-    states either the real round of the polka or a later one.
+    It withholds its prevote, so only it can complete a polka that lacks one vote. In the round before its turn it does
+    prevote, so that others lock. Its proposal states either the real round of the old polka or a later one.
     """
+
+    def blocks(self, dest: str, message: Any) -> bool:
+        """Keep the proposals of the two rounds before its turn from one replica, and earlier ones from all."""
+        if not isinstance(message, Proposal):
+            return isinstance(message, Certified) and isinstance(message.certificate.vote, Prevote)
+        height, round_ = message.propose.content.place
+        proposers = [self.arsenal.config.proposer(height, later) for later in range(round_ + 3)]
+        if self.arsenal.me in proposers[max(2, round_ + 1) :]:
+            return dest == next(victim for victim in self.arsenal.victims if victim != proposers[round_])
+        return self.arsenal.me != proposers[round_] or round_ < 2
 
     def transform(self, dest: str, message: Any) -> Iterable[Unicast]:
         arsenal = self.arsenal
         if isinstance(message, Proposal) and message.propose.sender == arsenal.me:
             return [(dest, self._old_proposal(message.propose.content) or message)]
-        return []
+        return [] if kind_of(message) in (Prevote, Precommit, Missed) else [(dest, message)]
 
     def spontaneous(self) -> Iterable[Unicast]:
         arsenal, position = self.arsenal, self.arsenal.core().position
+        if arsenal.config.proposer(position.height, position.round + 1) != arsenal.me:
+            return
         for prevote in list(arsenal.collusion.prevotes)[-3:]:
             if prevote.digest is not None and prevote.place == (position.height, position.round):
-                yield arsenal.victims[prevote.round % len(arsenal.victims)], arsenal.sign(prevote)
+                yield from ((victim, arsenal.sign(prevote)) for victim in arsenal.victims)
 
     def _old_proposal(self, content: Propose) -> Proposal | None:
         """Return a proposal of the earliest polka that the faulty replicas can assemble, or None if there is none."""
@@ -205,4 +218,17 @@ class OldProofs(Behaviour):
         return None
 
 
-BEHAVIOURS = behaviours(Withholding, Equivocation, Forgery, BadProofs, EarlyTimeouts, OldProofs)
+class Staggering(Behaviour):
+    """Makes one replica leave round 0 before it has voted, on precommits that the others do not have.
+
+    That replica gets no proposal or prevote, and is the only one to get the precommit. Nothing else is sent.
+    """
+
+    def transform(self, dest: str, message: Any) -> Iterable[Unicast]:
+        content = message.propose.content if isinstance(message, Proposal) else getattr(message, "content", None)
+        if not isinstance(content, Propose | Prevote | Precommit) or content.round > 0:
+            return []
+        return [(dest, message)] if isinstance(content, Precommit) == (dest == self.arsenal.victims[0]) else []
+
+
+BEHAVIOURS = behaviours(Withholding, Equivocation, Forgery, BadProofs, EarlyTimeouts, OldProofs, Staggering)

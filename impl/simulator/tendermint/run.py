@@ -55,6 +55,9 @@ class _TendermintSimulation(AgreementSimulation):
             return None
         return len(message.value), self.config.max_decisions_sent * self.config.max_value_bytes
 
+    def values_stored(self, before: Position, effects: Effects, after: Position) -> int:
+        return 0 if effects.decided is None else len(effects.decided.value)
+
     def derive_events(self, node: str, before: Position, effects: Effects, after: Position) -> list[Event]:
         return derive_events(node, before, effects, after)
 

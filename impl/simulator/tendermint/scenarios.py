@@ -9,7 +9,7 @@ from typing import Self
 
 from ...tendermint import Config
 from .. import agreement
-from ..agreement import AgreementScenario, Attack, attacks_of, calm_scenario
+from ..agreement import AgreementScenario, Attack, attacks_of, calm_scenario, vary_agreement
 
 
 @dataclass(frozen=True, slots=True)
@@ -43,13 +43,27 @@ class TendermintScenario(AgreementScenario):
         weights = tuple(random.choices((2, 3, 4), k=self.replicas))
         # Any replicas may be the faulty ones, so the heaviest must hold less than a third.
         is_tolerated = 3 * sum(sorted(weights, reverse=True)[: self.faulty]) < sum(weights)
-        return replace(
-            AgreementScenario.vary(self, random),
+        varied = replace(
+            vary_agreement(self, random),
             weights=weights if is_tolerated and random.random() < 0.6 else (),
             propose_ticks=random.choice((2, 3, 6)),
             vote_ticks=random.choice((1, 2)),
             status_ticks=random.choice((4, 8, 16)),
             max_decisions_sent=random.choice((1, 8)),
+        )
+        if self.attack is not Attack.OLD_PROOFS or random.random() < 0.2:
+            return varied
+        # This attack takes many rounds and drops messages itself. Random faults would only disturb it.
+        return replace(
+            varied,
+            other_attacks=(),
+            link=self.link.healed(),
+            crash_interval_ms=None,
+            crash_before_sending_share=0.0,
+            crash_at_milestone_share=0.0,
+            partition_interval_ms=None,
+            has_round_faults=False,
+            safety_phase_ms=1200,
         )
 
 

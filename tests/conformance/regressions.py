@@ -1,0 +1,222 @@
+"""Variants of the Byzantine cores with a known bug, and the seed of the scenario `random` that finds each.
+
+Most variants revert a fix. The others drop a check that simulation once failed to reach. A change to a core or to the
+simulator can change the seeds; this command finds them again:
+
+    python -m tests.conformance.regressions [NAME ...]
+"""
+
+from __future__ import annotations
+
+import sys
+from collections.abc import Callable, Collection
+from dataclasses import dataclass, replace
+from typing import Any
+
+from comitia.impl import tendermint
+from comitia.impl.encoding import digest_of
+from comitia.impl.hotstuff import HotStuffCore, Refusal
+from comitia.impl.hotstuff import core as hotstuff_module
+from comitia.impl.pbft import PbftCore
+from comitia.impl.simulator.registry import SIMULATORS
+from comitia.impl.tendermint import TendermintCore
+from comitia.impl.tendermint import core as tendermint_module
+from comitia.impl.tendermint.messages import NEW
+from comitia.impl.tendermint.votes import Ballots
+
+from .campaign import Outcome, run_seed
+
+MAX_SEEDS = 500
+
+
+class CountsOnlyThisView(PbftCore):
+    """Stops its timer when a replica's request for a later view replaces that for the current one."""
+
+    def _is_timer_running(self) -> bool:
+        has_quorum = self.is_active or len(self._view_changes.of(self.view)) >= self.config.quorum
+        return has_quorum and super()._is_timer_running()
+
+
+class SendsStateEveryTime(PbftCore):
+    """Answers requests for its state at a fixed rate."""
+
+    def _may_send_state(self, peer: str, sequence: int) -> bool:
+        return self._may_answer(f"{peer} state")
+
+
+class ForgetsEntry(TendermintCore):
+    """Forgets in a restart the precommits that ended the previous round."""
+
+    def __init__(self, replica_id: str, config: Any, authentication: Any, application: Any, durable: Any) -> None:
+        forgetful = replace(durable, position=replace(durable.position, entry=()))
+        super().__init__(replica_id, config, authentication, application, forgetful)
+
+
+class _LeakyBallots(Ballots):
+    def add(self, vote: Any, current_round: int) -> None:
+        places = [*self._votes, (type(vote.content), vote.content.round)]
+        super().add(vote, current_round)
+        for place in places:
+            self._votes.setdefault(place, {})
+
+
+class KeepsEmptyRounds(TendermintCore):
+    """Keeps an empty entry for each future round whose votes it has dropped."""
+
+    def _forget_height(self) -> None:
+        super()._forget_height()
+        self._ballots = _LeakyBallots()
+
+
+class AnyPolkaUnlocks(TendermintCore):
+    """Votes against its lock for a value with any polka, even an older one."""
+
+    def _lock_allows(self, digest: bytes, proof_round: int) -> bool:
+        return proof_round != NEW or super()._lock_allows(digest, proof_round)
+
+
+class TwoThirdsAreAQuorum(TendermintCore):
+    """Takes exactly two thirds of the weight for a polka or a commit."""
+
+    def _is_polka(self, voters: Collection[str]) -> bool:
+        return 3 * self.config.weight_of(voters) >= 2 * self.config.weight_of(self.config.replicas)
+
+    _is_commit = _is_polka
+
+
+class PolkaOfAnyRound(TendermintCore):
+    """Does not compare the round of a proposal's polka with the round that the proposal states."""
+
+    def _is_proven(self, proposal: tendermint.messages.Proposal) -> bool:
+        propose, polka = proposal.propose, proposal.polka
+        if polka is not None and propose.content.proof_round != NEW:
+            propose = replace(propose, content=replace(propose.content, proof_round=polka.vote.round))
+        return super()._is_proven(replace(proposal, propose=propose))
+
+
+def _trusting(module: Any, digests: dict[bytes, Any], handle: Callable[[], Any]) -> Any:
+    """Call `handle` while `module` takes each value in `digests` to have the digest that the message claims."""
+    module.digest_of = lambda value: digests[value] if value in digests else digest_of(value)
+    try:
+        return handle()
+    finally:
+        module.digest_of = digest_of
+
+
+class TrustsCertifiedValue(TendermintCore):
+    """Does not compare a certified value with its digest."""
+
+    def _on_certified(self, certified: Any) -> Refusal | None:
+        claimed = {certified.value: certified.certificate.vote.digest}
+        return _trusting(tendermint_module, claimed, lambda: TendermintCore._on_certified(self, certified))
+
+
+class DropsLateVotes(HotStuffCore):
+    """Loses the votes of a view that ends before the voter's timeout is counted."""
+
+    def _on_vote(self, vote: Any) -> Refusal | None:
+        return Refusal.STALE if vote.content.view < self.position.view else super()._on_vote(vote)
+
+
+class IgnoresEntry(HotStuffCore):
+    """Does not learn a certificate that arrives only as proof that a view has ended."""
+
+    def _follow(self, view: int, certified: Any, entry: Any) -> None:
+        self._take_certificate(certified)
+        if entry is not None and self.position.view < view:
+            self._enter_view(entry)
+
+
+class TrustsFetchedValues(HotStuffCore):
+    """Does not compare the values of fetched blocks with their digests."""
+
+    def _on_chain(self, blocks: Any) -> Refusal | None:
+        claimed = {block.value: block.header.payload for block in blocks}
+        return _trusting(hotstuff_module, claimed, lambda: HotStuffCore._on_chain(self, blocks))
+
+
+class TrustsNewView(HotStuffCore):
+    """Does not verify the highest certificate in a timeout."""
+
+    _trusted: Any = None
+
+    def _on_timeout(self, message: Any) -> Refusal | None:
+        self._trusted = message.high
+        refusal = super()._on_timeout(message)
+        self._trusted = None
+        return refusal
+
+    def _is_certified(self, certificate: Any) -> bool:
+        return certificate is self._trusted or super()._is_certified(certificate)
+
+
+def under(*attacks: str) -> Callable[[Any], bool]:
+    """Return the test that a faulty replica of a scenario mounts one of these attacks."""
+    return lambda one: one.faulty > 0 and any(kind.value in attacks for kind in (one.attack, *one.other_attacks))
+
+
+def _has_old_polkas(scenario: Any) -> bool:
+    return scenario.faulty > 0 and scenario.attack.value == "old-proofs"
+
+
+@dataclass(frozen=True)
+class Regression:
+    """A variant, and the first seed that finds it, with the `Outcome.failure`. Only seeds that `suits` are tried."""
+
+    protocol: str
+    make_core: type
+    seed: int
+    failure: str
+    suits: Callable[[Any], bool] = lambda scenario: True
+
+    @property
+    def name(self) -> str:
+        return self.make_core.__name__
+
+    def run(self, seed: int, *, is_fixed: bool = False) -> Outcome:
+        variant = {} if is_fixed else {"make_core": self.make_core}
+        return run_seed(self.protocol, seed, validate=self.failure == "trace", **variant)
+
+    def search(self) -> Outcome | None:
+        """Return the first failure of the variant with a seed that the correct core passes."""
+        for seed in range(MAX_SEEDS):
+            if self.suits(SIMULATORS[self.protocol].draw(seed)):
+                outcome = self.run(seed)
+                if outcome.failure and not self.run(seed, is_fixed=True).failure:
+                    return outcome
+        return None
+
+
+REGRESSIONS = (
+    Regression("pbft", CountsOnlyThisView, 9, "progress"),
+    Regression(
+        "pbft", SendsStateEveryTime, 4, "transfer", lambda one: one.state_bytes > 200 * one.link.bytes_per_ms > 0
+    ),
+    Regression("tendermint", ForgetsEntry, 151, "progress", under("staggering")),
+    Regression("tendermint", KeepsEmptyRounds, 101, "memory", under("flooding")),
+    Regression("tendermint", AnyPolkaUnlocks, 3, "trace", _has_old_polkas),
+    Regression(
+        "tendermint", TwoThirdsAreAQuorum, 10, "certificates", lambda one: (sum(one.weights) or one.replicas) % 3 == 0
+    ),
+    Regression("tendermint", PolkaOfAnyRound, 116, "trace", _has_old_polkas),
+    Regression("tendermint", TrustsCertifiedValue, 4, "agreement", under("mutation", "mixed")),
+    Regression("hotstuff", DropsLateVotes, 117, "progress", under("early-timeouts")),
+    Regression("hotstuff", IgnoresEntry, 116, "progress", under("old-proofs")),
+    Regression("hotstuff", TrustsFetchedValues, 210, "agreement", under("mutation", "mixed")),
+    Regression("hotstuff", TrustsNewView, 30, "certificates", under("mutation", "mixed")),
+)
+
+
+def main(names: Collection[str]) -> int:
+    """Print the first seed that finds each of the named variants, or of all. Return 1 if one is not found."""
+    missed = 0
+    for regression in REGRESSIONS:
+        if regression.name in names or not names:
+            found = regression.search()
+            missed += found is None
+            print(regression.name, "not found" if found is None else f"{found.failure}: {found.seed}", flush=True)
+    return int(missed > 0)
+
+
+if __name__ == "__main__":
+    sys.exit(main(sys.argv[1:]))
