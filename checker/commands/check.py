@@ -17,7 +17,15 @@ from ..report.progress import ProgressLine
 from ..result import CheckResult, StateGraph, Stats, Verdict
 from .check_options import CheckOptions, check_options, parse_check_options
 from .interrupts import STOP_REQUESTS
-from .output import STANDARD_OUTPUT, require_distinct, require_output, require_output_folder, write_json, write_output
+from .output import (
+    STANDARD_OUTPUT,
+    protect_named_files,
+    require_distinct,
+    require_output,
+    require_output_folder,
+    write_json,
+    write_output,
+)
 from .target_options import settings_options, target_options
 
 
@@ -41,6 +49,8 @@ def check(
     parsed = parse_check_options(given)
     outputs = (parsed.emit_cpp, parsed.json, parsed.itf, parsed.graph)
     require_distinct(outputs)
+    if any(outputs):
+        protect_named_files(target)
     for file in outputs:
         require_output(file, [config] if config else [])
     if parsed.request.options.checkpointing is not None:

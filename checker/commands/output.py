@@ -7,30 +7,42 @@ from __future__ import annotations
 
 import json
 import os
+import re
 import sys
 from collections.abc import Iterable, Iterator
 from contextlib import contextmanager
 from pathlib import Path
 
 from ...model.diagnostics import InputError
-from ...model.writing import is_protected, require_writable, require_writable_folder, write_text
+from ...model.writing import is_protected, protect, require_writable, require_writable_folder, write_text
 
 STANDARD_OUTPUT = "-"
-INPUT_SUFFIXES = (".tla", ".cfg")
+INPUT_SUFFIXES = (".tla", ".cfg", ".checkpoint")
 
 
 def require_output(destination: str | Path | None, inputs: Iterable[str | Path] = ()) -> None:
     """Check that an output file can be written, and that writing it would not overwrite an input.
 
-    The inputs are all modules and configuration files, and the files in `inputs`. Nothing is checked if `destination`
-    is None or `-` (standard output).
+    The inputs are all modules, configurations and checkpoints, and the files in `inputs`. Nothing is checked if
+    `destination` is None or `-` (standard output).
     """
     if destination is not None and destination != STANDARD_OUTPUT:
         path = Path(destination)
         with naming_errors(destination):
             require_writable(path)
-            if path.exists() and (path.suffix in INPUT_SUFFIXES or any(_is_same(path, one) for one in inputs)):
+            is_input = path.suffix in INPUT_SUFFIXES or is_protected(path) or any(_is_same(path, one) for one in inputs)
+            if path.exists() and is_input:
                 raise InputError(f"will not overwrite {destination}, which is an input file")
+
+
+def protect_named_files(target: str) -> None:
+    """Keep outputs from replacing the files that a module names and may read, even if the module fails to load."""
+    module = Path(target)
+    if os.path.isfile(module) and os.access(module, os.R_OK):
+        text = os.fsdecode(module.read_bytes())
+        for name in re.findall(r'"([^"\0\n]+\.\w+)"', text) if re.search("Deserialize|CSVRead", text) else ():
+            protect(Path(name))
+            protect(module.parent / name)
 
 
 def require_distinct(destinations: Iterable[str | Path | None]) -> None:
@@ -46,7 +58,7 @@ def _is_redirected(path: str) -> bool:
 
 
 def _is_same(path: Path, other: str | Path) -> bool:
-    return os.path.isfile(other) and path.samefile(other)
+    return os.path.isfile(other) and path.exists() and path.samefile(other)
 
 
 def require_output_folder(folder: Path) -> None:

@@ -11,7 +11,7 @@ import click
 from ..catalog import find_target
 from ..report.json_report import error_object
 from ..result import CheckResult, Verdict
-from .output import STANDARD_OUTPUT, require_output, write_json
+from .output import STANDARD_OUTPUT, protect_named_files, require_output, write_json
 from .target_options import settings_options, target_options
 from .variants import check_variant, combinations, parse_request, request_options, settings_of
 
@@ -46,6 +46,7 @@ def sweep(
     `--constant MaxTerm=1..3` stands for three values, `--constant 'Dropped={"Lock"},{"Quorum"}'` for two. A combination
     that cannot be evaluated gets the verdict `error`, and the others are still checked.
     """
+    protect_named_files(target)
     require_output(json_file)
     request, variants = parse_request(given), list(combinations(constants))
     names = list(variants[0])
@@ -59,7 +60,11 @@ def sweep(
             find_target(target, config, library, settings_of(values, invariants, properties)), request
         )
         columns = _columns(result)
-        rows.append({"constants": values, **columns, "error": result.error and error_object(result.error)})
+        for warning in result.warnings:
+            if not any(warning in row["warnings"] for row in rows):
+                click.echo(f"warning: {warning}", err=True)
+        error = result.error and error_object(result.error)
+        rows.append({"constants": values, **columns, "error": error, "warnings": list(result.warnings)})
         if json_file != STANDARD_OUTPUT:
             cells = [
                 f"{cell:,}" if isinstance(cell, int) else "" if cell is None else str(cell) for cell in columns.values()

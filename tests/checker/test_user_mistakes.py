@@ -37,6 +37,7 @@ def run(command):
         ("check A.tla --stop-after inf", 0, "no error found"),
         ("check A.tla --json o.json --itf ./o.json", 255, "two options write to"),
         ("check A.tla --invariant x#2 --invariant x#20 --continue --max-states 9", 12, "stopped before the end"),
+        ("sweep A.tla --constant N=3 --property x<2", 0, "checked in initial states only"),
         ("sweep A.tla --constant N=3..1", 2, "is empty"),
         ("sweep A.tla --constant N=1,2 --constant N=3", 0, "given more than once"),
     ],
@@ -122,3 +123,22 @@ def test_a_search_resumes_only_with_the_same_input(engine, reader, tmp_path, mon
 def test_an_output_never_overwrites_a_data_file(reader, tmp_path):
     assert "will not overwrite" in run("check Reader.tla --json data.json").output
     assert (tmp_path / "data.json").read_text() == '{"bad": 99}'
+
+
+@pytest.mark.parametrize("command", ["check", "sweep"])
+def test_a_data_file_survives_a_model_that_does_not_load(command, reader, tmp_path):
+    (tmp_path / "Reader.tla").write_text(READER.replace("IOEnv.DATA", '"data.json"'))
+    assert "will not overwrite" in run(f"{command} Reader.tla --constant Typo=1 --json data.json").output
+
+
+def test_an_output_never_overwrites_the_checkpoint():
+    run("check A.tla --checkpoint saved --max-states 5")
+    assert "will not overwrite" in run("check A.tla --resume saved --json saved/search.checkpoint").output
+
+
+@pytest.mark.slow
+def test_resuming_warns_of_files_that_only_the_compiled_search_has_read(reader, tmp_path):
+    text = READER.replace("JsonDeserialize(IOEnv.DATA).bad", 'IF x = 2 THEN JsonDeserialize("data.json").bad ELSE 99')
+    (tmp_path / "Reader.tla").write_text(text)
+    assert run("check Reader.tla --engine compiled --checkpoint saved --max-states 9").exit_code == 3
+    assert "none of them has changed" in run("check Reader.tla --resume saved").output

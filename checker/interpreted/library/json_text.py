@@ -63,7 +63,9 @@ def value_of(text: str, where: str) -> Value:
     try:
         return _value(json.loads(text, parse_float=_truncate, parse_constant=_no_number), where)
     except json.JSONDecodeError as error:
-        raise EvaluationError(f"{where} is not JSON: {error.msg}") from error
+        raise EvaluationError(
+            f"{where} is not JSON: {error.msg}", got=f"line {error.lineno}, column {error.colno}"
+        ) from error
     except RecursionError as error:
         raise EvaluationError(f"{where} is nested too deeply") from error
     except (ValueError, OverflowError) as error:

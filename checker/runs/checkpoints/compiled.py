@@ -57,6 +57,17 @@ GRAPH_OPTIONS = ("--dump", "--why")
 The header of a checkpoint records whether the graph was saved by marking both options as set, even if the user gave
 neither.
 """
+READING_OPERATORS = {
+    ("Json", "JsonDeserialize"),
+    ("Json", "ndJsonDeserialize"),
+    ("CSV", "CSVRead"),
+    ("IOUtils", "IODeserialize"),
+    ("IOUtils", "Deserialize"),
+}
+UNRECORDED_FILES = (
+    "the checkpoint does not record the files that the compiled search reads in its states: "
+    "the result holds only if none of them has changed"
+)
 
 
 def adopt_string_order(program: Program, folder: Path) -> None:
@@ -142,6 +153,8 @@ class Checkpoints:
             else:
                 resume, numbers = path, self._renumbering(self._header, path, unit, labels, points)
                 self.warnings = warnings_about(self._header, path)
+                if any(site.key in READING_OPERATORS for site in unit.sites):
+                    self.warnings.append(UNRECORDED_FILES)
         header = make_header(
             COMPILED,
             self.problem,

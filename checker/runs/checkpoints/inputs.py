@@ -30,7 +30,7 @@ def check_inputs(header: Mapping[str, Any], folder: Path, problem: Problem) -> N
     current, files = _settings(problem), Files(root_folder(problem))
     stored = header.get("settings", current)
     changed = [name for name in sorted({*stored, *current}) if stored.get(name) != current.get(name)]
-    changed += [name for name, digest in header.get("files", {}).items() if file_hash(files.resolve(name)) != digest]
+    changed += [name for name, digest in header.get("files", {}).items() if file_hash(files.input(name)) != digest]
     if changed:
         raise InputError(
             f"the checkpoint in {folder} was written by a search with other input",
