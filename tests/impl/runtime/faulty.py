@@ -47,6 +47,8 @@ class Faulty:
         name = authentication.keyring.member
         chance = random.Random(name)
         self._late = []
+        # It reports its false results, and ignores the correct ones, which would stop it as diverged.
+        self.results.hear = lambda peer, checksums: None
         arsenal = Arsenal(
             authentication, self.core.config, self.collusion((name,)), chance, lambda: self.core, self._post_later
         )

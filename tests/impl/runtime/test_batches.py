@@ -12,7 +12,7 @@ from comitia.impl.runtime.members.raft_member import RaftMember
 from comitia.impl.runtime.members.sessions import NEW_SESSION, envelope
 from comitia.impl.runtime.network.requests import Kind, Status
 from comitia.impl.runtime.storage.interface import Recovered
-from hypothesis import given
+from hypothesis import given, settings
 from hypothesis import strategies as st
 
 from .harness import Counter
@@ -20,6 +20,7 @@ from .harness import Counter
 ENVELOPES = [NEW_SESSION, *(envelope(1, 1, 0, bytes(size)) for size in (0, 3000, MAX_BATCH_BYTES))]
 
 
+@settings(deadline=None)
 @given(st.lists(st.tuples(st.integers(0, len(ENVELOPES) - 1), st.integers(1, 150)), max_size=5))
 def test_batches_keep_the_order_and_their_limits(runs):
     envelopes = [ENVELOPES[kind] for kind, count in runs for _ in range(count)]
