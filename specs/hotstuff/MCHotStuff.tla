@@ -18,6 +18,12 @@ ThirdFirst == <<r3, r1, r4, r2>>
 Active     == {r1, r2} \ Byzantine
 
 (*****************************************************************************)
+(* The leaders of six views: three correct ones, which can commit a block,   *)
+(* and then three faulty ones, which can try to commit a fork.               *)
+(*****************************************************************************)
+FaultyLast(v) == <<r1, r2, r1, r4, r4, r4>>[v]
+
+(*****************************************************************************)
 (* The name of a block is the set of the views of its chain.                 *)
 (*****************************************************************************)
 NoViews     == {}
@@ -27,6 +33,11 @@ Chain(v, p) == {p \cup {v}}
 (* Replicas time out only in the first view.                                 *)
 (*****************************************************************************)
 OneTimeout == \A i \in Correct : timeouts[i] \subseteq {1}
+
+(*****************************************************************************)
+(* Replicas never time out, so every view ends with a certified block.       *)
+(*****************************************************************************)
+NoTimeout == \A i \in Correct : timeouts[i] = {}
 -----------------------------------------------------------------------------
 Core  == INSTANCE HotStuffCore WITH votes <- CoreVotes, ChainLength <- 3
 Basic == INSTANCE BasicHotStuffCore WITH

@@ -19,12 +19,15 @@ MCRound == 0..MaxRound
 HeavyFirst == [i \in Replica |-> IF i = r1 THEN 2 ELSE 1]
 ThirdFirst == <<r1, r3, r2>>
 
+EqualWeight == [i \in Replica |-> 1]
+
 Symmetry == Permutations(MCValue \ Invalid)
 
 (*****************************************************************************)
-(* Replicas stop after their first decision.                                 *)
+(* Replicas stop after their first or second decision.                       *)
 (*****************************************************************************)
-OneHeight == \A m \in messages : m.height = 1
+OneHeight  == \A m \in messages : m.height = 1
+TwoHeights == \A m \in messages : m.height <= 2
 -----------------------------------------------------------------------------
 Core == INSTANCE TendermintCore WITH
   prevotes   <- VotesFor("PREVOTE", 1),
@@ -33,4 +36,15 @@ Core == INSTANCE TendermintCore WITH
 CoreSpec       == Core!CoreSpec
 CoreChosenSafe == Core!ChosenSafe
 CoreInnocent   == Core!Innocent
+
+SecondCore == INSTANCE TendermintCore WITH
+  prevotes   <- VotesFor("PREVOTE", 2),
+  precommits <- VotesFor("PRECOMMIT", 2)
+
+SecondCoreSpec == SecondCore!CoreSpec
+
+(*****************************************************************************)
+(* A witness, which must be violated: no replica decides twice.              *)
+(*****************************************************************************)
+NoSecondDecision == \A i \in Correct : Len(decided[i]) < 2
 =============================================================================
