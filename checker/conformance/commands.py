@@ -117,6 +117,8 @@ def validate(
         raise click.UsageError("--follow cannot be combined with --coverage, --min-coverage or --mutations")
     if follow and len(traces) > 1 and STANDARD_INPUT in traces:
         raise click.UsageError("--follow cannot read standard input together with other traces")
+    if follow and len(traces) > 1 and (log := judge.log()) is not None and log.is_folder:
+        raise click.UsageError("--follow takes each file for a run, but the mapping says that a folder is one run")
     paths = list(map(Path, traces)) if follow else list(traces_of(traces, judge.log()))
     summary = Summary(len(paths), is_quiet=json_file == STANDARD_OUTPUT)
     found: list[Judgement] = []
@@ -128,6 +130,8 @@ def validate(
             coverage = merged([coverage, judgement.coverage])
             summary.add(judgement)
         summary.finish(coverage)
+        if is_covering and is_too_low(percentage(coverage), min_coverage):
+            codes.append(BELOW_MINIMUM)
     except KeyboardInterrupt as interrupt:
         codes.append(interrupts.exit_code_of(interrupt))
         summary.finish(coverage)
@@ -138,11 +142,8 @@ def validate(
     finally:
         code = exit_code_of([*codes, *(judgement.exit_code for judgement in found)])
         _write_reports(found, code, json_file, junit_file, github)
-    if is_covering:
-        if coverage_file is not None:
-            write_json(coverage_file, coverage_object(coverage))
-        if is_too_low(percentage(coverage), min_coverage):
-            code = exit_code_of([code, BELOW_MINIMUM])
+    if coverage_file is not None:
+        write_json(coverage_file, coverage_object(coverage))
     ctx.exit(code)
 
 

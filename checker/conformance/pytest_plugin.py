@@ -198,7 +198,7 @@ class _Recorded:
     path: Path
     has_passed: bool = False
     """True once the test's body has passed, so that the run decides the outcome."""
-    _version: tuple[int, int] | None = None
+    _version: list[tuple[int, int]] | None = None
     _judgement: Judgement | None = None
     _kept: Path | None = None
 
@@ -209,8 +209,8 @@ class _Recorded:
 
     def judged(self) -> Judgement:
         """Validate the file unless it is unchanged, or pytest has removed it since the last call."""
-        status = self.path.stat() if self.path.exists() else None
-        version = None if status is None else (status.st_size, status.st_mtime_ns)
+        files = sorted(self.path.iterdir()) if self.path.is_dir() else [self.path] if self.path.exists() else []
+        version = [(status.st_size, status.st_mtime_ns) for status in map(Path.stat, files)] or None
         if self._judgement is None or version not in (None, self._version):
             self._judgement, self._version, self._kept = self.judge(self.path), version, None
         return self._judgement
@@ -248,7 +248,9 @@ def pytest_runtest_call(item: pytest.Item) -> Generator[None, None, None]:
         from .validation import Verdict
 
         log = recorded.judge.log()
-        if (log is None or log.is_in_line_order) and recorded.judged().verdict is Verdict.DOES_NOT_CONFORM:
+        # A buffer may still hold the rest of the last line, or the lines of another file of the run.
+        is_prefix = (log is None or log.is_in_line_order) and _has_whole_lines(recorded.path)
+        if is_prefix and recorded.judged().verdict is Verdict.DOES_NOT_CONFORM:
             recorded.require()
 
 
@@ -291,6 +293,10 @@ def pytest_report_teststatus(report: pytest.CollectReport | pytest.TestReport) -
     return ("passed", ".", "PASSED") if report.passed else ("failed", "F", "FAILED")
 
 
+def _has_whole_lines(path: Path) -> bool:
+    return path.is_file() and path.read_bytes().endswith((b"\n", b"}"))
+
+
 def _save_run(item: pytest.Item, run: Path) -> Path:
     """Copy a failing trace to a file named after its test, and return the path of the copy."""
     named = item.config.getoption("comitia_keep")
@@ -300,6 +306,9 @@ def _save_run(item: pytest.Item, run: Path) -> Path:
     folder = Path(named) if named is not None else cache.mkdir(CACHE_FOLDER)  # pyright: ignore[reportOptionalMemberAccess]
     folder.mkdir(parents=True, exist_ok=True)
     copy = folder / f"{UNSAFE.sub('-', item.nodeid)}{run.suffix}"
-    if run.exists():
+    if run.is_dir():
+        shutil.rmtree(copy, ignore_errors=True)  # the copy of an earlier failure
+        shutil.copytree(run, copy)
+    elif run.exists():
         shutil.copyfile(run, copy)
     return copy

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import json
+import math
 import re
 from collections.abc import Iterator
 from datetime import UTC, datetime, time
@@ -114,7 +115,7 @@ def nanoseconds(value: Any) -> int:
     """
     if isinstance(value, str) and NUMBER.fullmatch(value):
         value = float(value) if "." in value else int(value)
-    if isinstance(value, int | float) and not isinstance(value, bool):
+    if type(value) is int or (isinstance(value, float) and math.isfinite(value * SECOND)):
         unit = next((unit for least, unit in UNITS if abs(value) >= least), SECOND)
         return value * unit if isinstance(value, int) else round(value * unit)
     if isinstance(value, str):

@@ -29,6 +29,12 @@ def _words(text: str) -> list[str]:
     return WORD.findall(text.casefold())
 
 
+@lru_cache
+def unanchored(pattern: re.Pattern[str], flags: int = 0) -> re.Pattern[str]:
+    """Return `pattern` without a leading `^` and a trailing `$`."""
+    return re.compile(ANCHOR.sub("", pattern.pattern), flags)
+
+
 def line_place(source: Source, number: int) -> Span:
     """Return the span of a whole line."""
     return Span(source, number, 1, number, max(1, len(source.line(number))))
@@ -44,12 +50,12 @@ class IgnoredLines:
         self._events = {name: _words(name) for name in events}
         self._squeezed = {"".join(words): name for name, words in self._events.items()}
         self._actions = {"".join(_words(name)): name for name in actions}
-        self._patterns = {
-            name: re.compile(ANCHOR.sub("", pattern.pattern), re.IGNORECASE) for name, pattern in log.patterns.items()
-        }
+        self._patterns = {name: unanchored(pattern, re.IGNORECASE) for name, pattern in log.patterns.items()}
         self._listed = re.compile("|".join(map(translate, log.ignore))) if log.ignore else None
         self._suspects: dict[str, tuple[int, str]] = {}
         """What a line resembles → the number of such lines, and a description of the first."""
+        self._second_event: str | None = None
+        """The location of the first line that seems to hold two events."""
         self._lookalike = lru_cache(MAX_NAMES)(self._find_lookalike)
 
     def mentioned(self, text: str) -> str | None:
@@ -59,6 +65,9 @@ class IgnoredLines:
                 return name
         found = set(_words(text))
         return next((name for name, words in self._events.items() if words and found.issuperset(words)), None)
+
+    def add_second_event(self, source: Source, number: int) -> None:
+        self._second_event = self._second_event or f"{source.name}:{number}"
 
     def add_excluded(self) -> None:
         self.counts[EXCLUDED] += 1
@@ -99,8 +108,9 @@ class IgnoredLines:
             self._suspects[resembled] = (count + 1, first)
 
     def warnings(self) -> list[str]:
-        """Return a warning for each event or action that an ignored line resembles."""
-        return [
+        """Return a warning for each event or action that an ignored line resembles, and for joined lines."""
+        joined = f"a line seems to hold two events ({self._second_event}), and only one was read"
+        return [joined] * bool(self._second_event) + [
             f"{'1 ignored line looks' if count == 1 else f'{count} ignored lines look'} like {resembled}"
             f" ({first}); map it, or list it in `ignore` under [log]"
             for resembled, (count, first) in self._suspects.items()

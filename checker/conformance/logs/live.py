@@ -17,6 +17,7 @@ from ....model.files import decode
 from ..mapping import Mapping
 from ..trace import Trace, TraceReader
 from .files import GZIP, STANDARD_INPUT, Recording, recording_of
+from .rotation import has_skipped_file
 from .runs import LogReader
 
 POLL_SECONDS = 0.2
@@ -98,8 +99,7 @@ def _files(path: Path) -> Iterator[Iterator[bytes]]:
             yield _growing(file, path)
             if not file.seekable():  # a named pipe ends when its writer closes it
                 return
-            older = path.with_name(f"{path.name}.2")
-            if older.exists() and os.path.samestat(older.stat(), os.fstat(file.fileno())):
+            if has_skipped_file(path, os.fstat(file.fileno())):
                 raise InputError(f"{path} was rotated twice before it could be read")
 
 

@@ -168,9 +168,9 @@ def _seen(line: Line, own: dict[str, tuple[int, list[int]]]) -> list[Place]:
             index, ticks = own[node]
             last = bisect_right(ticks, tick)
             if last:
-                # The other node may have logged several events without advancing its vector clock. Only the first of
-                # those events is certain to have happened before the event `line`.
-                found.append((index, bisect_left(ticks, ticks[last - 1])))
+                # The other node may have logged several events at the very tick that `line` has seen. Only the first of
+                # those is certain to have happened before `line`. All events at earlier ticks have.
+                found.append((index, min(bisect_left(ticks, tick), last - 1)))
     return found
 
 

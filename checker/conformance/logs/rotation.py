@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import os
 import re
 from collections.abc import Iterable
 from pathlib import Path
@@ -18,6 +19,14 @@ def current_of(path: Path) -> Path | None:
     match = ROTATED.fullmatch(path.name)
     current = None if match is None else path.with_name(match["current"])
     return current if current is not None and current.is_file() else None
+
+
+def has_skipped_file(current: Path, read: os.stat_result) -> bool:
+    """Test whether another file was rotated out of the log `current` after the file that has the status `read`."""
+    older = [path for path in sorted(current.parent.iterdir(), key=_natural) if current_of(path) == current]
+    numbered = [path for path in older if (match := ROTATED.fullmatch(path.name)) and match["age"]]
+    superseded = [*numbered[1:], *[path for path in older if path not in numbered][:-1]]
+    return any(path.exists() and os.path.samestat(path.stat(), read) for path in superseded)
 
 
 def rotations(paths: Iterable[Path]) -> list[list[Path]]:

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections import Counter
-from collections.abc import Iterable, Iterator, Sequence
+from collections.abc import Hashable, Iterable, Iterator, Sequence
 from dataclasses import replace
 from pathlib import Path
 from typing import Any
@@ -15,7 +15,7 @@ from ..mapping import Mapping
 from ..trace import Event, Header, Trace, parse_recording, read_trace
 from .files import STANDARD_INPUT, Recording, cut_line, read_recording, uncoloured
 from .formats import ABSENT, SECOND, Lines, field_at, groups, nanoseconds
-from .ignored import EXCLUDED, NO_EVENT, IgnoredLines, line_place
+from .ignored import EXCLUDED, NO_EVENT, IgnoredLines, line_place, unanchored
 from .itf import is_itf, parse_itf
 from .json_lines import DuplicateKey, check_characters
 from .merging import Line, ordered
@@ -78,6 +78,8 @@ def read_run(path: Path, mapping: Mapping, spec: str, actions: Iterable[str] = (
     order = _order(log, len(files))
     if _is_folder(path):
         reader.warnings += _unread_rotations(path, run)
+    elif path.with_name(f"{path.name}.1").is_file() and not mapping.begins_anywhere:
+        reader.warnings.append(f'{path.name}.1 is an older part of this log; it is read only with run = "folder"')
     reader.warnings += _unknown_order(files, order, log)
     lines, after = ordered(
         files, order, round(log.skew * SECOND), frozenset(log.sending), is_whole=not mapping.begins_anywhere
@@ -100,6 +102,8 @@ def _unknown_order(files: list[list[Line]], order: str, log: Log) -> Iterator[st
         yield from (
             f"the vector clocks count events of `{node}`, but it has none" for node in silent if node not in nodes
         )
+    elif order == "time":
+        yield from filter(None, (_clock_set_back(file, round(log.skew * SECOND)) for file in files))
     elif order == "nodes" and log.time is None and len(files) > 1:
         chains = Counter(chain for file in files for chain in {line.chain for line in file})
         for chain in sorted(str(chain) for chain, count in chains.items() if count > 1):
@@ -108,6 +112,20 @@ def _unknown_order(files: list[list[Line]], order: str, log: Log) -> Iterator[st
     if unsent is not None:
         where = f"{unsent.source.name}:{unsent.number}"
         yield f"`{unsent.name}` has no field `{log.message}` ({where}), so no event is ordered after it"
+
+
+def _clock_set_back(file: list[Line], skew: int) -> str | None:
+    """Return a warning if a node's timestamps go back by more than `skew` nanoseconds, as a time of day may."""
+    latest: dict[Hashable, int] = {}
+    for line in file:
+        latest[line.chain] = max(line.time, latest.get(line.chain, line.time))
+        if latest[line.chain] - line.time > skew:
+            return (
+                f"the time goes back by {(latest[line.chain] - line.time) / SECOND:g} s "
+                f"({line.source.name}:{line.number}), so the order between nodes is unreliable; "
+                "log full dates, or raise `skew`"
+            )
+    return None
 
 
 def _order(log: Log, files: int) -> str:
@@ -182,6 +200,8 @@ class LogReader:
                 self.ignored.add_excluded()
                 continue
             name, fields = self._named(fields, recording.source, number)
+            if self.log.format == "text" and name is not None:
+                self._check_rest(recording.source, number)
             if number == recording.last_line and self._is_cut(name, fields):
                 is_cut = True
             elif name is None:
@@ -214,6 +234,22 @@ class LogReader:
                 except DuplicateKey as error:
                     raise TraceError(f"the key `{error}` occurs twice", line_place(source, number)) from error
         return event, fields
+
+    def _check_rest(self, source: Source, number: int) -> None:
+        """Warn if a line of text holds a second event outside the part that was matched, as after a lost line end."""
+        text = uncoloured(source.line(number))
+        for pattern in filter(None, (self.log.pattern, *self.log.patterns.values())):
+            match = pattern.search(text)
+            for rest in filter(None, (text[: match.start()], text[match.end() :]) if match else ()):
+                if self._holds_event(rest, source, number):
+                    self.ignored.add_second_event(source, number)
+                    return
+
+    def _holds_event(self, text: str, source: Source, number: int) -> bool:
+        if self.log.pattern is not None and (match := unanchored(self.log.pattern).search(text)):
+            return self._named(groups(match), source, number)[0] in self.mapping.events
+        patterns = self.log.patterns.items()
+        return any(name in self.mapping.events and unanchored(one).search(text) for name, one in patterns)
 
     def _is_cut(self, name: str | None, fields: dict[str, Any]) -> bool:
         """Return True if an event in a last line without a line end is too incomplete to judge.

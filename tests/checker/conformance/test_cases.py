@@ -11,6 +11,8 @@ import pytest
 from click.testing import CliRunner, Result
 from comitia.checker.cli import main
 from comitia.checker.conformance.logs import live
+from comitia.checker.conformance.logs.merging import Line, ordered
+from comitia.model.source import Source
 
 from .harness import TESTDATA
 
@@ -210,3 +212,74 @@ def test_a_constant_that_prints_is_evaluated_once(enter) -> None:
     enter("print", {"steps.ndjson": "".join(f'{{"n": {n}}}\n' for n in range(1, 9))})
     result = CliRunner().invoke(main, ["check", "Replay.tla", "--engine", "interpreted"], env={"TRACE": None})
     assert result.exit_code == 0 and result.output.count('"default"') == 1
+
+
+@pytest.mark.parametrize(
+    "log",
+    [
+        r"pattern = '(?P<event>[a-z]+) (?P<client>c\d) (?P<token>\d)'",
+        r"pattern = '^(?P<event>[a-z]+) (?P<client>c\d) (?P<token>\d)'",
+        r"patterns = { granted = 'granted (?P<client>c\d) (?P<token>\d)',"
+        r" wrote = 'wrote (?P<client>c\d) (?P<token>\d)' }",
+    ],
+)
+@pytest.mark.parametrize(("between", "code"), [("\n", 0), ("", 2)])
+def test_two_events_in_one_line_of_text_are_refused(enter, log: str, between: str, code: int) -> None:
+    enter("lock", {"a.log": f"granted c1 1{between}wrote c1 1\n"})
+    Path("m.toml").write_text(lock_mapping(f'format = "text"\n{log}'))
+    result = run(f"a.log {L} --mapping m.toml")
+    assert (result.exit_code, "two events" in result.output) == (code, bool(code)), result.output
+
+
+@pytest.mark.parametrize(("then", "code"), [('"23:59:59.5"', 0), ('"00:00:01"', 2), ("NaN", 2)])
+def test_a_time_that_goes_back_is_refused(enter, then: str, code: int) -> None:
+    enter("lock", {"a.log": GRANTED.replace("}", ', "ts": "23:59:59"}') + RELEASED.replace("}", f', "ts": {then}}}')})
+    Path("m.toml").write_text(lock_mapping('time = "ts"\norder = "time"'))
+    assert run(f"a.log {L} --mapping m.toml").exit_code == code
+
+
+@pytest.mark.parametrize(("seen", "before"), [(1, 0), (2, 2)])
+def test_a_later_tick_follows_all_events_of_an_earlier_one(seen: int, before: int) -> None:
+    clocks = [("a", {"a": 1}), ("a", {"a": 1}), ("a", {"a": 1}), ("b", {"a": seen, "b": 1})]
+    lines = [Line(Source("a.log", ""), at, node, node, "e", {}, clock=clock) for at, (node, clock) in enumerate(clocks)]
+    events, after = ordered([lines], "clocks", 0)
+    assert events == lines and (after[3] or (2,)) == (before,)
+
+
+def test_following_notices_a_dated_file_that_it_missed(enter, monkeypatch) -> None:
+    enter("lock", {"a.log": GRANTED})
+
+    def wait(seconds: float) -> None:
+        for day in "12":
+            Path("a.log").rename(f"a.log-2026050{day}")
+            Path("a.log").write_text(RELEASED)
+
+    monkeypatch.setattr(live.time, "sleep", wait)
+    assert "rotated twice" in run(f"{L} --follow a.log").output
+
+
+def test_the_json_report_has_the_exit_code_of_too_little_coverage(enter) -> None:
+    enter("lock")
+    assert run(f"{L} good.log --min-coverage 100 --json r.json").exit_code == 2
+    assert json.loads(Path("r.json").read_text())["exit_code"] == 2
+
+
+def test_the_plugin_waits_for_the_rest_of_a_line_and_keeps_folders(enter, pytester) -> None:
+    enter("lock")
+    Path("m.toml").write_text(lock_mapping('format = "logfmt"\nrun = "folder"'))
+    Path("test_buffers.py").write_text("""import pytest
+pytestmark = pytest.mark.comitia(spec="Lock.tla", mapping="m.toml")
+@pytest.fixture
+def rest(comitia_run):
+    yield
+    with comitia_run.path.open("a") as file:
+        file.write("1\\n")
+def test_cut(comitia_run, rest):
+    comitia_run.path.write_text("event=granted client=c1 token=1\\nevent=released client=c")
+def test_folder(comitia_run):
+    comitia_run.path.mkdir()
+    (comitia_run.path / "a.log").write_text("event=released client=c1\\n")
+""")
+    result = pytester.runpytest(Path("test_buffers.py").absolute(), f"--comitia-keep={Path('kept').absolute()}")
+    result.stdout.fnmatch_lines(["*1 failed, 1 passed*"])
+    assert [path.name for path in Path("kept").glob("*/*")] == ["a.log"]
