@@ -10,10 +10,10 @@ from comitia.impl.pbft.messages import Request
 from comitia.impl.runtime import Recovered
 from comitia.impl.runtime.byzantine import Byzantine
 from comitia.impl.runtime.keys import make_keys, read_credentials
-from comitia.impl.runtime.pbft_codec import PBFT_CODEC
-from comitia.impl.runtime.pbft_member import restore
-from comitia.impl.runtime.pbft_tracing import complete
-from comitia.impl.runtime.requests import Kind
+from comitia.impl.runtime.members.pbft_member import restore
+from comitia.impl.runtime.network.pbft_codec import PBFT_CODEC
+from comitia.impl.runtime.network.requests import Kind
+from comitia.impl.runtime.traces.pbft_tracing import complete
 
 from .harness import Counter
 
