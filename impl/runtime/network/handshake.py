@@ -6,9 +6,10 @@
 Both are MessagePack arrays in one frame. Version 3 adds control frames, which begin with a byte that no message begins
 with. A member of version 2 refuses version 3, and is then dialled again with version 2.
 
-The dialling side sends a keepalive every second, and the accepting side answers if anything has arrived. So the
-dialling side notices silence in either direction, and replaces the connection. Silence is counted in timer calls, not
-in seconds, so that a pause of this process does not end its connections.
+Each side checks its connection once a second, which is called a beat. The accepting side sends a keepalive if it has
+received something and sent nothing. The dialling side sends one if the connection is idle. So whatever the dialling
+side sends gets a response, and it replaces a connection that is silent in either direction. Silence is counted in
+beats, not in seconds, so that a pause of this process does not end its connections.
 """
 
 from __future__ import annotations
@@ -33,6 +34,11 @@ OLD_VERSION = 2
 HANDSHAKE_SECONDS = 5.0
 HANDSHAKE_BYTES = 4096
 KEEPALIVE_SECONDS = 1.0
+MAX_UNANSWERED_BEATS = 8
+IDLE_BEATS = {"member": 4, "client": 30}
+"""The silence after which the dialling side sends a keepalive, by its role."""
+MAX_IDLE_BEATS = 120
+"""The silence after which the accepting side gives up. A client's program may block its event loop for a while."""
 REQUEST_BYTES = 2**21
 """The largest frame that a client may send."""
 MAGIC = "comitia"
@@ -93,8 +99,6 @@ class Greeted(Connection):
     `acknowledged_bytes` is the number of bytes that the other side had received at its last keepalive.
     """
 
-    max_silent_beats: int
-
     def __init__(self, identity: Identity, frame_limit: int) -> None:
         super().__init__(HANDSHAKE_BYTES)
         self.identity = identity
@@ -104,7 +108,7 @@ class Greeted(Connection):
         self._later_limit = frame_limit
         self._timer: asyncio.TimerHandle | None = None
         self._silent_beats = 0
-        self._received_at_beat = 0
+        self._received_at_beat = self._sent_at_beat = 0
 
     @abstractmethod
     def greeting_received(self, frame: bytes) -> None:
@@ -157,16 +161,20 @@ class Greeted(Connection):
         is_alive = self.received_bytes > self._received_at_beat or self.is_held
         self._silent_beats = 0 if is_alive else self._silent_beats + 1
         self._received_at_beat = self.received_bytes
-        if self._silent_beats >= self.max_silent_beats:
-            self.abort(ConnectionError(f"nothing has arrived for {self._silent_beats * KEEPALIVE_SECONDS:g} s"))
-            return
-        if self._sends_keepalive():
-            self.send(_KEEPALIVE, _PROGRESS.pack(self.received_bytes, self.has_seen_large_frame))
-            self.has_seen_large_frame = False
+        has_sent, self._sent_at_beat = self.sent_bytes > self._sent_at_beat, self.sent_bytes
         self._timer = self._loop.call_later(KEEPALIVE_SECONDS, self._beat)
+        self._check_silence(has_sent)
 
-    def _sends_keepalive(self) -> bool:
-        return True
+    @abstractmethod
+    def _check_silence(self, has_sent: bool) -> None:
+        """Send a keepalive or end the connection, if due. `has_sent` is True if a frame was sent in the last beat."""
+
+    def _send_keepalive(self) -> None:
+        self.send(_KEEPALIVE, _PROGRESS.pack(self.received_bytes, self.has_seen_large_frame))
+        self.has_seen_large_frame = False
+
+    def _give_up(self) -> None:
+        self.abort(ConnectionError(f"nothing has arrived for {self._silent_beats * KEEPALIVE_SECONDS:g} s"))
 
     def _time_out_handshake(self) -> None:
         self.abort(TimeoutError(f"no handshake within {HANDSHAKE_SECONDS:g} s"))
@@ -179,11 +187,10 @@ class Dialled(Greeted):
     is then the reason.
     """
 
-    max_silent_beats = 8
-
     def __init__(self, identity: Identity, dest: str, frame_limit: int) -> None:
         super().__init__(identity, frame_limit)
         self.dest = dest
+        self._unanswered_beats = 0
         self.established: asyncio.Future[None] = self._loop.create_future()
         self.over: asyncio.Future[None] = self._loop.create_future()
         self.failure: Exception = ConnectionError(f"{dest} has closed the connection")
@@ -201,6 +208,16 @@ class Dialled(Greeted):
         else:
             self.finish_handshake()
 
+    def _check_silence(self, has_sent: bool) -> None:
+        if self._silent_beats == 0:
+            self._unanswered_beats = 0
+        elif has_sent or self._unanswered_beats:
+            self._unanswered_beats += 1
+        if self._unanswered_beats >= MAX_UNANSWERED_BEATS:
+            self._give_up()
+        elif self._silent_beats >= IDLE_BEATS[self.identity.role]:
+            self._send_keepalive()
+
     def greeted(self) -> None:
         _resolve(self.established)
 
@@ -213,9 +230,6 @@ class Dialled(Greeted):
 
 class Accepted(Greeted):
     """A connection from `sender`. With TLS, `certified` has the names in its certificate."""
-
-    # A client's program may block its event loop for a while.
-    max_silent_beats = 120
 
     def __init__(self, identity: Identity, frame_limit: int) -> None:
         super().__init__(identity, frame_limit)
@@ -256,8 +270,13 @@ class Accepted(Greeted):
     def resume_writing(self) -> None:
         self.release("unread answers")
 
-    def _sends_keepalive(self) -> bool:
-        return self._silent_beats == 0 and not self.transport.get_write_buffer_size()
+    def _check_silence(self, has_sent: bool) -> None:
+        if self._silent_beats >= MAX_IDLE_BEATS:
+            self._give_up()
+        elif self._silent_beats == 0 and (self.has_seen_large_frame or not has_sent):
+            if not self.transport.get_write_buffer_size():
+                self._send_keepalive()
+            self._sent_at_beat = self.sent_bytes
 
 
 Kind = TypeVar("Kind", bound=Dialled)
