@@ -40,6 +40,8 @@ from .replica import Attempt, with_own
 
 MAX_RECOVERIES = 64
 """The maximum number of overdue commands that are retried or recovered in one tick."""
+PACED_BYTES = 2**15
+"""The size of the commands that a server keeps in flight while it paces itself."""
 
 
 class EPaxosCore(CatchingUpReplica):
@@ -99,11 +101,12 @@ class EPaxosCore(CatchingUpReplica):
     def _effects(self) -> Effects:
         apply = self._execute()
         while self._held and not self._is_blocked():
-            room = self._window_end(self.place) - self._mentioned[self.place]
+            room = self._room()
             held, self._held = self._held[:room], self._held[room:]
             for command, context in held:
                 self._submit(command, context)
             apply += self._execute()
+        self._is_pacing = self._is_pacing and bool(self._held)
         number = self._reads.begin_round(self.heard, self._timers.now + self._draw_timeout_ticks())
         if number is not None:
             self.log.reserve_round(number)
@@ -169,6 +172,18 @@ class EPaxosCore(CatchingUpReplica):
         else:
             self._submit(command, context)
 
+    def _room(self) -> int:
+        """Return the number of further commands that this server may propose now.
+
+        After a recovery has replaced one of its commands by a no-op, it limits the bytes in flight until none is held.
+        On a slow link a burst would otherwise time out, and be proposed again as a burst, for ever.
+        """
+        room = self._window_end(self.place) - self._mentioned[self.place]
+        if not self._is_pacing:
+            return room
+        in_flight = self._mentioned[self.place] - self.execution.executed[self.place]
+        return min(room, 1 + PACED_BYTES // (1 + self._command_bytes) - in_flight)
+
     def _is_blocked(self) -> bool:
         """Return True if this server's oldest unexecuted command is committed, and so waits only for its dependencies.
 
@@ -176,7 +191,7 @@ class EPaxosCore(CatchingUpReplica):
         load they would extend its chain of dependencies for ever (Tollman et al., "EPaxos Revisited", NSDI 2021).
         They are also held back while this server's window is full.
         """
-        if self._mentioned[self.place] >= self._window_end(self.place):
+        if self._room() <= 0:
             return True
         return self._is_committed((self.place, self.execution.executed[self.place] + 1))
 

@@ -111,6 +111,7 @@ class Replica:
         self._contexts: dict[Id, tuple[bytes, object]] = {}
         # The commands, with their contexts, that are not proposed until execution has caught up.
         self._held: list[tuple[bytes, object]] = []
+        self._is_pacing = False
         self._undecided: list[object] = []
         self._outbox: list[Message] = []
         # Catch-up: when to poll the next peer, and when, from whom and after which commands this server fetches.
@@ -281,6 +282,7 @@ class Replica:
         if command is None and id in self._contexts:
             # A no-op took the command's place, so propose it again under a new number.
             self._held.append(self._contexts.pop(id))
+            self._is_pacing = True
 
     def _forget(self, id: Id) -> None:
         """Drop the timer and the recovery state of a command that is committed."""

@@ -15,13 +15,13 @@ class Clock:
         self._queue: list[tuple[int, int, Callable[[], None]]] = []
 
     def after(self, delay_ms: int, action: Callable[[], None]) -> None:
-        """Have `action` called `delay_ms` from now."""
+        """Call `action` after `delay_ms`."""
         assert delay_ms >= 0
         self._scheduled += 1
         heapq.heappush(self._queue, (self.now_ms + delay_ms, self._scheduled, action))
 
     def run_until(self, end_ms: int, stop: Callable[[], bool] = lambda: False) -> None:
-        """Carry out what is due up to `end_ms`, included, or until `stop` holds after an action."""
+        """Run the actions that are due up to and including `end_ms`, or until `stop` returns True after one."""
         while self._queue and self._queue[0][0] <= end_ms:
             self.now_ms, _, action = heapq.heappop(self._queue)
             action()

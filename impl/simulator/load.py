@@ -95,6 +95,9 @@ def vary_load(scenario: AnyScenario, random: Random, timeout_ms: int, leaders: i
             workload = replace(workload, interval_ms=None)
         case "heavy":
             workload = replace(workload, interval_ms=(2, 10), read_share=random.choice((0.1, 0.5)))
+            if leaders <= 3 and timeout_ms >= 200:
+                # Several requests arrive in each round trip, so that commands overlap without a break.
+                scenario = replace(scenario, link=replace(scenario.link, delay_ms=(14, 20)))
         case "long":
             workload = replace(workload, interval_ms=(5 * leaders, 10 * leaders), read_share=0.1, steady_ms=2500)
         case "large snapshots":
@@ -171,6 +174,8 @@ class OpenLoop:
     def watch(self, quorum: Collection[str]) -> None:
         """Begin the liveness phase, in which `quorum` must reach steady service."""
         self._quorum = quorum
+        if self._workload.chaos_interval_ms is None:
+            self._schedule()
         for server in self._leaders(self._servers)[:1]:
             for _ in range(self._workload.burst):
                 self._request(server, 0.0)

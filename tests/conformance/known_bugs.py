@@ -66,16 +66,14 @@ def _bug(seed: int | None, failure: str, *edits: Edit) -> Bug:
 
 BUGS = {
     # Bugs that the cores have had.
-    "epaxos-reuses-read-rounds": _bug(None, "linearizability", (EPaxos.__init__, "self.log.last_round", "0")),
+    "epaxos-reuses-read-rounds": _bug(47, "linearizability", (EPaxos.__init__, "self.log.last_round", "0")),
     "epaxos-starves-execution": _bug(
-        None, "progress", (EPaxos._is_blocked, "return self._is_committed(", "return 0 and (")
+        31, "progress", (EPaxos._is_blocked, "return self._is_committed(", "return 0 and (")
     ),
     "epaxos-drops-needed-entries": _bug(None, "liveness", (EPaxos._compact, "not self._is_ordered", "False")),
-    "epaxos-has-no-backoff": _bug(None, "progress", (EPaxos._restart_timer, " * factor", "")),
     "multipaxos-obeys-deaf-candidates": _bug(
-        None, "progress", (MultiPaxos._on_prepare, "self._has_other_leader(request.source)", "False")
+        29, "progress", (MultiPaxos._on_prepare, "self._has_other_leader(request.source)", "False")
     ),
-    "multipaxos-resends-entries": _bug(None, "progress", (MultiPaxos._resend, "self._ticks >= due", "True")),
     "raft-counts-a-wiped-member": _bug(
         133, "log matching", (Flow.admits, "return response", "return True or response")
     ),
@@ -92,11 +90,11 @@ BUGS = {
     ),
     "multipaxos-reads-before-recovery": _bug(9, "linearizability", (MultiPaxos._read, "self._recovered", "0")),
     "multipaxos-claims-old-votes": _bug(
-        None, "trace", (MultiPaxos._obeys, "request.ballot, 0", "request.ballot, self._held")
+        76, "trace", (MultiPaxos._obeys, "request.ballot, 0", "request.ballot, self._held")
     ),
-    "zab-reads-before-recovery": _bug(None, "trace", (Zab._read, "self._initial_last", "0")),
+    "zab-reads-before-recovery": _bug(2, "trace", (Zab._read, "self._initial_last", "0")),
     "zab-keeps-the-read-round": _bug(113, "linearizability", (Zab._follow, "self._round = 0", "pass")),
-    "paxos-keeps-old-votes": _bug(None, "trace", (PaxosCore._start_ballot, "self._votes = set()", "pass")),
+    "paxos-keeps-old-votes": _bug(2, "trace", (PaxosCore._start_ballot, "self._votes = set()", "pass")),
     "paxos-reuses-tags": _bug(32, "linearizability", (PaxosLog._propose, "self._start,", "1,")),
     "raft-votes-during-a-lease": _bug(63, "lease", (RaftServer.__init__, "0 if config.lease_ticks else ", "")),
     "raft-keeps-a-cut-membership": _bug(46, "membership", (RaftLog._forget_memberships_from, ">= index", "> index")),

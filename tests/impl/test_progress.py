@@ -3,10 +3,16 @@
 from __future__ import annotations
 
 from collections.abc import Callable
+from dataclasses import replace
 from typing import Any
 
 import pytest
+from comitia.impl import transfers
+from comitia.impl.epaxos import core as epaxos_core
 from comitia.impl.replication import Proposal, Read
+from comitia.impl.simulator import LinkConditions, OracleViolation
+from comitia.impl.simulator.load import Workload
+from comitia.impl.simulator.replication import ReplicationScenario, simulate
 from comitia.impl.simulator.resources import check_memory
 
 from .timed_cluster import CORES, TimedCluster, snapshot_bytes
@@ -144,3 +150,18 @@ def test_a_server_that_cannot_fetch_what_it_missed_keeps_a_bounded_log(protocol:
     assert len(cluster.applied[leader]) > 50 and not cluster.applied[mute]
     assert check_memory(mute, cluster.cores[mute], 20) is None
     assert check_memory(leader, cluster.cores[leader], 20) is not None, "it has not compacted its log"
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("protocol", ["multipaxos", "epaxos"])
+def test_large_commands_on_a_slow_link_need_the_backoff(protocol: str, monkeypatch: pytest.MonkeyPatch) -> None:
+    workload = Workload(steady_ms=200, latency_ms=600, interval_ms=(150, 300), burst=60, command_bytes=4096)
+    link = LinkConditions(bytes_per_ms=1000)
+    scenario = ReplicationScenario("slow", 400, 7400, link=link, timeout_ticks=(6, 12), clients=1, workload=workload)
+    if protocol == "multipaxos":
+        scenario = replace(scenario, settings=(("max_message_bytes", 2**16),))
+    assert simulate(protocol, 0, scenario).applied > workload.burst
+    monkeypatch.setattr(transfers, "BYTES_PER_BACKOFF", 2**40)
+    monkeypatch.setattr(epaxos_core, "PACED_BYTES", 2**40)
+    with pytest.raises(OracleViolation, match=r"progress|traffic"):
+        simulate(protocol, 0, scenario)
