@@ -126,6 +126,10 @@ class Replica:
         # Each server's last command that this server knows to exist, and the last that has been given a timer.
         self._mentioned = list(self.log.base)
         self._timed = list(self.log.base)
+        self._reload_commands()
+
+    def _reload_commands(self) -> None:
+        """Rebuild the interference index and the timers from the durable entries."""
         for id, entry in self.log.items():
             if entry.phase != HEARD or entry.offer:
                 self._hear(id, entry.value)

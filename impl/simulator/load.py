@@ -168,6 +168,7 @@ class OpenLoop:
         self._quorum: Collection[str] = ()
         self._waiting: dict[str, set[Ticket]] = {name: set() for name in servers}
         self._watched: list[Ticket] = []
+        self._burst: list[Ticket] = []
         self._leading: set[str] = set()
         self._schedule()
 
@@ -177,8 +178,8 @@ class OpenLoop:
         if self._workload.chaos_interval_ms is None:
             self._schedule()
         for server in self._leaders(self._servers)[:1]:
-            for _ in range(self._workload.burst):
-                self._request(server, 0.0)
+            burst = [self._request(server, 0.0) for _ in range(self._workload.burst)]
+            self._burst = burst if server in quorum else []
 
     def stop(self) -> None:
         self._is_stopped = True
@@ -253,6 +254,8 @@ class OpenLoop:
         return ticket
 
     def _has_steady_period(self) -> bool:
+        if any(ticket.fate is Fate.WAITING for ticket in self._burst):
+            return False
         start_ms = None
         for ticket in self._watched:
             if ticket.fate is not Fate.SERVED:
