@@ -64,7 +64,7 @@ InSlot(s) == INSTANCE Paxos WITH
 (* Together these say \A s \in Slot : InSlot(s)!Spec, in a form that is      *)
 (* checked step by step.                                                     *)
 (*****************************************************************************)
-StartsAsPaxos == \A s \in Slot : InSlot(s)!Init
+StartsAsPaxos == Init => \A s \in Slot : InSlot(s)!Init
 
 RefinesPaxos ==
   [][\A s \in Slot : InSlot(s)!vars' = InSlot(s)!vars \/ InSlot(s)!Next

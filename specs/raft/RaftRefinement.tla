@@ -43,7 +43,7 @@ General == INSTANCE RaftGeneral WITH messages <- RaftMessages
 (* Together these say that a behaviour whose steps all meet the conditions   *)
 (* satisfies General!GeneralSpec.                                            *)
 (*****************************************************************************)
-StartsAsRaft == General!Init
+StartsAsRaft == Init => General!Init
 
 RefinesRaft ==
   [][MeetsConditions => General!vars' = General!vars \/ General!GeneralNext
