@@ -32,11 +32,6 @@ OBSERVED = "observed"
 EVENT_FORMS = ("action", "sequence", "any", "stutter")
 PLACEHOLDER = re.compile(r"\$(node\b|\w+(?:\.\w+)*)")
 """Matches `$node`, or a field of the event, in an observed path such as `store[$key]`."""
-MARKED_NODE = re.compile(r"(?<=[\s\[({<,=])\$(\w+)")
-"""Matches the node that has replaced `$node` in an observed expression, as in `Len(log[$n1])`.
-
-Without the mark, a node's name could be taken for an integer or for a name of the specification.
-"""
 STRING = re.compile(r'"(?:[^"\\]|\\.)*"')
 FREE_NAME = re.compile(r"(?<![\w.!\\])[A-Za-z_]\w*\b(?!\s*\|->)")
 """Matches an identifier in an expression, except for the name of a record field."""
@@ -156,7 +151,10 @@ class Mapping:
 
     def rule(self, event: str) -> Rule:
         """Return the rule for an event. By default an event stands for the action of the same name."""
-        return self.events.get(event) or Rule(((Member(event),),))
+        if event in self.events:
+            return self.events[event]
+        observe, before = ({}, {}) if self.log is None else (self.log.observe, self.log.before)
+        return Rule(((Member(event),),), observe=observe, before=before)
 
 
 def read_mapping(path: Path) -> Mapping:

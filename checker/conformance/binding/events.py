@@ -20,10 +20,11 @@ from ....model.values import Value, show
 from ...interpreted.program import State
 from ...interpreted.runtime import EVALUATION_FAILURES
 from ..logs.json_places import Path
-from ..mapping import MARKED_NODE, NODE, OPEN, Alternative, Budget, MappingError, Member, Rule
+from ..logs.placeholders import unmarked
+from ..mapping import NODE, OPEN, Alternative, Budget, MappingError, Member, Rule
 from ..trace import Event, Trace
 from .messages import Messages, check_messages
-from .nodes import Nodes
+from .nodes import EVENT_NODE, Nodes
 from .subject import Expression, Given, Steps, Subject
 from .values import FIELD, MISSING, NAME, PATH, Keys, ObservationPath, look_up
 
@@ -190,7 +191,7 @@ class Binder:
 
         Raises TraceError if the run checks nothing, or if no event's node matches its arguments.
         """
-        found = [(text, True) for text in self._nodes.check_guess()]
+        found = [(text, True) for text in (*self._nodes.check_guess(), *self._nodes.missing_fields())]
         if self._idle.count == self._count:
             raise TraceError(
                 "the trace checks nothing",
@@ -397,20 +398,26 @@ class Binder:
             for position, param in enumerate(action.params):
                 if position not in positions and param.name not in left_open and param.name not in member.names:
                     self.open.setdefault((action.name, param.name), event)
-        if member.condition is not None:
-            fields = self._fields_of(event, action, member, used)
-            action = self._restricted(action, member.condition, tuple(fields))
+        fields = self._fields_of(event, action, member, used) if member.condition is not None else {}
+        condition = member.condition
+        if event.node is not None and (of_node := self._nodes.condition(action, positions)):
+            fields[EVENT_NODE] = self.subject.node(event.node)
+            condition = of_node if condition is None else f"(\n{condition}\n) /\\ ({of_node})"
+        if condition is not None:
+            action = self._restricted(action, condition, tuple(fields), member)
             positions += tuple(range(len(action.params) - len(fields), len(action.params)))
             known += tuple(fields.values())
         return self._step(action, positions, known, is_optional=member.is_optional)
 
-    def _restricted(self, action: ir.Definition, condition: str, fields: tuple[str, ...]) -> ir.Definition:
+    def _restricted(
+        self, action: ir.Definition, condition: str, fields: tuple[str, ...], member: Member
+    ) -> ir.Definition:
         try:
             return self.subject.restricted(action, condition, fields)
         except SpecError as error:
             place = self.subject.mapping.place(action.name)
             message = f"`where` of `{action.name}` is invalid: {error.message}"
-            raise MappingError(message, place, got=condition, hint=error.hint) from error
+            raise MappingError(message, place, got=member.condition, hint=error.hint) from error
 
     def _fields_of(self, event: Event, action: ir.Definition, member: Member, used: set[str]) -> dict[str, Value]:
         """Return the event fields that a `where` condition refers to, sorted by name."""
@@ -482,8 +489,8 @@ class Binder:
     # --- observations -------------------------------------------------------------------------------------------------
 
     def _observations(self, event: Event, kind: str, data: dict[str, object]) -> Iterator[Observation]:
-        for text, value in data.items():
-            expression = self._expression(event, kind, text)
+        for marked, value in data.items():
+            expression, text = self._expression(event, kind, marked), unmarked(marked)
             if expression is not None:
                 self.observed |= expression.reads
                 read = self.subject.reading.value(value, self._value_locator(event, kind, text))
@@ -491,8 +498,7 @@ class Binder:
                 if expression.has_primes and kind == "pre":
                     message = f"`{text}` cannot be observed before the event"
                     raise TraceError(message, self._key_locator(event, kind, text)(), expected="no prime")
-                shown = MARKED_NODE.sub(r"\1", text) if "$" in text else text
-                yield Observation(shown, first, (), read, expression.compute, expression.has_primes)
+                yield Observation(text, first, (), read, expression.compute, expression.has_primes)
                 continue
             path = self._path(event, kind, text)
             self.observed.add(path.variable)
@@ -509,7 +515,9 @@ class Binder:
             return None  # The caller then parses the text as a path, and reports the syntax error.
         except SpecError as error:
             place = event.place((kind, text), key=True)
-            raise TraceError(f"`{text}` cannot be observed: {error.message}", place, hint=error.hint) from error
+            raise TraceError(
+                f"`{unmarked(text)}` cannot be observed: {error.message}", place, hint=error.hint
+            ) from error
 
     def _path(self, event: Event, kind: str, text: str) -> ObservationPath:
         path = self._paths.get(text)

@@ -21,6 +21,9 @@ from ..trace import Event
 from .subject import Given, Subject
 from .values import MISSING, look_up
 
+EVENT_NODE = "event_node"
+"""The name of the event's node in the condition that `Nodes.condition` returns."""
+
 
 class _Claim(NamedTuple):
     """The data for checking a guess that one action parameter, such as `i` in `Timeout(i)`, names the acting node.
@@ -41,6 +44,9 @@ class Nodes:
     def __init__(self, subject: Subject) -> None:
         """Raise MappingError if no action has the parameter that `node_is` names."""
         self.node_of = subject.node
+        self._strings = subject.strings
+        self._has_field: dict[str, bool] = {}
+        """Each entry of `node_is` that applied to an event → True if its field was ever found."""
         self.declared = subject.mapping.node_is
         self.guessed = None if self.declared is not None else _guess(subject)
         self._claims: dict[tuple[Value, str, Value], _Claim] = {}
@@ -85,12 +91,39 @@ class Nodes:
             position = names.index(name)
             if position in given:
                 value = look_up(values[given.index(position)], tuple((field,) for field in fields))
+                self._has_field[text] = self._has_field.get(text, False) or value is not MISSING
                 return given, values, value is MISSING or value == node
             if fields or name in left_open:
                 break
             pairs = sorted([*zip(given, values, strict=True), (position, node)], key=lambda pair: pair[0])
             return tuple(at for at, _ in pairs), tuple(value for _, value in pairs), True
         return given, values, True
+
+    def condition(self, action: ir.Definition, given: Given) -> str | None:
+        """Return a predicate that compares the node with a field of an argument that the event does not give.
+
+        Return None unless `node_is` names such a field. An argument that lacks the field satisfies the predicate.
+        """
+        names = [param.name for param in action.params]
+        for text in self.declared or ():
+            name, *fields = text.split(".")
+            if name not in names:
+                continue
+            if not fields or names.index(name) in given:
+                return None
+            is_mentioned = self._strings.issuperset(fields)
+            self._has_field[text] = self._has_field.get(text, False) or is_mentioned
+            if not is_mentioned:
+                return None
+            tests = (f'"{field}" \\in DOMAIN {".".join([name, *fields[:at]])}' for at, field in enumerate(fields))
+            return " /\\ ".join(tests) + f" => {text} = {EVENT_NODE}"
+        return None
+
+    def missing_fields(self) -> Iterator[str]:
+        """Yield a warning for each field in `node_is` that none of the arguments in question has."""
+        for text, is_found in self._has_field.items():
+            if not is_found:
+                yield f"no argument has the field `{text}` that `node_is` names, so the node was not checked"
 
     def refuse(self, event: Event, alternatives: int) -> None:
         """Raise TraceError for an event whose `node` contradicts its arguments."""

@@ -6,7 +6,7 @@ import re
 from collections.abc import Callable
 from contextlib import suppress
 from functools import cached_property
-from typing import NamedTuple
+from typing import Any, NamedTuple
 
 from ....model.build import build_problem
 from ....model.config import Assignment, ConfigName, ModelConfig
@@ -21,15 +21,15 @@ from ...interpreted.failures import checked_program, false_assumption, reproduce
 from ...interpreted.program import Program, State
 from ...interpreted.runtime import EVALUATION_FAILURES
 from ...interpreted.startup import create_startup_strings
-from ..mapping import MARKED_NODE, STRING, Mapping, MappingError
+from ..logs.placeholders import unmarked, with_marks_replaced
+from ..mapping import STRING, Mapping, MappingError
 from ..trace import Trace
 from .constants import Constants, constants_of, model_config, unused_replacements
 from .disjuncts import ARGUMENTS_REGISTER, Occurrence, equality, occurrences, unfollowed_call
 from .trace_program import TraceProgram
-from .values import INTEGER, NAME, Reading
+from .values import INTEGER, NAME, Reading, renamed
 
 QUOTED_KEY = re.compile(rf"\[({STRING.pattern})\]")
-STRING_OR_NODE = re.compile(f"{STRING.pattern}|{MARKED_NODE.pattern}")
 
 Given = tuple[int, ...]
 """The positions, in an action's parameter list, of the parameters whose values a trace event supplies."""
@@ -310,27 +310,22 @@ class Subject:
         return self._expressions[text]
 
     def _expression(self, text: str) -> Expression:
-        values = {name: self.node(name) for name in NAME.findall(MARKED_NODE.sub("", text)) if name in self._names}
+        values: dict[str, Value] = {}
+
+        def constant(data: Any, is_node: bool) -> str:
+            name = f"observed_value_{len(values)}"
+            values[name] = self.node(data) if is_node else from_itf(renamed(data, self.reading.meaning))
+            return name
 
         def renamed_key(match: re.Match[str]) -> str:
-            meaning = self.reading.meaning(match[1][1:-1])
-            if meaning == match[1][1:-1]:
-                return match[0]
-            name = f"observed_key_{len(values)}"
-            values[name] = from_itf(meaning)
-            return f"[{name}]"
+            key = match[1][1:-1]
+            return match[0] if self.reading.meaning(key) == key else f"[{constant(key, False)}]"
 
-        def node(match: re.Match[str]) -> str:
-            if match[1] is None:  # a string literal
-                return match[0]
-            values[f"observed_node_{match[1]}"] = self.node(match[1])
-            return f"observed_node_{match[1]}"
-
-        source = Source(text, STRING_OR_NODE.sub(node, QUOTED_KEY.sub(renamed_key, text)))
+        source = Source(unmarked(text), QUOTED_KEY.sub(renamed_key, with_marks_replaced(text, constant)))
+        values |= {name: self.node(name) for name in NAME.findall(source.text) if name in self._names}
         names = {name: ir.Constant(name) for name in values}
         definition = self.module.define("observation", parse_expression(source), names)
-        for name, constant in names.items():
-            self.problem.constants[constant] = values[name]
+        self.problem.constants.update({names[name]: value for name, value in values.items()})
         facts = self.program.analysis.facts(definition.body)
         if not facts.reads:
             raise TraceError("it does not depend on the state", hint="it has to read a variable")

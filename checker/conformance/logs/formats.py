@@ -67,6 +67,26 @@ def _logfmt(text: str) -> dict[str, Any] | None:
     return unambiguous([(key, _scalar(value)) for key, value in PAIR.findall(text)]) or None
 
 
+def joined_logfmt(
+    text: str, keys: tuple[str, ...], wanted: dict[str, list[Any]]
+) -> Iterator[tuple[dict[str, Any], dict[str, Any]]]:
+    """Yield the fields of both lines, for each place in `text` at which a line end may have been lost.
+
+    Such a place is inside an unquoted word: before one of `keys`, as in `msg=hitag=trace`, or after a value that is
+    `wanted` for its key, as in `tag=tracemsg=hi`. Longer keys such as `last_event`, and queries of URLs, do not count.
+    """
+    for pair in PAIR.finditer(text):
+        key, value = pair.groups()
+        cuts = [pair.end(1) - len(one) for one in keys if key.endswith(one) and key[: -len(one)][-1:].isalnum()]
+        if "=" in value and not value.startswith('"'):
+            places = (value.find(f"{one}=") for one in keys)
+            cuts += [pair.start(2) + at for at in places if at >= 0 and value[:at][-1:] not in ("?", "&")]
+            cuts += [pair.start(2) + len(str(one)) for one in wanted.get(key, ()) if value.startswith(str(one))]
+        for cut in cuts:
+            first, second = ({k: _scalar(v) for k, v in PAIR.findall(part)} for part in (text[:cut], text[cut:]))
+            yield first, second
+
+
 def _text(text: str, log: Log) -> dict[str, Any] | None:
     if log.pattern is None:
         return {log.event[0]: text}

@@ -2,8 +2,6 @@
 
 from __future__ import annotations
 
-import json
-import re
 from collections.abc import Mapping as MappingType
 from dataclasses import replace
 from functools import partial
@@ -11,12 +9,10 @@ from typing import Any
 
 from ....model.diagnostics import TraceError, did_you_mean
 from ....model.semantics.resolved import ResolvedModule
-from ..binding.values import PATH
-from ..mapping import MARKED_NODE, NODE, NULL, OPEN, PLACEHOLDER, Mapping, Rule
+from ..mapping import NODE, NULL, OPEN, Mapping, Rule
 from ..trace import Event, Trace
 from .formats import ABSENT, field_at
-
-PLAIN_KEY = re.compile(r"\w+")
+from .placeholders import filled, unmarked
 
 
 def mapped(trace: Trace, mapping: Mapping, module: ResolvedModule) -> Trace:
@@ -24,11 +20,10 @@ def mapped(trace: Trace, mapping: Mapping, module: ResolvedModule) -> Trace:
 
     Raises TraceError if an event lacks a field from which the mapping takes an observed value.
     """
-    rules = {name: rule for name, rule in mapping.events.items() if rule.observe or rule.before or mapping.log}
-    if trace.is_mapped or not rules:
+    if trace.is_mapped or not (mapping.log or any(rule.observe or rule.before for rule in mapping.events.values())):
         return trace
-    fields = {name: _arguments(rule, module) for name, rule in rules.items()} if mapping.log is not None else {}
-    events = [_mapped(event, rules, fields, NULL in mapping.values) for event in trace.events]
+    fields = {name: _arguments(rule, module) for name, rule in mapping.events.items()} if mapping.log else {}
+    events = [_mapped(event, mapping, fields) for event in trace.events]
     return replace(trace, events=events, is_mapped=True)
 
 
@@ -44,47 +39,39 @@ def _arguments(rule: Rule, module: ResolvedModule) -> list[str]:
     return list(names)
 
 
-def _mapped(
-    event: Event, rules: MappingType[str, Rule], arguments: MappingType[str, list[str]], has_null: bool
-) -> Event:
-    """Fill in one event. An argument that is `null` counts as not given, unless `has_null` gives it a meaning."""
-    name = event.actions[0] if event.actions is not None and len(event.actions) == 1 else None
-    rule = rules.get(name or "")
-    if rule is None:
+def _mapped(event: Event, mapping: Mapping, arguments: MappingType[str, list[str]]) -> Event:
+    """Fill in one event. An argument that is `null` counts as not given, unless `[values]` gives it a meaning."""
+    if not event.actions:
         return event
+    name, has_null = event.actions[0], NULL in mapping.values
+    rule = mapping.rule(name)
+    for other in event.actions[1:]:
+        if (mapping.rule(other).observe, mapping.rule(other).before) != (rule.observe, rule.before):
+            raise TraceError(
+                f"the mapping observes different things for the alternatives `{name}` and `{other}`",
+                event.place(("action",)),
+                expected="the same `observe` and `before` for all actions of the list",
+            )
     args = event.args
     if event.root != ("args",):
-        found = ((one, field_at(event.fields, one, ABSENT)) for one in arguments.get(name or "", ()))
+        found = ((one, field_at(event.fields, one, ABSENT)) for one in arguments.get(name, ()))
         args = {one: value for one, value in found if value is not ABSENT and (has_null or value is not None)}
-    pre = {**event.pre, **_observed(event, rule.before)} if rule.before else event.pre
-    obs = {**event.obs, **_observed(event, rule.observe)} if rule.observe else event.obs
+    pre, obs = _observed(event, event.pre, rule.before), _observed(event, event.obs, rule.observe)
     return replace(event, args=args, pre=pre, obs=obs)
 
 
-def _observed(event: Event, origins: MappingType[str, str]) -> dict[str, Any]:
-    """Build an event's observations, as path → value.
+def _observed(event: Event, own: dict[str, Any], origins: MappingType[str, str]) -> dict[str, Any]:
+    """Return the event's `own` observations together with those that the mapping takes from its fields.
 
     `origins` maps each path, such as `held[$node]`, to the event field that holds the value.
     """
-    found: dict[str, Any] = {}
+    found = dict(own)
     for path, name in origins.items():
-        filled = PLACEHOLDER.sub(partial(_key, event, path), path) if "$" in path else path
+        text = filled(path, partial(_field, event, purpose=f"which `{path}` needs"))
         value = _field(event, name, f"from which the mapping takes `{path}`")
-        if found.setdefault(filled, value) != value:
-            raise TraceError(f"the event gives two different values for `{filled}`", event.place())
+        if found.setdefault(text, value) != value:
+            raise TraceError(f"the event gives two different values for `{unmarked(text)}`", event.place())
     return found
-
-
-def _key(event: Event, path: str, placeholder: re.Match[str]) -> str:
-    """Return the text that replaces `$node` or `$field` in an observed path."""
-    if placeholder[0] == NODE:
-        node = _field(event, NODE, f"which `{path}` needs")
-        if not PLAIN_KEY.fullmatch(node):
-            return json.dumps(node)
-        is_marked = MARKED_NODE.match(path, placeholder.start()) and not PATH.fullmatch(path.replace("$", ""))
-        return f"${node}" if is_marked else node
-    value = _field(event, placeholder[1], f"which `{path}` needs")
-    return str(value).upper() if isinstance(value, bool) else json.dumps(value, ensure_ascii=False)
 
 
 def _field(event: Event, name: str, purpose: str) -> Any:

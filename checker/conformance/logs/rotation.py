@@ -14,10 +14,15 @@ ROTATED = re.compile(r"(?P<current>.+?)(?:\.(?P<age>\d{1,5})|[.-](?P<date>\d{4}-
 DIGITS = re.compile(r"(\d+)")
 
 
+def origin_of(path: Path) -> Path | None:
+    """Return the log that `path` was rotated out of, judging only by its name. That log may not exist."""
+    match = ROTATED.fullmatch(path.name)
+    return None if match is None or not match["current"].strip(".") else path.with_name(match["current"])
+
+
 def current_of(path: Path) -> Path | None:
     """Return the log that `path` was rotated out of, or None if it has no such name or that log does not exist."""
-    match = ROTATED.fullmatch(path.name)
-    current = None if match is None else path.with_name(match["current"])
+    current = origin_of(path)
     return current if current is not None and current.is_file() else None
 
 

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import glob
 from collections import Counter
 from collections.abc import Hashable, Iterable, Iterator, Sequence
 from dataclasses import replace
@@ -14,12 +15,12 @@ from ....model.source import Source
 from ..mapping import Mapping
 from ..trace import Event, Header, Trace, parse_recording, read_trace
 from .files import STANDARD_INPUT, Recording, cut_line, read_recording, uncoloured
-from .formats import ABSENT, SECOND, Lines, field_at, groups, nanoseconds
+from .formats import ABSENT, SECOND, Lines, field_at, groups, joined_logfmt, nanoseconds
 from .ignored import EXCLUDED, NO_EVENT, IgnoredLines, line_place, unanchored
 from .itf import is_itf, parse_itf
 from .json_lines import DuplicateKey, check_characters
 from .merging import Line, ordered
-from .rotation import current_of, rotations
+from .rotation import current_of, origin_of, rotations
 from .table import FILE, Log
 
 GZIP_SUFFIX = ".gz"
@@ -36,6 +37,10 @@ def runs(paths: Iterable[Path], log: Log) -> list[Path]:
         inside = _logs_in(path, log, "**/") if _is_folder(path) else [path]
         if not inside:
             raise InputError(f"there is no log in the folder {path}", expected=f"files such as {log.files}")
+        read = {one.parent for one in inside} if log.is_folder else set()
+        for part in _unread_rotations(path, log, "**/") if _is_folder(path) else ():
+            if part.parent not in read and current_of(part) is None:
+                raise InputError(f"{part} is an older part of a log that is missing", expected=str(origin_of(part)))
         found += inside
     if not log.is_folder:
         return found
@@ -77,9 +82,16 @@ def read_run(path: Path, mapping: Mapping, spec: str, actions: Iterable[str] = (
         raise reader.no_events(path)
     order = _order(log, len(files))
     if _is_folder(path):
-        reader.warnings += _unread_rotations(path, run)
-    elif path.with_name(f"{path.name}.1").is_file() and not mapping.begins_anywhere:
-        reader.warnings.append(f'{path.name}.1 is an older part of this log; it is read only with run = "folder"')
+        reader.warnings += [
+            f"{part.name} is an older part of a log, but `files` under [log] does not select it"
+            for part in _unread_rotations(path, log)
+        ]
+    elif not mapping.begins_anywhere:
+        reader.warnings += [
+            f'{part.name} is an older part of this log; it is read only with run = "folder"'
+            for part in sorted(path.parent.glob(f"{glob.escape(path.name)}?*"))
+            if origin_of(part) == path
+        ][:1]
     reader.warnings += _unknown_order(files, order, log)
     lines, after = ordered(
         files, order, round(log.skew * SECOND), frozenset(log.sending), is_whole=not mapping.begins_anywhere
@@ -87,10 +99,14 @@ def read_run(path: Path, mapping: Mapping, spec: str, actions: Iterable[str] = (
     return reader.trace(lines[0].source if len(run) == 1 else Source(str(path), ""), lines, after)
 
 
-def _unread_rotations(folder: Path, run: list[Path]) -> Iterator[str]:
-    for path in sorted(folder.iterdir()):
-        if path not in run and current_of(path) in run:
-            yield f"{path.name} is an older part of a log, but `files` under [log] does not select it"
+def _unread_rotations(folder: Path, log: Log, below: str = "") -> Iterator[Path]:
+    """Yield the rotated files that `files` does not select, although it selects the name of their current log."""
+    selected = set(_logs_in(folder, log, below))
+    for path in sorted(folder.glob(below + str(Path(log.files).with_name("*")))):
+        origin = origin_of(path)
+        is_part = origin is not None and origin.match(log.files) and not path.name.startswith(".")
+        if is_part and path not in selected and path.is_file():
+            yield path
 
 
 def _unknown_order(files: list[list[Line]], order: str, log: Log) -> Iterator[str]:
@@ -196,7 +212,11 @@ class LogReader:
         is_cut, last = False, 0
         for number, fields in lines:
             last = number
-            if any(field_at(fields, name) not in values for name, values in self.only.items()):
+            if self.log.format == "logfmt" and self._hides_event(fields, recording.source, number):
+                self.ignored.add_second_event(recording.source, number)
+            if self._is_excluded(fields):
+                if self.log.format == "text":
+                    self._check_rest(recording.source, number)
                 self.ignored.add_excluded()
                 continue
             name, fields = self._named(fields, recording.source, number)
@@ -219,6 +239,22 @@ class LogReader:
         warnings = [*recording.warnings, *([cut_line(recording)] if is_cut or lines.is_cut else [])]
         self.warnings += [f"{prefix}{warning}" for warning in warnings]
         return found
+
+    def _is_excluded(self, fields: dict[str, Any]) -> bool:
+        return any(field_at(fields, name) not in values for name, values in self.only.items())
+
+    def _is_event(self, fields: dict[str, Any], source: Source, number: int) -> bool:
+        return not self._is_excluded(fields) and self._named(fields, source, number)[0] in self.mapping.events
+
+    def _hides_event(self, fields: dict[str, Any], source: Source, number: int) -> bool:
+        """Return True if a line of logfmt would hold another event with a line end inside one of its words."""
+        keys = (*self.only, *self.log.event)
+        for first, second in joined_logfmt(uncoloured(source.line(number)), keys, self.only):
+            if self._is_event(second, source, number):
+                return True
+            if self._is_event(first, source, number) and not self._is_event(fields, source, number):
+                return True
+        return False
 
     def _named(self, fields: dict[str, Any], source: Source, number: int) -> tuple[str | None, dict[str, Any]]:
         """Return the event name of a line, or None, and its fields together with those that a pattern captures."""
