@@ -8,7 +8,7 @@ from dataclasses import dataclass
 
 CLIENT_KEYS = ("x", "y")
 """The registers of the clients that wait for their results."""
-ALL_KEYS = (*CLIENT_KEYS, "u", "v")
+ALL_KEYS: tuple[str, ...] = (*CLIENT_KEYS, "u", "v")
 EVERY_KEY = "*"
 """The key of a command that touches all registers, and changes none."""
 

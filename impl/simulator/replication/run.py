@@ -244,7 +244,7 @@ class _ServiceSimulation(Simulation[Any]):
     def _informed(self) -> list[ReplicatedServer]:
         """Return the members of the quorum that must catch up: all but those cut off from a leader outside it."""
         servers = [self._servers[name] for name in self._quorum]
-        leaders = {server.core.leader for server in servers if server.core is not None} & self._servers.keys()
+        leaders = {server.core.leader for server in servers if server.core and server.core.leader is not None}
         return [one for one in servers if all(self.network.connects(one.node_id, leader) for leader in leaders)]
 
     def _has_applied(self, commands: int) -> bool:
