@@ -15,7 +15,7 @@ import click
 from ...model.diagnostics import SpecError, TraceError
 from ..conformance.commands import exit_code_of
 from ..histories.checking import MAX_STEPS, HistoryChecker
-from .output import STANDARD_OUTPUT, require_output, write_json
+from .output import STANDARD_OUTPUT, require_report, write_json
 from .target_options import library_option
 
 
@@ -74,7 +74,7 @@ def linearize(
     The exit code is 0 if all are linearizable, 1 if one is not, 2 if one is malformed or empty, and 3 if a limit
     stopped the search. If several apply, 1 wins, then 2, then other errors, then 3.
     """
-    require_output(json_file, [*histories, *filter(None, [mapping])])
+    require_report(json_file, histories, mapping)
     checker = HistoryChecker(target, mapping, library, constants, independent, strict, max_steps)
     is_quiet = json_file == STANDARD_OUTPUT
     results = [_checked(checker, path, is_quiet) for path in histories]

@@ -9,7 +9,7 @@ import json
 import os
 import re
 import sys
-from collections.abc import Iterable, Iterator
+from collections.abc import Iterable, Iterator, Sequence
 from contextlib import contextmanager
 from pathlib import Path
 
@@ -18,6 +18,9 @@ from ...model.writing import is_protected, protect, require_writable, require_wr
 
 STANDARD_OUTPUT = "-"
 INPUT_SUFFIXES = (".tla", ".cfg", ".checkpoint")
+RECORDING_SUFFIXES = (".ndjson", ".jsonl", ".edn", ".gz", ".itf.json")
+REPORT_START = re.compile(rb'\s*(?:<\?xml|\{\s*"(?:exit_code|format)"\s*:|\Z)')
+"""Matches the start of a JSON, JUnit or coverage report, or an empty file."""
 
 
 def require_output(destination: str | Path | None, inputs: Iterable[str | Path] = ()) -> None:
@@ -33,6 +36,27 @@ def require_output(destination: str | Path | None, inputs: Iterable[str | Path] 
             is_input = path.suffix in INPUT_SUFFIXES or is_protected(path) or any(_is_same(path, one) for one in inputs)
             if path.exists() and is_input:
                 raise InputError(f"will not overwrite {destination}, which is an input file")
+
+
+def require_report(destination: str | None, recordings: Sequence[str | Path], mapping: Path | None) -> None:
+    """Check that a report can be written, and that it would not replace a trace or history.
+
+    The shell expands `--json *.edn` so that the first history becomes the destination and is not among `recordings`.
+    A file that is named like a recording is therefore replaced only if it holds an earlier report.
+    """
+    require_output(destination, [*recordings, *filter(None, [mapping])])
+    if destination is None or destination == STANDARD_OUTPUT:
+        return
+    if not os.path.isfile(destination) or _is_redirected(destination):
+        return
+    suffixes = {Path(one).suffix for one in recordings if os.path.isfile(one)}
+    if destination.endswith(RECORDING_SUFFIXES) or Path(destination).suffix in suffixes:
+        with naming_errors(destination), open(destination, "rb") as file:
+            if not REPORT_START.match(file.read(1024)):
+                raise InputError(
+                    f"will not overwrite {destination}, which looks like an input file",
+                    hint="the option takes the name of the report; put one after it, or delete this file",
+                )
 
 
 def protect_named_files(target: str) -> None:

@@ -43,10 +43,9 @@ POSITIVE = click.IntRange(min=1)
 @click.option(
     "--max-states",
     type=POSITIVE,
-    default=MAX_STATES,
-    show_default=True,
     metavar="N",
-    help="Maximum number of states in which an event or the goal is looked for.",
+    help=f"Maximum number of states in which an event or the goal is looked for.  [default: {MAX_STATES}, or fewer if a"
+    " constraint rules an event out]",
 )
 @click.pass_context
 def scenarios(
@@ -63,7 +62,7 @@ def scenarios(
     without: tuple[str, ...],
     edges: bool,
     file: str,
-    max_states: int,
+    max_states: int | None,
 ) -> None:
     """Write scenarios for TARGET as JSON lines: events with arguments, to be played on an implementation.
 
@@ -77,7 +76,7 @@ def scenarios(
 
     def announce(missing: list[EventForm]) -> None:
         names = ", ".join(dict.fromkeys(form.name for form in missing))
-        click.echo(f"looking for {names} in up to {max_states:,} states; --without EVENT skips one", err=True)
+        click.echo(f"looking for {names} in up to {planner.limit:,} states; --without EVENT skips one", err=True)
 
     def lines() -> Iterator[str]:
         nonlocal found

@@ -12,7 +12,7 @@ import click
 
 from ...model.diagnostics import SpecError
 from ..commands import interrupts
-from ..commands.output import STANDARD_OUTPUT, require_output, write_json, write_output
+from ..commands.output import STANDARD_OUTPUT, require_report, write_json, write_output
 from ..commands.target_options import library_option
 from ..commands.workers_option import workers_option_with
 from .batch import Judge, Judgement, followed, judgements, traces_of
@@ -110,7 +110,7 @@ def validate(
     if a limit stopped the search. If several apply, 1 wins, then 2, then other errors, then 3.
     """
     for file in (json_file, junit_file, coverage_file):
-        require_output(file, [*traces, *filter(None, [mapping])])
+        require_report(file, traces, mapping)
     is_covering = coverage_file is not None or min_coverage is not None
     judge = Judge(target, mapping, library, max_steps, strict, is_covering, mutations, hint_seconds)
     if follow and (is_covering or mutations):

@@ -80,6 +80,8 @@ class Event:
     after: tuple[int, ...] | None = None
     root: Path | None = ("args",)
     """The keys that lead to the event's `fields` within its line of JSON. None if the line is not JSON."""
+    may_stutter: bool = False
+    """True if the event stands for any step or for none."""
 
     @property
     def where(self) -> str:
@@ -124,6 +126,10 @@ class Trace:
     """True once the events' arguments and observations have been derived from their fields."""
     ignored_names: dict[str, int] = field(default_factory=dict)
     """The number of ignored lines for each event name."""
+    is_behaviour: bool = False
+    """True if the events are all the states of a behaviour from its start, so that no step is silent."""
+    loop: range | None = None
+    """For an infinite behaviour, the indices of the events that repeat for ever. The trace ends after a full round."""
 
     def place(self, path: Path = (), *, key: bool = False) -> Span:
         """Return the location of the JSON element at `path` in the header, or of its key if `key` is true.

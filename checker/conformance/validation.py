@@ -26,15 +26,18 @@ from .binding.initial_state import start_mid_run
 from .binding.subject import Checks, Subject
 from .diagnosis.causes import Causes, find_causes
 from .diagnosis.explanation import Refusal
+from .logs.itf import closes_loop, unrolled
 from .logs.mapped import mapped
 from .logs.runs import read_run
 from .mapping import SUFFIX, Mapping, mapping_beside, read_mapping
 from .replay.coverage import Recorder
 from .replay.invariants import Invariants
-from .replay.search import Search, SilentStep, StepLimitReached, Violation
+from .replay.search import Search, SilentStep, StepLimitReached, Taken, Violation
 from .trace import Event, Trace, check_beginning
 
 MAX_STEPS = 1_000_000
+MAX_UNROLLED_EVENTS = 2_000
+"""A loop whose unobserved variables do not repeat is unrolled until its rounds have this many events."""
 HINT_SECONDS = 2.0
 """Default CPU time for diagnosing a refused trace."""
 SPECS = Path(str(files(specs)))
@@ -196,20 +199,36 @@ class Validator:
             binder = Binder(subject, trace)
             events = binder.events()
             warnings = binder.finish()
-            if initial is None and self.mapping.begins_anywhere:
+            if initial is None and self.mapping.begins_anywhere and not trace.is_behaviour:
                 events = start_mid_run(subject, events)
             recorder = self._recorder_of(subject) if covering else None
+            states: list[State] = []
+
+            def observe(event: int, steps: list[Taken], state: State) -> None:
+                if recorder is not None:
+                    recorder.observe(event, steps, state)
+                if trace.loop and event >= 0:
+                    states.append(state)
+
             search = Search(
                 subject,
                 events,
                 binder.silent(),
                 self.max_steps,
                 initial=initial,
-                observer=None if recorder is None else recorder.observe,
+                observer=observe if recorder is not None or trace.loop else None,
                 invariants=self.invariants_of(subject) if initial is None else None,
             )
             result = run_result(_searched(search, trace), subject, warnings, absent_events(self.mapping, trace))
             result = replace(result, seconds=time.perf_counter() - started)
+            if result.verdict is Verdict.CONFORMS and trace.loop and not closes_loop(trace.loop, states):
+                if trace.loop.start < len(trace.events) < trace.loop.start + MAX_UNROLLED_EVENTS:
+                    longer = unrolled(trace, trace.loop)
+                    return self.validate(
+                        longer, explained=explained, hinted=hinted, covering=covering, announce=announce
+                    )
+                warning = "the loop may not go on for ever: the variables that the trace leaves out do not repeat"
+                return replace(result, verdict=Verdict.INCONCLUSIVE, warnings=(*result.warnings, warning))
             if result.verdict is Verdict.CONFORMS:
                 return result if recorder is None else replace(result, coverage=recorder.data())
             if not explained or result.error is not None or result.violation is not None:

@@ -19,6 +19,7 @@ from .history import History, Operation, read_history
 from .mapping import find_specification, read_history_mapping
 from .search import Call, Outcome, Search
 from .shrinking import minimal_part
+from .values import canonical
 
 MAX_STEPS = 2_000_000
 TURN_STEPS = 10_000
@@ -106,10 +107,12 @@ class HistoryChecker:
 
     def _searched(self, history: History, result: HistoryResult) -> HistoryResult:
         effects = Effects(self._module, self._rules, history, self._constants)
+        if self._rules.is_independent:
+            _require_keys(history)
         objects: dict[str, list[tuple[Operation, Call]]] = {}
         for operation, effect in zip(history.operations, effects.of, strict=True):
             if effect is not None:
-                key = json.dumps(operation.key, sort_keys=True) if self._rules.is_independent else ""
+                key = canonical(operation.key) if self._rules.is_independent else ""
                 objects.setdefault(key, []).append((operation, Call(effect, operation.called, operation.returned)))
         turns: deque[tuple[str, Search]] = deque()
         for key, pairs in objects.items():
@@ -133,6 +136,14 @@ class HistoryChecker:
                 turns.append((key, Search(calls, effects.initial, effects.step, is_frugal=True)))
             turns.append((key, search))
         return replace(result, steps=total)
+
+
+def _require_keys(history: History) -> None:
+    """Raise TraceError if only some operations have a key, because the others would form an object of their own."""
+    first = {operation.key is None: operation.line for operation in reversed(history.operations)}
+    if len(first) > 1:
+        message = f"this operation has no key, but the one in line {first[False]} has"
+        raise TraceError(message, history.place(first[True]), expected="a key in every call, or in none")
 
 
 def _explained(

@@ -12,7 +12,7 @@ from typing import Any
 
 from ...model.diagnostics import InputError, TraceError, did_you_mean
 from ...model.semantics.resolved import ResolvedModule
-from ...model.values import model_value, show
+from ...model.values import show
 from ..conformance.binding.events import Binder, BoundEvent, Step
 from ..conformance.binding.subject import Subject
 from ..conformance.binding.values import renamed
@@ -24,11 +24,11 @@ from ..interpreted.failures import checked_program, reproduced
 from ..interpreted.program import State
 from ..interpreted.runtime import EVALUATION_FAILURES
 from .history import History, Operation
-from .mapping import RELAXED, HistoryMapping, fields_read, reads_output
+from .mapping import RELAXED, HistoryMapping, parts_read, reads_output
+from .values import NO_VALUE, Parts, below, canonical, opaque, unread_parts
 
-NO_VALUE = "NoValue"
-"""The model value that nil stands for in an opaque mapping."""
 PAIRS_HINT = "if values are [key value] pairs, pass --independent"
+OUTPUT_HINT = "an `ok` entry means that the call took effect; if this value reports a failure, log the entry as `fail`"
 
 
 class Effects:
@@ -39,7 +39,9 @@ class Effects:
     ) -> None:
         """Raise TraceError or MappingError if the history or the mapping does not fit the module."""
         self._rules, self._history = rules, history
-        self._reads = {name: fields_read(rule) for name, rule in rules.mapping.events.items()}
+        self._parts = {name: parts_read(rule) for name, rule in rules.mapping.events.items()}
+        self._reads = {name: {path[0] for path in parts} for name, parts in self._parts.items()}
+        self._kept_types = self._concatenated_types() or {list}
         self._events: list[Event] = []
         self._numbers: dict[str, int] = {}
         self._relaxed: dict[int, int] = {}
@@ -47,7 +49,11 @@ class Effects:
         for name in constants.keys() - module.constants.keys():
             hint = did_you_mean(name, module.constants)
             raise InputError(f"module {module.name} has no constant `{name}`", hint=hint)
-        given = {name: self._converted(value, 1) for name, value in constants.items()}
+        given = {name: self._converted(value, (), 1) for name, value in constants.items()}
+        if rules.is_opaque:
+            given = {
+                k: self._converted(None, (), 1) for k, v in rules.mapping.constants.items() if v == NO_VALUE
+            } | given
         mapping = replace(rules.mapping, constants={k: v for k, v in rules.mapping.constants.items() if k not in given})
         trace = Trace(history.source, Header(0, module.name, self._collected() | given, None, None), self._events)
         self._subject = Subject(module, mapping, trace)
@@ -62,6 +68,17 @@ class Effects:
             raise TraceError(f"module {module.name} has no initial state with these constants")
 
     # --- operations ---------------------------------------------------------------------------------------------------
+
+    def _concatenated_types(self) -> set[type]:
+        """Return the types of the inputs that the specification concatenates. Raises TraceError for other types."""
+        types: set[type] = set()
+        for operation in self._history.operations:
+            if operation.function in self._rules.concatenating and operation.outcome != "fail":
+                if not isinstance(operation.input, str | list):
+                    message = f"`{operation.function}` needs a string or a vector"
+                    raise TraceError(message, self._history.place(operation.line), got=json.dumps(operation.input))
+                types.add(type(operation.input))
+        return types
 
     def _effect_of(self, operation: Operation) -> int | None:
         events, function = self._rules.events, operation.function
@@ -96,41 +113,50 @@ class Effects:
         for field, position, line in ends:
             if line and field in reads and position in self._history.without_value:
                 raise TraceError("this entry has no `value`", self._history.place(line), hint="write nil for none")
-        if operation.outcome != "ok":
-            reads = reads | self._reads[operation.function]
-        is_echo = json.dumps(operation.input) == json.dumps(operation.output) and bool(reads & {"input", "output"})
-        is_needless = {
-            "key": self._rules.is_independent,
-            "input": is_echo,
-            "output": is_echo or operation.outcome != "ok",
-        }
-        for field, needless in is_needless.items():
-            value = getattr(operation, field)
-            if not (needless or value is None or field in reads or field in ignored):
+        parts = self._parts[name] | (set() if operation.outcome == "ok" else self._parts[operation.function])
+        is_echo = canonical(operation.input) == canonical(operation.output)
+        for field in ("key", "input", "output"):
+            value, read = getattr(operation, field), below(parts, field)
+            if is_echo and field != "key":
+                read = [*below(parts, "input"), *below(parts, "output")]
+            is_needless = {"key": self._rules.is_independent, "output": operation.outcome != "ok"}.get(field)
+            if is_needless or value is None or field in ignored:
+                continue
+            for part in unread_parts(value, read, field):
+                hint = f'use it, or add ignore = ["{field}"] to the event'
+                if part == field and isinstance(value, list):
+                    hint = PAIRS_HINT
+                elif part == "output":
+                    hint = OUTPUT_HINT
                 raise TraceError(
-                    f"the mapping does not check the {field} of `{operation.function}`",
+                    f"the mapping does not check {f'the {field}' if part == field else part} of `{operation.function}`",
                     self._history.place(operation.end_line or 0 if field == "output" else operation.line),
                     got=json.dumps(value),
-                    hint=PAIRS_HINT if isinstance(value, list) else f'use it, or add ignore = ["{field}"] to the event',
+                    hint=hint,
                 )
 
     def _effect(self, name: str, operation: Operation) -> int:
         """Return the number of the effect that the event `name` has with the fields of `operation`."""
         fields = {field: getattr(operation, field) for field in sorted(self._reads[name])}
-        number = self._numbers.setdefault(json.dumps([name, fields]), len(self._events))
+        number = self._numbers.setdefault(canonical([name, fields]), len(self._events))
         if number == len(self._events):
             line = operation.end_line if "output" in fields and operation.end_line else operation.line
-            fields = self._converted(fields, line)
+            fields = {
+                field: self._converted(data, below(self._parts[name], field), line) for field, data in fields.items()
+            }
             source = self._history.source
             self._events.append(Event(source, line, number + 1, None, (name,), {}, {}, {}, None, fields, None, None))
         return number
 
-    def _converted(self, data: Any, line: int) -> Any:
-        """Replace nil and, for an opaque mapping, numbers and booleans. Raises TraceError if TLA+ lacks a value."""
+    def _converted(self, data: Any, parts: Parts, line: int) -> Any:
+        """Replace nil, and make values opaque if the mapping says so. Raises TraceError if TLA+ lacks a value."""
+
+        def is_kept(value: Any) -> bool:
+            if value is None:
+                return self._rules.nil is not None
+            return type(value) in self._kept_types or (isinstance(value, str) and value in self._rules.mapping.values)
 
         def replaced(leaf: Any) -> Any:
-            if self._rules.is_opaque and not isinstance(leaf, str) and (leaf is not None or self._rules.nil is None):
-                return model_value(NO_VALUE if leaf is None else json.dumps(leaf))
             if leaf is None and self._rules.nil is None:
                 hint = 'say what it stands for in the mapping: [history] nil = "…"'
                 raise TraceError("nil is not a TLA+ value", self._history.place(line), hint=hint)
@@ -138,7 +164,7 @@ class Effects:
                 raise TraceError(f"{leaf} is not an integer, and TLA+ has no other numbers", self._history.place(line))
             return self._rules.nil if leaf is None else leaf
 
-        return renamed(data, replaced)
+        return renamed(opaque(data, parts, is_kept) if self._rules.is_opaque else data, replaced)
 
     def _collected(self) -> dict[str, Any]:
         """Return the constants that are sets of the values in the history. Raises TraceError if a value is missing."""

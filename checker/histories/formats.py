@@ -21,7 +21,7 @@ _GAP = r"(?:\s|;[^\n]*+)*+"
 JSON_START = re.compile(r'\s*(?:\[\s*)?\{\s*"')
 EDN_START = re.compile(rf"{_GAP}(?:[\[(]{_GAP})?(?:#[\w./-]+\s*)?\{{|{_GAP}[\[(]{_GAP}[\])]\s*$")
 COLOUR = re.compile(r"\x1b\[[0-9;]*m")
-TEXT_ENTRY = re.compile(rf"(?:^\s*|[-:\]]\s+)(\d+|:[\w-]+)\s+:({_TYPE})\s+(\S+)(?:\s+|$)")
+TEXT_ENTRY = re.compile(rf"(?:^\s*|(?:[-:\]]|jepsen\.(?:util|print))\s+)(\d+|:[\w-]+)\s+:({_TYPE})\s+(\S+)(?:\s+|$)")
 """Matches the process, type and function of an entry, alone on a line or after the logger's prefix."""
 LIKE_AN_ENTRY = re.compile(
     rf"""(?:^\s*|jepsen\.(?:util|print)\W+)\d+(?:\s+:|\s*$) | (?:^|[\s\d]):(?:{_TYPE})(?![\w?-]) | \binvoke\b

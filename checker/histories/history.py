@@ -13,6 +13,7 @@ from ...model.diagnostics import TraceError
 from ...model.source import Source, Span
 from ..conformance.logs.files import read_recording
 from .formats import TYPES, Entry, line_place, read_entries
+from .values import canonical
 
 NEMESIS = "nemesis"
 """The process that injects faults in Jepsen. Its entries are not operations on the object."""
@@ -95,7 +96,7 @@ def _add(history: History, pending: dict[int | str, Operation], position: int, e
         return
     if operation is None:
         raise TraceError(f"process {process} has no pending call to complete", place)
-    if function != operation.function or (key is not None and json.dumps(key) != json.dumps(operation.key)):
+    if function != operation.function or (key is not None and canonical(key) != canonical(operation.key)):
         raise TraceError(f"the function or key differs from that of the call in line {operation.line}", place)
     operation.outcome, operation.end_line = kind, entry.line
     if kind != "info":

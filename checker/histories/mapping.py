@@ -19,6 +19,7 @@ OBJECTS = {"register": "Register", "kv": "KeyValue", "queue": "Queue", "lock": "
 """The specifications in specs/objects, by their names on the command line."""
 FIELDS = ("process", "key", "input", "output")
 FIELD = re.compile(rf"(?<![\w.])({'|'.join(FIELDS)})\b")
+PART = re.compile(rf"{FIELD.pattern}(?:\.\w+)*")
 RELAXED = " (any output)"
 """Appended to an event's name for the rule that leaves the output open."""
 
@@ -32,11 +33,13 @@ class HistoryMapping:
     nil: Any
     """The JSON value that stands for nil, or None if the history may not contain nil where it matters."""
     is_opaque: bool
-    """True if numbers, booleans and nil become model values, which can be compared with a value of any type."""
+    """True if all values except vectors become model values, which can be compared with a value of any type."""
     is_independent: bool
     """True if operations with different keys act on separate objects."""
     collected: dict[str, list[str]]
     """Constant → parameter names. The constant is the set of all values that the history gives to these parameters."""
+    concatenating: list[str]
+    """The functions whose inputs the specification concatenates, so that values of their type cannot be opaque."""
 
 
 def find_specification(target: str, mapping: Path | None) -> tuple[Path, Path]:
@@ -70,13 +73,15 @@ def read_history_mapping(path: Path, module: ResolvedModule) -> HistoryMapping:
     }
     for key in (key for key, is_used in unsupported.items() if is_used):
         raise MappingError(f"`{key}` does not apply to histories", mapping.place(key))
-    table: dict[str, Any] = {"nil": None, "opaque": False, "independent": False, "constants": {}}
+    table: dict[str, Any] = {"nil": None, "opaque": False, "independent": False, "constants": {}, "concatenate": []}
     for key in mapping.history.keys() - table.keys():
         raise MappingError(f"[history] has an unknown key `{key}`", mapping.place(key), expected=", ".join(table))
-    nil, is_opaque, is_independent, collected = (table | mapping.history).values()
+    nil, is_opaque, is_independent, collected, concatenating = (table | mapping.history).values()
     for key in (key for key in ("opaque", "independent") if not isinstance(mapping.history.get(key, False), bool)):
         raise MappingError(f"`{key}` is malformed", mapping.place(key), expected="true or false")
     events = {name: _explicit(mapping, rule, module) for name, rule in mapping.events.items()}
+    if not isinstance(concatenating, list) or any(name not in list(events) for name in concatenating):
+        raise MappingError("`concatenate` is malformed", mapping.place("concatenate"), expected="a list of functions")
     parameters = sorted({name for rule in events.values() for member in rule.members for name in member.args})
     if not isinstance(collected, dict):
         raise MappingError("[history.constants] is not a table", mapping.place("history"))
@@ -86,14 +91,14 @@ def read_history_mapping(path: Path, module: ResolvedModule) -> HistoryMapping:
             raise MappingError(f"`{name}` in [history.constants] is malformed", mapping.place(name), expected=expected)
     relaxed = {name + RELAXED: _relaxed(rule) for name, rule in events.items()}
     mapping = replace(mapping, events=events | relaxed, log=Log())
-    return HistoryMapping(mapping, events, nil, is_opaque, is_independent, collected)
+    return HistoryMapping(mapping, events, nil, is_opaque, is_independent, collected, concatenating)
 
 
-def fields_read(rule: Rule) -> set[str]:
-    """Return the fields of an operation that the rule reads, in whole or in part."""
+def parts_read(rule: Rule) -> set[tuple[str, ...]]:
+    """Return the paths of the fields of an operation, or of their parts, that the rule reads."""
     texts = [text for member in rule.members for text in (*member.args.values(), member.condition or "")]
     texts += [text for table in (rule.observe, rule.before) for pair in table.items() for text in pair]
-    return {name for text in texts for name in FIELD.findall(text)}
+    return {tuple(match[0].split(".")) for text in texts for match in PART.finditer(text)}
 
 
 def reads_output(text: str | None) -> bool:

@@ -20,6 +20,7 @@ from ..interpreted.predicates import compile_predicates
 from ..interpreted.program import Program, State
 from ..interpreted.runtime import EVALUATION_FAILURES
 from ..interpreted.startup import create_startup_strings
+from .branches import Branch, split_next
 
 MAX_CACHED_STATES = 200_000
 
@@ -28,11 +29,13 @@ MAX_CACHED_STATES = 200_000
 class EventForm:
     """One way for a trace event to arise: the event's name, and a sequence of actions that it may stand for.
 
-    `event` is None for an action that the system does not log.
+    `event` is None for an action that the system does not log. `branches` is empty for an event of the
+    mapping. For any other event it holds the parts of Next whose steps the event stands for.
     """
 
     event: str | None
     members: Alternative
+    branches: tuple[Branch, ...] = ()
 
     @property
     def name(self) -> str:
@@ -40,7 +43,14 @@ class EventForm:
         return self.event or self.members[0].action
 
     @property
+    def names(self) -> tuple[str, ...]:
+        """Return the names by which the user may select this form."""
+        return self.branches[0].names if self.branches else (self.name,)
+
+    @property
     def title(self) -> str:
+        if len(self.names) > 1:
+            return f"{self.name} (in {self.names[1]})"
         actions = ", ".join(member.action for member in self.members)
         return f"{self.event} ({actions})" if self.event not in (None, actions) else actions
 
@@ -70,6 +80,8 @@ class Graph:
     excluded: Collection[str] = ()
     program: Program = field(init=False)
     forms: list[EventForm] = field(init=False)
+    constrained: set[EventForm] = field(default_factory=set)
+    """The events of which a step was left out because it violates a constraint of the model."""
     _is_inside: Callable[[State, State], bool] = field(init=False)
     _initial: list[State] = field(init=False)
     _choices: Choices = field(init=False)
@@ -92,14 +104,15 @@ class Graph:
         self._names = {value: name for name, value in self.mapping.values.items() if isinstance(value, str)}
         self._initial = [state for state in initial_states(self.program) if predicates.constraints(state) < 0]
         forms = list(self._forms())
-        names = [form.name for form in forms]
+        names = list(dict.fromkeys(name for form in forms for name in form.names))
         for name in (name for name in self.excluded if name not in names):
             raise InputError(f"there is no event `{name}`", expected=", ".join(names), hint=did_you_mean(name, names))
         definitions = self.problem.module.definitions
-        for name in (one.action for form in forms for one in form.members if one.action not in definitions):
+        actions = (one.action for form in forms if not form.branches for one in form.members)
+        for name in (name for name in actions if name not in definitions):
             message = f"module {self.problem.module.name} has no action `{name}`"
             raise MappingError(message, self.mapping.place(name), hint=did_you_mean(name, definitions))
-        self.forms = [form for form in forms if form.name not in self.excluded]
+        self.forms = [form for form in forms if not any(name in self.excluded for name in form.names)]
 
     def _forms(self) -> Iterator[EventForm]:
         named: set[str] = set(self.mapping.silent)
@@ -110,11 +123,12 @@ class Graph:
                     yield EventForm(event, members)
         for action in self.mapping.silent:
             yield EventForm(None, (Member(action),))
-        for index in self.program.action_labels:
-            name = self.program.labels[index].name
-            if name not in named and name in self.problem.module.definitions:
-                named.add(name)
-                yield EventForm(name, (Member(name),))
+        groups: dict[tuple[str, ...], list[Branch]] = {}
+        for branch in split_next(self.problem, named):
+            if branch.names and named.isdisjoint(branch.names):
+                groups.setdefault(branch.names, []).append(branch)
+        for (name, *_), branches in groups.items():
+            yield EventForm(name, (Member(name),), tuple(branches))
 
     def initial(self) -> list[State]:
         return self._initial
@@ -161,34 +175,41 @@ class Graph:
                 yield move
             return
         member = members[index]
-        for after, values in self._successors(member.action, move.after):
-            if not is_bounded or self._is_inside(move.after, after):
-                fields = _joined(move.fields, self._fields(member, values))
-                if fields is not None:
-                    longer = Move(move.form, (*move.actions, member.action), fields, after)
-                    yield from self._expanded(longer, index + 1, is_bounded=is_bounded)
+        for after, action, values in self._successors(move.form, member, move.after):
+            if is_bounded and not self._is_inside(move.after, after):
+                self.constrained.add(move.form)
+            elif (fields := _joined(move.fields, self._fields(member, action, values))) is not None:
+                longer = Move(move.form, (*move.actions, member.action), fields, after)
+                yield from self._expanded(longer, index + 1, is_bounded=is_bounded)
         if member.is_optional:
             yield from self._expanded(move, index + 1, is_bounded=is_bounded)
 
-    def _successors(self, action: str, state: State) -> list[tuple[State, tuple[Value, ...]]]:
-        """Return the successors under `action`, each with its arguments."""
+    def _successors(
+        self, form: EventForm, member: Member, state: State
+    ) -> list[tuple[State, ir.Definition, tuple[Value, ...]]]:
+        """Return the successors under one step of an event, each with the action and its arguments."""
 
         def failed(failure: Exception, way: Occurrence) -> None:
             checked = checked_program(self.program)
             again = lambda: checked.compile_action(way.expr)(state, [].append)  # noqa: E731
             raise reproduced(failure, self.program, checked, again) from failure
 
-        definition = self.problem.module.definitions[action]
-        return self._choices.steps(definition, state, failed)
+        calls = [(branch.action, branch.expr) for branch in form.branches if branch.action is not None]
+        found = {
+            step: action
+            for action, within in calls or [(self.problem.module.definitions[member.action], None)]
+            for step in self._choices.steps(action, state, failed, within)
+        }
+        return [(after, action, values) for (after, values), action in found.items()]
 
-    def _fields(self, member: Member, values: tuple[Value, ...]) -> dict[str, Any] | None:
+    def _fields(self, member: Member, action: ir.Definition, values: tuple[Value, ...]) -> dict[str, Any] | None:
         """Convert the argument values of a step to the fields of a trace event.
 
         This inverts the trace mapping file, which says from which field each argument is read. Return None if two
         arguments come from one field but differ.
         """
         fields: dict[str, Any] | None = {}
-        for param, value in zip(self.problem.module.definitions[member.action].params, values, strict=True):
+        for param, value in zip(action.params, values, strict=True):
             origin = member.args.get(param.name, param.name)
             if origin != OPEN:
                 name, *inner = [origin] if origin == NODE else [origin.partition(".")[0], *FIELD.findall(origin)]

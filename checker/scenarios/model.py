@@ -55,8 +55,8 @@ class Model:
 
     def _goal(self, text: str) -> Callable[[Move], bool]:
         """Compile a goal: the name of an event, or a state predicate that holds after the last event."""
-        if any(form.name == text for form in self.graph.forms):
-            return lambda move: move.form.name == text
+        if any(text in form.names for form in self.graph.forms):
+            return lambda move: text in move.form.names
         problem = self.graph.problem
         definition, name = defined_by_option(problem, "--goal", text, Level.TEMPORAL, self._config)
         if problem.levels.definition_level(definition) > Level.STATE:
@@ -67,7 +67,7 @@ class Model:
 
 def shortfalls(planner: Planner, request: Request, found: int) -> Iterator[str]:
     """Yield a message for each thing that was asked for but not found, given that `found` paths were generated."""
-    limits = f"{planner.max_states:,} states"
+    limits = f"{planner.limit:,} states"
     if request.goal is not None and not found:
         why = f"was not reached in {limits} and {planner.max_length:,} steps" if planner.is_cut else "is unreachable"
         yield f"the goal {why}"
@@ -76,4 +76,6 @@ def shortfalls(planner: Planner, request: Request, found: int) -> Iterator[str]:
             yield f"only {found} of {request.count} different scenarios were found"
     elif request.goal is None:
         why = f"was not found in {limits}" if planner.is_cut else "cannot occur in any state of the model"
-        yield from (f"{form.title} {why}" for form in planner.missing)
+        for form in planner.missing:
+            cause = ": each of its steps that was tried violates a constraint" * (form in planner.graph.constrained)
+            yield f"{form.title} {why}{cause}"

@@ -14,6 +14,8 @@ from .graph import EventForm, Graph, Move, Path
 
 MAX_LENGTH = 100
 MAX_STATES = 100_000
+CONSTRAINED_STATES = 2_000
+"""The default limit of the search for uncovered events, once the model's constraints appear to rule one of them out."""
 NEAR_STATES = 2_000
 """An uncovered event is looked for breadth first among this many states. After that the guided search takes over."""
 MAX_REPEATS = 20
@@ -30,17 +32,20 @@ class Planner:
     graph: Graph
     seed: int = 0
     max_length: int = MAX_LENGTH
-    max_states: int = MAX_STATES
-    """The limit of each search for an event, an edge or the goal."""
+    max_states: int | None = None
+    """The limit of each search for an event, an edge or the goal. With None, the planner chooses it."""
     announce: Callable[[list[EventForm]], None] = lambda missing: None
     """Called before a search for uncovered events that may take long."""
     covered: set[object] = field(default_factory=set)
     is_cut: bool = False
     """True if a search gave up at a limit, so that what it looked for may still exist."""
+    limit: int = field(init=False)
+    """The limit that the latest search had."""
     _random: Random = field(init=False)
 
     def __post_init__(self) -> None:
         self._random = Random(self.seed)
+        self.limit = self.max_states or MAX_STATES
 
     @property
     def missing(self) -> list[EventForm]:
@@ -60,12 +65,14 @@ class Planner:
                 self.covered |= {key(state, self.graph.moves(state).index(move), move), move.form}
             return path.moves
 
-        limit = self.max_states if each_edge else min(self.max_states, NEAR_STATES)
+        limit = self.limit if each_edge else min(self.limit, NEAR_STATES)
         while each_edge or self.missing:
             path, is_cut = self._nearest(self.graph.initial(), key, limit)
             if is_cut and not each_edge:
+                if self.max_states is None:
+                    self.limit = MAX_STATES if self.graph.constrained.isdisjoint(self.missing) else CONSTRAINED_STATES
                 self.announce(self.missing)
-                path = self._guided(lambda move: move.form not in self.covered, self.max_states)
+                path = self._guided(lambda move: move.form not in self.covered, self.limit)
             else:
                 self.is_cut |= is_cut
             if path is None:
@@ -145,7 +152,7 @@ class Planner:
                 return _path(parents, state, self._random.choice(goals))
             for move in self._random.sample(moves, len(moves)):
                 if move.after not in parents:
-                    if len(parents) >= self.max_states:
+                    if len(parents) >= self.limit:
                         self.is_cut = True
                         return None
                     if depth + 1 >= max_length:

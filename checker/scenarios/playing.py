@@ -12,6 +12,7 @@ import re
 import warnings
 from collections import deque
 from collections.abc import Callable, Iterator, Mapping, Set
+from copy import deepcopy
 from dataclasses import dataclass, field
 from enum import Enum
 from typing import Any
@@ -90,7 +91,18 @@ class Scenario:
             return _Player(self, self._model, driver).play(self._initial)
         finally:
             if hasattr(driver, "close"):
-                driver.close()
+                _require_run(driver.close, driver.close())
+
+
+def _require_run(method: Callable[..., Any], result: Any) -> None:
+    """Raise TypeError if calling `method` only created a coroutine or generator, so that its body has not run."""
+    name = getattr(method, "__name__", repr(method))
+    if inspect.iscoroutine(result):
+        result.close()
+    if inspect.iscoroutine(result) or inspect.isasyncgen(result):
+        raise TypeError(f"{name} is async; run the event loop inside an ordinary method")
+    if inspect.isgenerator(result):
+        raise TypeError(f"{name} returns a generator, which would never run; use an ordinary method")
 
 
 @dataclass(slots=True)
@@ -139,13 +151,11 @@ class _Player:
     def _call(self, method: Callable[..., Any], /, *args: Any, **kwargs: Any) -> Any:
         __tracebackhide__ = True
         try:
-            result = method(*args, **kwargs)
+            result = method(*deepcopy(args), **deepcopy(kwargs))  # The driver may change what it is given.
         except Exception as error:
             error.add_note("\n".join(["Steps played:", *self._listing()]))
             raise
-        if inspect.iscoroutine(result):
-            result.close()
-            raise TypeError(f"{method.__name__} is async; run the event loop inside an ordinary method")
+        _require_run(method, result)
         if not self.model.is_valid:
             raise RuntimeError("the driver loaded another model while a scenario was playing")
         return result

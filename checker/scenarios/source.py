@@ -15,7 +15,7 @@ from ..interpreted.failures import prepared_interpreter
 from ..plain_result import plain_value
 from .graph import Path
 from .model import Model, Request, shortfalls
-from .planning import MAX_LENGTH, MAX_STATES, Planner
+from .planning import MAX_LENGTH, Planner
 from .playing import Scenario, ScenarioStep
 
 if TYPE_CHECKING:
@@ -50,13 +50,13 @@ class Scenarios:
         seed: int = 0,
         length: int = MAX_LENGTH,
         edges: bool = False,
-        max_states: int = MAX_STATES,
+        max_states: int | None = None,
     ) -> list[Scenario]:
         """Return the scenarios that `comitia scenarios` writes with these options.
 
         Raise SpecError if there is none, because pytest would skip a test without parameters.
         """
-        if min(length, max_states, 1 if count is None else count) < 1:
+        if any(number is not None and number < 1 for number in (count, length, max_states)):
             raise ValueError("count, length and max_states must be at least 1")
         if edges and (goal is not None or count is not None):
             raise ValueError("edges cannot be combined with goal or count")

@@ -5,7 +5,8 @@ EXTENDS Naturals, Sequences, TLC
 CONSTANTS
   Key,
   Value,    \* The values that may be put or appended.
-  Initial   \* The value of a key that is not in the store.
+  Initial,  \* The value of a key that is not in the store.
+  Nil       \* No value.  Appending to it is like appending to an empty one.
 
 VARIABLE store
 
@@ -19,7 +20,7 @@ Put(k, v) == store' = (k :> v) @@ store
 
 (* Appends a string to a string, or a sequence to a sequence.              *)
 AppendTo(k, v) ==
-  store' = (k :> IF k \in DOMAIN store THEN store[k] \o v ELSE v) @@ store
+  store' = (k :> IF Lookup(k) = Nil THEN v ELSE Lookup(k) \o v) @@ store
 
 (* A successful compare-and-set.  One that fails has no effect.            *)
 Cas(k, old, new) == Lookup(k) = old /\ store' = (k :> new) @@ store

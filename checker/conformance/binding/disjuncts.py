@@ -61,6 +61,7 @@ def occurrences(
     given: tuple[int, ...],
     register: int | None = None,
     restricted: ir.Definition | None = None,
+    within: ir.Expr | None = None,
 ) -> list[Occurrence]:
     """Return one reduced copy of Next for each place where Next calls `action`.
 
@@ -71,12 +72,15 @@ def occurrences(
 
     `restricted` is an optional variant of `action` with an extra guard and extra parameters. If it is set, the copies
     call it in place of `action`, and the caller must also supply values for the extra parameters.
+
+    If `within` is set, that part of Next is searched in place of the whole.
     """
-    assert problem.next is not None
+    root = problem.next if within is None else within
+    assert root is not None
     finder = _Finder(problem, action, given, register, restricted)
     return [
         Occurrence(found.expr, tuple(found.inputs[position] for position in given))
-        for found in finder.find(problem.next, {}, frozenset())
+        for found in finder.find(root, {}, frozenset())
     ]
 
 

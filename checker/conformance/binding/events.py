@@ -235,6 +235,8 @@ class Binder:
 
     def silent(self) -> list[tuple[Step, Budget]]:
         """Return the silent actions, which may occur without an event, each with the limits on its number of steps."""
+        if self.trace.is_behaviour:
+            return []
         mapping = self.subject.mapping
         return [
             (self._step(self._mapped_action(name), (), (), is_optional=False), budget)
@@ -307,6 +309,8 @@ class Binder:
         if event.actions is None:
             if event.args:
                 raise TraceError("arguments without an action", event.place(("args",)))
+            if event.may_stutter:
+                yield ()
             yield (self._step(None, (), (), is_optional=False),)
             return
         if not event.actions:

@@ -1,13 +1,15 @@
 """Reads a trace of states in the Informal Trace Format (Apalache ADR-015). Each state becomes one event.
 
-The event of a state observes all of its variables, and stands for any step. The first state, and a state that equals
-its predecessor, stand for no step.
+The event of a state observes all of its variables, and stands for any step. The first state stands for no step. A
+state that equals its predecessor stands for none, or for one that changes only variables that the trace leaves out.
 """
 
 from __future__ import annotations
 
 import json
 import re
+from collections.abc import Hashable, Sequence
+from dataclasses import replace
 from typing import Any, NoReturn
 
 from ....model.diagnostics import TraceError
@@ -25,7 +27,15 @@ METADATA = ("#meta", "mbt::")
 
 
 def is_itf(recording: Recording) -> bool:
-    return START.match(recording.source.text) is not None
+    """Return True if the text starts with a key of ITF, or with a JSON object that has `vars` and `states`."""
+    text = recording.source.text
+    if START.match(text):
+        return True
+    try:
+        first, _ = LOG_DECODER.raw_decode(text, len(text) - len(text.lstrip()))
+    except (ValueError, DuplicateKey, RecursionError):
+        return False  # The reader of JSON lines reports the error.
+    return isinstance(first, dict) and first.keys() >= {"vars", "states"}
 
 
 def parse_itf(recording: Recording) -> Trace:
@@ -38,12 +48,14 @@ def parse_itf(recording: Recording) -> Trace:
         _refuse(source, 0, "the trace has no `states` or no `vars`")
     offsets = element_offsets(source.text, "states")
     rows = [_row(source, at, index, states[index], {*names, *parameters}) for index, at in enumerate(offsets)]
+    repeated = None
     if "loop" in document:
         loop = document["loop"]
         if type(loop) is not int or not 0 <= loop < len(rows):
             _refuse(source, 0, "`loop` is not the index of a state")
         rows.append(rows[loop])
         offsets.append(offsets[-1])
+        repeated = range(loop + 1, len(rows))
     events: list[Event] = []
     line, counted, before = 1, 0, {}
     for seq, (row, at) in enumerate(zip(rows, offsets, strict=True), 1):
@@ -51,12 +63,26 @@ def parse_itf(recording: Recording) -> Trace:
         values = _values(source, at, row)
         if before and any(values[name] != before[name] for name in parameters):
             _refuse(source, at, "a parameter changes its value")
-        actions = () if not before or values == before else None
+        actions = None if before else ()
         observed = {name: row[name] for name in names}
-        events.append(Event(source, line, seq, None, actions, {}, {}, observed, None, root=None))
+        event = Event(source, line, seq, None, actions, {}, {}, observed, None, root=None, may_stutter=values == before)
+        events.append(event)
         before = values
     header = Header(0, "", {name: rows[0][name] for name in parameters}, None, None)
-    return Trace(source, header, events, warnings=tuple(recording.warnings), is_mapped=True)
+    warnings = tuple(recording.warnings)
+    return Trace(source, header, events, warnings=warnings, is_mapped=True, is_behaviour=True, loop=repeated)
+
+
+def closes_loop(loop: range, states: Sequence[Hashable]) -> bool:
+    """Return True if two rounds of the loop begin in the same state. `states` has the state after each event."""
+    starts = states[loop.start - 1 :: len(loop)]
+    return len(set(starts)) < len(starts)
+
+
+def unrolled(trace: Trace, loop: range) -> Trace:
+    """Return the trace with twice as many rounds of its loop."""
+    more = enumerate(trace.events[loop.start :], len(trace.events) + 1)
+    return replace(trace, events=[*trace.events, *(replace(event, seq=seq) for seq, event in more)])
 
 
 def _document(source: Source) -> dict[str, Any]:

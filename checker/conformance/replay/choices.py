@@ -19,25 +19,34 @@ class Choices:
 
     problem: Problem
     program: Program
-    _functions: dict[ir.Definition, list[tuple[Occurrence, Callable[..., None]]]] = field(default_factory=dict)
+    _functions: dict[tuple[ir.Definition, ir.Expr | None], list[tuple[Occurrence, Callable[..., None]]]] = field(
+        default_factory=dict
+    )
 
     def steps(
-        self, action: ir.Definition, state: State, failed: Callable[[Exception, Occurrence], None]
+        self,
+        action: ir.Definition,
+        state: State,
+        failed: Callable[[Exception, Occurrence], None],
+        within: ir.Expr | None = None,
     ) -> list[tuple[State, tuple[Value, ...]]]:
         """Return a (successor, arguments) pair for each step of `action` from `state`.
 
-        If evaluating the action raises an error, the callback `failed` receives that error.
+        If evaluating the action raises an error, the callback `failed` receives that error. If `within` is set,
+        only the calls in that part of Next count.
         """
-        if action not in self._functions:
-            calls = occurrences(self.problem, action, (), register=ARGUMENTS_REGISTER)
-            self._functions[action] = [(call, self.program.compile_action(call.expr, call.inputs)) for call in calls]
+        if (action, within) not in self._functions:
+            calls = occurrences(self.problem, action, (), register=ARGUMENTS_REGISTER, within=within)
+            self._functions[action, within] = [
+                (call, self.program.compile_action(call.expr, call.inputs)) for call in calls
+            ]
         found: dict[tuple[State, tuple[Value, ...]], None] = {}
         registers = self.program.registers.values
 
         def add(successor: tuple[State, int]) -> None:
             found[successor[0], tuple(expanded(registers[ARGUMENTS_REGISTER])[1:])] = None
 
-        for call, function in self._functions[action]:
+        for call, function in self._functions[action, within]:
             try:
                 function(state, add)
             except EVALUATION_FAILURES as failure:

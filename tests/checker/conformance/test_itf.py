@@ -3,11 +3,14 @@
 from __future__ import annotations
 
 import json
+from itertools import product
 from pathlib import Path
+from random import Random
 
 import pytest
 from click.testing import CliRunner
 from comitia.checker.cli import main
+from comitia.checker.conformance.validation import load_validator
 
 MODULE = r"""---- MODULE Tally ----
 EXTENDS Naturals
@@ -59,6 +62,7 @@ def test_a_malformed_document_is_refused(trace):
     first, second, *_ = trace["states"]
     for document, message in (
         ({**trace, "states": []}, "has no `states`"),
+        ({"note": 1, **trace}, 'unknown key "note"'),
         ({**trace, "lop": 0}, 'unknown key "lop"'),
         ({**trace, "states": [first, {"count": second["count"]}]}, 'state 1 lacks "last"'),
         ({**trace, "states": [first, {**second, "more": 1}]}, 'undeclared variable "more"'),
@@ -70,3 +74,59 @@ def test_a_malformed_document_is_refused(trace):
     ):
         result = validate(document)
         assert result.exit_code == 2 and message in result.stderr, message
+
+
+def hidden_codes(tmp_path, edges, documents):
+    """Validate traces of x for the graph with these edges between pairs <<x, h>>. Its mapping must have no effect."""
+    pairs = ", ".join(f"<<{x}, {h}, {y}, {k}>>" for (x, h), (y, k) in edges)
+    step = f"\\E e \\in {{{pairs}}} : x = e[1] /\\ h = e[2] /\\ x' = e[3] /\\ h' = e[4]"
+    module = tmp_path / "G.tla"
+    module.write_text(f"---- MODULE G ----\nVARIABLES x, h\nInit == x = 0 /\\ h = 0\nGo == {step}\nNext == Go\n====")
+    (tmp_path / "G.trace.toml").write_text("[silent]\nGo = 2\n")
+    validator = load_validator(module)
+    for values, more in documents:
+        (tmp_path / "t.json").write_text(json.dumps({"vars": ["x"], "states": [{"x": x} for x in values], **more}))
+        yield validator.validate(validator.read(tmp_path / "t.json"), explained=False).exit_code
+
+
+@pytest.mark.parametrize("seed", range(12))
+def test_hidden_variables_and_loops_agree_with_a_direct_simulation(tmp_path, seed):
+    random = Random(seed)
+    states = list(product(range(2), range(3)))
+    edges = [(states[0], random.choice(states[1:])), *random.sample(list(product(states, states)), 8)]
+    documents, expected = [], []
+    for _ in range(15):
+        values = [int(random.random() < 0.1), *random.choices(range(2), k=random.randrange(5))]
+        loop = random.choice([None, random.randrange(len(values))])
+        possible = {(0, 0)} if values[0] == 0 else set()
+        # More rounds than there are states must repeat a state.
+        for x in values[1:] + ([] if loop is None else values[loop:] * (len(states) + 1)):
+            possible = {one for one in (*possible, *(b for a, b in edges if a in possible)) if one[0] == x}
+        documents.append((values, {} if loop is None else {"loop": loop}))
+        expected.append(0 if possible else 1)
+    assert list(hidden_codes(tmp_path, edges, documents)) == expected
+
+
+def test_a_loop_must_go_on_for_ever(tmp_path):
+    for rounds in (1, 20):
+        chain = [((h % 2, h), (1 - h % 2, h + 1)) for h in range(2 * rounds)]
+        assert list(hidden_codes(tmp_path, chain, [([0, 1], {}), ([0, 1], {"loop": 0})])) == [0, 1]
+
+
+def test_a_loop_whose_hidden_variables_never_repeat_is_inconclusive(trace):
+    Path("Tally.tla").write_text(
+        "---- MODULE Tally ----\nEXTENDS Naturals\nVARIABLES x, h\n"
+        "Init == x = 0 /\\ h = 0\nNext == x' = 1 - x /\\ h' = h + 1\n===="
+    )
+    result = validate({"vars": ["x"], "states": [{"x": 0}, {"x": 1}], "loop": 0})
+    assert result.exit_code == 3 and "do not repeat" in result.output
+
+
+@pytest.mark.parametrize("option", ["--json", "--junit", "--coverage"])
+def test_a_report_replaces_an_earlier_report_but_no_trace(trace, option):
+    before = Path("run.itf.json").read_text()
+    Path("first.itf.json").write_text(before)
+    result = run("validate", "--spec", "Tally.tla", option, "first.itf.json", "run.itf.json")
+    assert "will not overwrite" in result.stderr and Path("first.itf.json").read_text() == before
+    for _ in range(2):
+        assert run("validate", "--spec", "Tally.tla", option, "report.json", "run.itf.json").exit_code == 0

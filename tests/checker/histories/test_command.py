@@ -72,9 +72,10 @@ def test_the_specification_of_the_manual():
         json.dumps([json.loads(one) for one in OBJECTS], indent=2),
         gzip.compress(STALE.encode(), mtime=0),
         "started\n" + re.sub(r"(?m)^(?=\d)", "\x1b[32m12:00:01\x1b[0m INFO [jepsen worker 1] jepsen.util: ", STALE),
+        re.sub(r"(?m)^(?=\d)", "INFO [2020-01-01 10:00:00,123] jepsen worker 0 - jepsen.util ", STALE),
         STALE + ":nemesis\t:info\t:start\tCut off {n1\nINFO jepsen.core - Analyzing...\n {:op {:type :ok, :f :read}}\n",
     ],
-    ids=range(9),
+    ids=range(10),
 )
 def test_a_stale_read_is_found_in_every_format(history):
     result = run(history, "--json", "-")
@@ -110,6 +111,9 @@ def test_a_stale_read_is_found_in_every_format(history):
         ("\n".join(OBJECTS).replace('"f"', '"type": "info", "f"'), "occurs twice"),
         ("{:value " + "[" * 5000, "nested too deeply"),
         (text("0 invoke cas 1", "0 ok cas 1"), "has no `input.0`"),
+        (text("0 invoke cas [1 2 3]", "0 ok cas [1 2 3]"), "does not check input.2 of `cas`"),
+        (text("0 invoke cas [1 2]", "0 ok cas false"), "log the entry as `fail`"),
+        ("\n".join(MAPS).replace(":value 1", ":value 1, :key 1"), "3:1: trace error: this operation has no key"),
         (text("0 invoke write 1", "0 ok write 2"), "does not check the output of `write`"),
         (text("0 invoke read [1 nil]", "0 ok read [1 2]"), "pass --independent"),
     ],
@@ -238,3 +242,23 @@ def test_from_python():
 def test_the_shipped_specifications_can_be_model_checked(name):
     result = comitia.check(Path(comitia.specs.__path__[0]) / "objects" / f"{name}.tla", engine="interpreted")
     assert result.passed and result.distinct > 2
+
+
+def test_a_report_does_not_replace_a_history():
+    Path("first").write_text(STALE)
+    assert "will not overwrite" in run(WRITE, "--json", "first").stderr and Path("first").read_text() == STALE
+    assert [run(WRITE, "--json", "report").exit_code for _ in range(2)] == [0, 0]
+
+
+def test_the_order_of_keys_and_elements_does_not_matter():
+    one, other = "{:a #{1 2}, :b {1 2, 3 4}}", "{:b {3 4, 1 2}, :a #{2 1}}"
+    lines = [f"0 invoke write [{one} {one}]", f"0 ok write [{other} {other}]"]
+    lines += [f"0 invoke read [{other} nil]", f"0 ok read [{one} {other}]"]
+    assert run(text(*lines), "--independent").exit_code == 0
+
+
+def test_the_string_no_value_is_not_nil():
+    read = text("0 invoke read [1 nil]", '0 ok read [1 "NoValue"]')
+    append = text('0 invoke append [1 "NoValue"]', '0 ok append [1 "NoValue"]')
+    assert [run(history, "--independent", spec="kv").exit_code for history in (read, append + read)] == [1, 0]
+    assert run(text("0 invoke append [1 1]", "0 ok append [1 1]"), "--independent", spec="kv").exit_code == 2

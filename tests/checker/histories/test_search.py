@@ -26,9 +26,9 @@ def brute_force(calls, initial, step):
         for chosen in combinations(others, size):
             for order in permutations([*required, *chosen]):
                 if all(b.returned is None or a.called < b.returned for a, b in combinations(order, 2)):
-                    states = set(initial)
+                    states = list(initial)
                     for call in order:
-                        states = {after for state in states for after in step(call.effect, state)}
+                        states = [after for state in states for after in step(call.effect, state)]
                     if states:
                         return True
     return False
@@ -88,10 +88,10 @@ def register(state, process, function, value):
     return (state, state) if function in ("read", "get") else (value, value)
 
 
-def key_value(state, process, function, value):
+def key_value(state, process, function, value, initial):
     if function == "append":
-        return (state or "") + value, value
-    return (None, None) if function == "delete" else register(state, process, function, value)
+        return value if state is None else state + value, value
+    return (initial, None) if function == "delete" else register(state, process, function, value)
 
 
 def queue(state, process, function, value):
@@ -114,12 +114,29 @@ OBJECTS = {
 }
 
 
-def random_history(random, name):
+VALUES = [1, 2, "a", "b", "1", "_a", "NoValue", "", [], [1], ["a"], [[1]], {"a": 1}, {"b": [1]}, {"#set": [1]}]
+
+
+def random_object(random, name):
+    """Return the constants, the initial state and the calls of an object, with values of mixed types."""
+    _, initial, menu = OBJECTS[name]
+    first, second = random.sample(VALUES, 2)
+    if name == "kv" and random.random() < 0.7:
+        first, second = random.choice([("a", "b"), ("No", "Value"), ([1], ["a"])])
+    else:
+        menu = [call for call in menu if call[0] != "append"]
+    values = {None: None, 1: first, 2: second, "a": first, "b": second}
+    menu = [(f, [values[one] for one in v] if f == "cas" else values[v]) for f, v in menu]
+    if name in ("register", "kv") and random.random() < 0.5:
+        return {"Initial": first}, first, menu
+    return {}, initial, menu
+
+
+def random_history(random, apply, initial, menu):
     """Run three clients on two keys of a faulty object, which sometimes goes back to an earlier state.
 
     Return the entries, and the calls that may have taken effect.
     """
-    apply, initial, menu = OBJECTS[name]
     past = {key: [initial] for key in "xy"}
     entries, calls, pending, left = [], [], {}, 6
     while left or pending:
@@ -147,32 +164,34 @@ def random_history(random, name):
 def written(entry, form):
     """Format an entry as JSON, EDN or a line of the text log. Keys are written as `[key value]` pairs."""
     value = [entry["key"], entry["value"]]
-    edn = json.dumps(value).replace("null", "nil")
+    edn = json.dumps(value).replace("null", "nil").replace('{"#set": [1]}', "#{1}").replace('":', '"')
     process, kind, function = entry["process"], entry["type"], entry["f"]
     return (
         json.dumps({"process": process, "type": kind, "f": function, "value": value}),
         f"{{:type :{kind}, :f :{function}, :value {edn}, :process {process}}}",
         f"INFO  jepsen.util - {process}\t:{kind}\t:{function}\t{edn}",
+        f"INFO [2020-01-01 10:00:00,123] jepsen worker 0 - jepsen.util {process}\t:{kind}\t:{function}\t{edn}",
     )[form]
 
 
 @pytest.mark.parametrize("name", OBJECTS)
 def test_verdicts_on_the_shipped_objects(name, tmp_path, request):
-    apply, initial, _ = OBJECTS[name]
-
-    def step(effect, state):
+    def step(apply, effect, state):
         key, *call, outputs = effect
         result = apply(dict(state)[key], *call)
         if result is not None and (outputs is None or [result[1]] == outputs):
             yield tuple({**dict(state), key: result[0]}.items())
 
-    checker = HistoryChecker(name, has_key_pairs=True)
     verdicts = set()
     for seed in range(request.config.getoption("--histories")):
-        entries, calls = random_history(Random(seed), name)
+        random = Random(seed)
+        constants, initial, menu = random_object(random, name)
+        apply = partial(key_value, initial=initial) if name == "kv" else OBJECTS[name][0]
+        entries, calls = random_history(random, apply, initial, menu)
         if any(entry["type"] == "ok" for entry in entries):
-            (tmp_path / "history").write_text("".join(written(entry, seed % 3) + "\n" for entry in entries))
-            expected = brute_force(calls, [(("x", initial), ("y", initial))], step)
+            (tmp_path / "history").write_text("".join(written(entry, seed % 4) + "\n" for entry in entries))
+            expected = brute_force(calls, [(("x", initial), ("y", initial))], partial(step, apply))
+            checker = HistoryChecker(name, constants=constants, has_key_pairs=True)
             assert checker.check(tmp_path / "history").exit_code == (0 if expected else 1), seed
             verdicts.add(expected)
     assert verdicts == {True, False}

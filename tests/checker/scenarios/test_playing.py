@@ -131,3 +131,28 @@ def test_the_implementation_may_choose_any_outcome_that_the_specification_allows
         elif [step.event for step in scenario.steps] == ["Roll", "LookAt"]:
             assert scenario.play(Driver) == (2 if rolled == 2 else 1)
     assert any(len(scenario.steps) == 2 for scenario in scenarios)
+
+
+def test_a_driver_may_change_the_state_that_it_is_given(manual):
+    class Driver(manual["Driver"]):
+        def start(self, state):
+            self.leases.token = state.pop("token")
+
+    scenario = manual["MODEL"].generate()[0]
+    assert scenario.play(Driver) == scenario.play(Driver) == len(scenario.steps)
+
+
+@pytest.mark.parametrize("name", ["grant", "close"])
+def test_a_method_whose_body_would_not_run_is_refused(manual, name):
+    def generator(self, **arguments):
+        yield
+
+    async def coroutine(self, **arguments):
+        return
+
+    async def asynchronous_generator(self, **arguments):
+        yield
+
+    for method in (generator, coroutine, asynchronous_generator):
+        with pytest.raises(TypeError, match="ordinary method"):
+            manual["MODEL"].generate()[0].play(type("Lazy", (manual["Driver"],), {name: method}))

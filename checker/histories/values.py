@@ -1,0 +1,60 @@
+"""Compares the JSON values of a history, and converts them for opaque mappings."""
+
+from __future__ import annotations
+
+import json
+from collections.abc import Callable, Collection, Iterator
+from typing import Any
+
+from ...model.values import model_value
+
+NO_VALUE = "NoValue"
+"""The model value that nil stands for in an opaque mapping."""
+
+Parts = Collection[tuple[str, ...]]
+"""The paths that a mapping reads in a value, such as `("input", "0")`. The empty path is the whole value."""
+
+
+def canonical(data: Any) -> str:
+    """Return JSON text that does not depend on the order of the keys of a map or the elements of a set."""
+    if isinstance(data, list):
+        return f"[{', '.join(map(canonical, data))}]"
+    if not isinstance(data, dict):
+        return json.dumps(data)
+    texts = {
+        key: f"[{', '.join(sorted(set(map(canonical, item))))}]"
+        if key in ("#set", "#map") and isinstance(item, list)
+        else canonical(item)
+        for key, item in data.items()
+    }
+    return "{" + ", ".join(f"{json.dumps(key)}: {texts[key]}" for key in sorted(texts)) + "}"
+
+
+def below(parts: Parts, key: object) -> Parts:
+    """Return the paths that are read in the element `key` of a value."""
+    return [path[1:] for path in parts if path[:1] == (str(key),)]
+
+
+def unread_parts(data: Any, parts: Parts, name: str) -> Iterator[str]:
+    """Yield the names of the elements of `data` that are not among `parts`. The value itself is called `name`."""
+    if not parts:
+        yield name
+    elif () not in parts and isinstance(data, list | dict):
+        for key, item in data.items() if isinstance(data, dict) else enumerate(data):
+            yield from unread_parts(item, below(parts, key), f"{name}.{key}")
+
+
+def opaque(data: Any, parts: Parts, is_kept: Callable[[Any], bool]) -> Any:
+    """Replace values with model values, which TLA+ can compare with a value of any type.
+
+    A value stays if `is_kept` accepts it, or if the mapping reads one of its elements.
+    """
+    if not (is_kept(data) or (any(parts) and isinstance(data, list | dict))):
+        # A name whose second character is `_` would make a typed model value, which is not comparable.
+        name = NO_VALUE if data is None else canonical(data)
+        return model_value(rf'"\u005f{name[2:]}' if name.startswith('"_') else name)
+    if isinstance(data, list):
+        return [opaque(item, below(parts, index), is_kept) for index, item in enumerate(data)]
+    if isinstance(data, dict):
+        return {key: opaque(item, below(parts, key), is_kept) for key, item in data.items()}
+    return data
