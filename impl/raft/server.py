@@ -48,7 +48,7 @@ class Server:
         self.refusals = dict.fromkeys(Refusal, 0)
         self.observer: Observer | None = None
         # Persistent state on all servers.
-        self.current_term = durable.term
+        self.current_term: int = durable.term
         self.voted_for = durable.voted_for
         self._snapshot = durable.snapshot
         self.log = self._restored_log(durable, membership)

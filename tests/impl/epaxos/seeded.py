@@ -62,7 +62,7 @@ class ExecutesAtOnce(EPaxosCore):
 class ReadsAtOnce(EPaxosCore):
     def __init__(self, *given, **named) -> None:
         super().__init__(*given, **named)
-        self._reads = Reads(self.node_id, 1, self.log.last_round)
+        self._reads = Reads(self.node_id, 1, self.log.last_round, self._record_answer)
 
 
 def forgets_commits(node_id, peers, draw_timeout_ticks, durable=None) -> EPaxosCore:
