@@ -10,7 +10,7 @@ from ..model.modules.loader import load_module
 from ..model.problem import Problem
 from ..model.semantics.resolved import ResolvedModule
 from ..model.source import Source
-from .catalog import NO_SETTINGS, Target
+from .catalog import NO_SETTINGS, Target, find_target
 
 
 def load_problem(target: Target) -> Problem:
@@ -25,6 +25,8 @@ def load_problem(target: Target) -> Problem:
             from .settings import add_checks
 
             add_checks(problem, target.settings, config)
+    if target.model is not None and target == find_target(target.model.name):
+        problem.bundled = (target.model.name, target.model.generated)
     if not target.check_deadlock:
         problem.check_deadlock = False
     return problem

@@ -71,7 +71,8 @@ def _assignments(constants: Sequence[str], module: ResolvedModule) -> dict[str, 
             raise ConfigError(
                 f"module {module.name} has no constant `{name}`", Source("--constant", text).place(0), hint=hint
             )
-        texts[name] = text.strip()
+        # Without a space, `X=<<1>>` would begin with the token `=<`.
+        texts[name] = re.sub(r"^(\w+\s*)=<", r"\1= <", text.strip())
     return texts
 
 

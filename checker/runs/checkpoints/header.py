@@ -23,6 +23,7 @@ from ....model.modules.interning import tokens
 from ....model.problem import Problem
 from ....model.source import Source, Span
 from ...engine import Checkpointing, Options, damaged_checkpoint
+from .bundled import is_of_released_model
 from .inputs import check_inputs, input_fields, unrecorded_file_warnings
 
 FORMAT, VERSION = "comitia checkpoint", 4
@@ -251,7 +252,7 @@ def not_written(folder: Path, reason: str | None) -> InputError:
 def _check_texts(texts: dict[str, str], path: Path, problem: Problem) -> None:
     """Raise InputError unless the source texts are unchanged. The error points to the first one that differs."""
     known = _hashes(problem)
-    if known == texts:
+    if known == texts or is_of_released_model(texts, problem):
         return
     message = f"the checkpoint in {path.parent} is for another specification or configuration"
     expected = f"the files it was written for: {', '.join(texts)}"

@@ -6,7 +6,9 @@ import json
 from pathlib import Path
 
 import pytest
+from click.testing import CliRunner
 from comitia.checker.catalog import find_target
+from comitia.checker.cli import main
 from comitia.checker.compiled.toolchain import build
 from comitia.checker.engine import Checkpointing, Engine, Limits, Options
 from comitia.checker.interpreted.pickling import pickled, unpickled
@@ -73,3 +75,13 @@ def test_a_search_resumes_with_the_old_fingerprints_of_a_symmetric_view(tmp_path
         result = CompiledEngine(2).check(problem, limits, None, options)
         assert not any("starts again" in warning for warning in result.warnings)
     assert (str(result.verdict), result.stats.generated, result.stats.distinct) == ("pass", 937, 104)
+
+
+@pytest.mark.parametrize(
+    ("model", "text"),
+    [("paxos", "22,844 states generated, 2,544 distinct"), ("paxos --constant DroppedGuards={}", "another spec")],
+)
+def test_a_bundled_model_resumes_although_its_text_has_changed(model: str, text: str, tmp_path: Path) -> None:
+    (tmp_path / FILE).write_bytes((FILES / "format-3-bundled-paxos.checkpoint").read_bytes())
+    output = CliRunner().invoke(main, ["check", *model.split(), "--engine=interpreted", f"--resume={tmp_path}"]).output
+    assert text in output and "starts again" not in output, output
