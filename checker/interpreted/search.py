@@ -71,6 +71,7 @@ class Checkpoints(Protocol):
     """Saves a search between the expansions of two states, and restores it."""
 
     warnings: list[str]
+    lacks_hits: bool
 
     @property
     def is_interrupted(self) -> bool: ...

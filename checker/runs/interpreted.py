@@ -87,7 +87,8 @@ class InterpretedSearch:
         result = run.result(verdict, search.stats, violations)
         if run.options.record_graph and recording is not None:
             result = replace(result, graph=state_graph(search, recording))
-        return run.with_reports(result, search)
+        checkpoints = search.checkpoints
+        return run.with_reports(result, search, has_all_hits=checkpoints is None or not checkpoints.lacks_hits)
 
     def simulate(self, simulation: Simulation) -> CheckResult:
         from ..interpreted.simulation import RandomBehaviours

@@ -33,7 +33,7 @@ def run(command):
         ("check A.tla --property x<2", 0, "checked in initial states only"),
         ("check A.tla --invariant FALSE", 12, "FALSE"),
         ("check A.tla --invariant Inti", 151, "--invariant:1:1"),
-        ("check A.tla --constant a=<<1,2>>", 0, "no error found"),
+        ("check A.tla --constant N=<<1,2>>", 75, "<<1, 2>>"),
         ("check A.tla --stop-after nan", 2, "not a number"),
         ("check A.tla --stop-after inf", 0, "no error found"),
         ("check A.tla --json o.json --itf ./o.json", 255, "two options write to"),

@@ -71,6 +71,8 @@ class Checkpoints:
         self.problem = problem
         self.options = options
         self.warnings: list[str] = []
+        self.lacks_hits = False
+        """True if the resumed checkpoint has no usable coverage counts. The check then gives no vacuity warnings."""
         self._written = time.monotonic()
 
     @property
@@ -108,7 +110,8 @@ class Checkpoints:
             data = pickled(_contents(search))
         except NotStorable as reason:
             raise not_written(folder, str(reason)) from reason
-        header = make_header(INTERPRETED, self.problem, options_of(self.problem, self.options), strings=string_order())
+        options = options_of(self.problem, self.options)
+        header = make_header(INTERPRETED, self.problem, options, strings=string_order(), lacks_hits=self.lacks_hits)
         try:
             folder.mkdir(parents=True, exist_ok=True)
             with open_output(folder / FILE, is_durable=True) as file:
@@ -133,6 +136,7 @@ class Checkpoints:
         check_header(header, path, INTERPRETED, self.problem, options_of(self.problem, self.options), data)
         is_restored = _restore_if_valid(search, header, data, self.new_identity)
         self.warnings.extend(warnings_about(header, path) if is_restored else [restart_warning(path)])
+        self.lacks_hits = is_restored and header.get("lacks_hits", False)
         return is_restored
 
 
@@ -237,7 +241,9 @@ def _restore_if_valid(
     if labels is None or len(labels) != len(contents["generated_by"]):
         return False
     if coverage is not None and not coverage.knows(contents["hits"]):
-        return False
+        if coverage.everything or problem.possible:
+            return False
+        contents["hits"], header["lacks_hits"] = [], True  # only vacuity warnings would need them
     if search.graph is not None and contents["graph"] is None:
         return False
     _relabel(contents, labels)
