@@ -44,8 +44,7 @@ POSITIVE = click.IntRange(min=1)
     "--max-states",
     type=POSITIVE,
     metavar="N",
-    help=f"Maximum number of states in which an event or the goal is looked for.  [default: {MAX_STATES}, or fewer if a"
-    " constraint rules an event out]",
+    help=f"Maximum number of states in which an event or the goal is looked for.  [default: {MAX_STATES}]",
 )
 @click.pass_context
 def scenarios(

@@ -14,8 +14,6 @@ from .graph import EventForm, Graph, Move, Path
 
 MAX_LENGTH = 100
 MAX_STATES = 100_000
-CONSTRAINED_STATES = 2_000
-"""The default limit of the search for uncovered events, once the model's constraints appear to rule one of them out."""
 NEAR_STATES = 2_000
 """An uncovered event is looked for breadth first among this many states. After that the guided search takes over."""
 MAX_REPEATS = 20
@@ -69,8 +67,6 @@ class Planner:
         while each_edge or self.missing:
             path, is_cut = self._nearest(self.graph.initial(), key, limit)
             if is_cut and not each_edge:
-                if self.max_states is None:
-                    self.limit = MAX_STATES if self.graph.constrained.isdisjoint(self.missing) else CONSTRAINED_STATES
                 self.announce(self.missing)
                 path = self._guided(lambda move: move.form not in self.covered, self.limit)
             else:

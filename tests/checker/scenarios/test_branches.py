@@ -75,9 +75,8 @@ def test_actions_of_let_and_of_instances_are_events(write):
     assert played(path) == [["up()", "b_down()"]]
 
 
-def test_the_search_for_an_event_that_a_constraint_rules_out_is_short(write):
+def test_an_event_that_a_constraint_rules_out_is_reported_with_that_cause(write):
     path = write("Up == x' \\in {2 * x + 2, 2 * x + 4}\nOdd == x' = 1\nNext == Up \\/ Odd\nEven == x # 1")
     path.with_suffix(".cfg").write_text("INIT Init NEXT Next CONSTRAINT Even")
-    for options, limit in (([], "2,000"), (["--max-states", "2500"], "2,500")):
-        result = CliRunner().invoke(main, ["scenarios", str(path), *options])
-        assert result.exit_code == 3 and f"Odd was not found in {limit} states: each of its steps" in result.stderr
+    result = CliRunner().invoke(main, ["scenarios", str(path), "--max-states", "2500"])
+    assert result.exit_code == 3 and "Odd was not found in 2,500 states: each of its steps" in result.stderr
