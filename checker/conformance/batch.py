@@ -66,6 +66,8 @@ class Judgement:
     seconds: float = 0.0
     coverage: dict[str, Any] = field(default_factory=dict)
     """Coverage data. Empty unless coverage was requested and the trace conforms."""
+    unread: tuple[str, ...] = ()
+    """The warnings about reading the run, such as a part of it that was left out."""
 
     @property
     def title(self) -> str:
@@ -168,7 +170,18 @@ class Judge:
             exit_code = data["exit_code"] = STOP_REQUESTS.exit_code or 128 + signal.SIGINT
         event = result.refused if verdict is not Verdict.CONFORMS else None
         place = (str(path), result.trace.place().line) if event is None else (event.source.name, event.line)
-        return Judgement(str(path), verdict, exit_code, text, warnings, data, place, result.seconds, result.coverage)
+        return Judgement(
+            str(path),
+            verdict,
+            exit_code,
+            text,
+            warnings,
+            data,
+            place,
+            result.seconds,
+            result.coverage,
+            result.trace.warnings,
+        )
 
     def _validator(self, spec: str) -> Validator:
         """Return the validator for the specification given on the command line, loading it only once.

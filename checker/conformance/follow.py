@@ -7,8 +7,8 @@ inconclusive.
 from __future__ import annotations
 
 import time
+from collections import Counter
 from collections.abc import Callable, Iterable
-from contextlib import suppress
 from dataclasses import dataclass, field, replace
 
 from ...model.diagnostics import InputError, SpecError, TraceError
@@ -16,9 +16,22 @@ from ..interpreted.failures import prepared_interpreter
 from ..interpreted.program import State
 from .binding.events import Binder, BoundEvent
 from .binding.initial_state import start_mid_run
-from .replay.search import MAX_FRONTIER, BudgetsLeft, Search, StepLimitReached
+from .replay.search import MAX_FRONTIER, BudgetsLeft, Search, StepLimitReached, steps_of
 from .trace import Trace
-from .validation import Result, Validator, Verdict, absent_events, evaluation_warning, run_result, search_result
+from .validation import (
+    BUDGETS_USED_UP,
+    Result,
+    Validator,
+    Verdict,
+    absent_events,
+    evaluation_warning,
+    fits_with_full_budgets,
+    run_result,
+    search_result,
+)
+
+Counts = Counter[tuple[str, bool]]
+"""(action, True if silent) → the number of such steps in a behaviour."""
 
 
 @dataclass(slots=True)
@@ -29,7 +42,8 @@ class Follower:
     events: int = 0
     """Number of events matched so far."""
     _binder: Binder | None = None
-    _frontier: dict[tuple[State, BudgetsLeft], None] = field(default_factory=dict)
+    _frontier: dict[tuple[State, BudgetsLeft], Counts] = field(default_factory=dict)
+    """The possible current states, each with the steps of a behaviour that leads to it with fewest silent steps."""
     _absent: list[str] = field(default_factory=list)
     _error: SpecError | None = None
     """The first evaluation error. It becomes the verdict if no behaviour matches the run."""
@@ -57,10 +71,13 @@ class Follower:
         """Return the result for the events matched so far. Raises TraceError if none of them checked anything."""
         assert self._binder is not None
         binder = self._binder
+        counts = min(self._frontier.values(), key=_silent, default=Counter())
         result = Result(
             Verdict.INCONCLUSIVE if is_interrupted else Verdict.CONFORMS,
             replace(binder.trace, events=[]),
             0,
+            actions=Counter(name for name, _ in counts.elements()),
+            silent=_silent(counts),
             seconds=seconds,
             warnings=() if self._error is None else (evaluation_warning(self._error),),
             earlier=self.events,
@@ -76,14 +93,21 @@ class Follower:
         invariants = validator.invariants_of(subject)
         search = Search(subject, [event], binder.silent(), validator.max_steps, invariants=invariants)
         if not self.events:
-            self._frontier = {(one.state, one.left): None for one in search.beginnings()}
-        successors: dict[tuple[State, BudgetsLeft], None] = {}
+            self._frontier = {(one.state, one.left): Counter() for one in search.beginnings()}
+        successors: dict[tuple[State, BudgetsLeft], Counts] = {}
         verdict = Verdict.DOES_NOT_CONFORM
         try:
-            for candidate in search.outcomes(self._frontier):
-                successors[candidate.state, candidate.left] = None
-                if len(successors) > MAX_FRONTIER:
-                    raise StepLimitReached
+            for start, earlier in self._frontier.items():
+                for candidate in search.outcomes([start]):
+                    counts = earlier.copy()
+                    for step, is_silent, *_ in steps_of(candidate.taken):
+                        counts["" if step.action is None else step.action.name, is_silent] += 1
+                    key = (candidate.state, candidate.left)
+                    known = successors.setdefault(key, counts)
+                    if known is not counts and _silent(counts) < _silent(known):
+                        successors[key] = counts
+                    if len(successors) > MAX_FRONTIER:
+                        raise StepLimitReached
         except StepLimitReached:
             verdict, successors = Verdict.INCONCLUSIVE, {}
         self._error = self._error or search.findings.error
@@ -105,10 +129,13 @@ class Follower:
             return result
         # Search again with full budgets of silent steps, to get a diagnosis.
         again = Search(search.subject, search.events, search.silent, search.max_steps, initial=states)
-        with suppress(StepLimitReached, SpecError):
-            if again.run():
-                return replace(result, warnings=("the total budgets of silent steps are used up",))
+        if fits_with_full_budgets(again):
+            return replace(result, warnings=(BUDGETS_USED_UP,))
         return replace(result, causes=self.validator.diagnose(again, 0))
+
+
+def _silent(counts: Counts) -> int:
+    return sum(count for (_, is_silent), count in counts.items() if is_silent)
 
 
 def follow(validator_of: Callable[[Trace], Validator], traces: Iterable[Trace]) -> Result:

@@ -19,6 +19,7 @@ from typing import Any
 from ...model.diagnostics import TraceError, did_you_mean
 from ...model.files import is_file, read_source
 from ...model.source import Source, Span
+from .conditions import Selections, references
 from .logs.table import Log, read_log
 
 SUFFIX = ".trace.toml"
@@ -32,9 +33,8 @@ OBSERVED = "observed"
 EVENT_FORMS = ("action", "sequence", "any", "stutter")
 PLACEHOLDER = re.compile(r"\$(node\b|\w+(?:\.\w+)*)")
 """Matches `$node`, or a field of the event, in an observed path such as `store[$key]`."""
-STRING = re.compile(r'"(?:[^"\\]|\\.)*"')
-FREE_NAME = re.compile(r"(?<![\w.!\\])[A-Za-z_]\w*\b(?!\s*\|->)")
-"""Matches an identifier in an expression, except for the name of a record field."""
+UNMISTAKABLE_KEYS = ("invariants", "properties", "unobserved", "node_is", "constants_from")
+"""Top-level keys that are unlikely to be meant as an entry of a table."""
 
 
 class MappingError(TraceError):
@@ -59,9 +59,14 @@ class Member:
     """The names in `condition` that always belong to the specification, even if an event has such a field."""
 
     @cached_property
+    def references(self) -> dict[str, Selections]:
+        """Return the free names in `condition`, each with the fields that the condition selects from it."""
+        return {} if self.condition is None else references(self.condition)
+
+    @cached_property
     def names(self) -> tuple[str, ...]:
         """Return the identifiers in `condition` that may be parameters or fields of the event, sorted."""
-        return tuple(sorted(set(FREE_NAME.findall(STRING.sub("", self.condition or ""))) - self.from_spec))
+        return tuple(sorted(self.references.keys() - self.from_spec))
 
 
 Alternative = tuple[Member, ...]
@@ -210,6 +215,7 @@ class _Reader:
     def read(self, data: dict[str, Any]) -> Mapping:
         known = [name for name in Mapping.__dataclass_fields__ if name != "source"]
         self._only(data, known, "the mapping")
+        self._check_placement(data)
         if "specification" in data and ("init" in data or "next" in data):
             raise self._error("specification", "both a specification and init or next are given", "one of the two")
         values_of = self._table(data, "values_of")
@@ -233,6 +239,24 @@ class _Reader:
             history=self._table(data, "history"),
             constants_from=self._text(data["constants_from"], "constants_from") if "constants_from" in data else None,
         )
+
+    def _check_placement(self, data: dict[str, Any]) -> None:
+        """Raise MappingError for a setting that TOML made an entry of the table above it, where it has no effect.
+
+        A key in quotes is taken as intended.
+        """
+        log, values_of = self._table(data, "log"), self._table(data, "values_of")
+        tables = {name: data.get(name) for name in ("values", "history")}
+        tables |= {f"values_of.{name}": table for name, table in values_of.items()}
+        tables |= {f"log.{name}": log.get(name) for name in ("patterns", "only", "observe", "before")}
+        for name, table in tables.items():
+            for key, value in table.items() if isinstance(table, dict) else ():
+                is_of_log = key in ("ignore", "sending") and isinstance(value, list) and name.startswith("values")
+                is_setting = is_of_log or key in UNMISTAKABLE_KEYS
+                if is_setting and re.search(rf"^[ \t]*{key}[ \t]*=", self.source.text, re.MULTILINE):
+                    where = "under [log]" if is_of_log else "before the first table"
+                    expected = f'`{key}` {where}, or `"{key}"` in quotes if it is meant as an entry'
+                    raise self._error(key, f"`{key}` stands under [{name}], where it is no setting", expected)
 
     # --- events -------------------------------------------------------------------------------------------------------
 

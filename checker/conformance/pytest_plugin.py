@@ -7,6 +7,7 @@ from __future__ import annotations
 
 import re
 import shutil
+import warnings
 from collections.abc import Generator, Iterator
 from dataclasses import dataclass
 from pathlib import Path
@@ -261,6 +262,8 @@ def pytest_runtest_teardown(item: pytest.Item) -> Generator[None, None, None]:
     recorded = item.stash.get(RECORDED, None)
     if recorded is not None and recorded.has_passed:
         recorded.require()
+        for text in recorded.judged().unread:
+            warnings.warn(f"comitia_run: {text}", stacklevel=1)
 
 
 @pytest.hookimpl(wrapper=True, tryfirst=True)

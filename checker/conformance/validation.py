@@ -6,6 +6,7 @@ import json
 import time
 from collections import Counter
 from collections.abc import Callable, Sequence
+from contextlib import suppress
 from dataclasses import dataclass, field, replace
 from enum import StrEnum
 from importlib.resources import files
@@ -40,6 +41,7 @@ MAX_UNROLLED_EVENTS = 2_000
 """A loop whose unobserved variables do not repeat is unrolled until its rounds have this many events."""
 HINT_SECONDS = 2.0
 """Default CPU time for diagnosing a refused trace."""
+BUDGETS_USED_UP = "the total budgets of silent steps are used up"
 SPECS = Path(str(files(specs)))
 """The folder of the bundled protocols."""
 
@@ -233,6 +235,8 @@ class Validator:
                 return result if recorder is None else replace(result, coverage=recorder.data())
             if not explained or result.error is not None or result.violation is not None:
                 return result
+            if result.verdict is Verdict.DOES_NOT_CONFORM and _lacks_silent_steps(search):
+                result = replace(result, warnings=(*result.warnings, BUDGETS_USED_UP))
             if announce is not None:
                 announce(result)
             return replace(result, causes=self.diagnose(search, result.seconds, hinted=hinted))
@@ -288,6 +292,24 @@ def _searched(search: Search, trace: Trace) -> Result:
             raise
         verdict = Verdict.ERROR
     return search_result(search, trace, verdict)
+
+
+def _lacks_silent_steps(search: Search) -> bool:
+    """Return True if the event that `search` refused would match if no total budget of silent steps were used up."""
+    findings = search.findings
+    if not (search.budgets and findings.frontier) or findings.violation is not None:
+        return False
+    refused = search.events[findings.refused]
+    alone = replace(refused, event=replace(refused.event, after=None))
+    again = Search(search.subject, [alone], search.silent, search.max_steps, initial=findings.frontier)
+    return fits_with_full_budgets(again)
+
+
+def fits_with_full_budgets(again: Search) -> bool:
+    """Run a new search for a refused event. Return False also if it cannot decide."""
+    with suppress(StepLimitReached, SpecError):
+        return again.run()
+    return False
 
 
 def search_result(search: Search, trace: Trace, verdict: Verdict) -> Result:

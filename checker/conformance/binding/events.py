@@ -19,6 +19,7 @@ from ....model.source import Span
 from ....model.values import Value, show
 from ...interpreted.program import State
 from ...interpreted.runtime import EVALUATION_FAILURES
+from ..conditions import selected
 from ..logs.json_places import Path
 from ..logs.placeholders import unmarked
 from ..mapping import NODE, OPEN, Alternative, Budget, MappingError, Member, Rule
@@ -207,6 +208,10 @@ class Binder:
         for name in self.subject.variables:
             if name not in self.observed and name not in self.subject.mapping.unobserved:
                 yield f"no event observes `{name}`", True
+        problem = self.subject.problem
+        later = {one.name for one in (*problem.invariants, *problem.action_properties, *problem.temporal_properties)}
+        for name in dict.fromkeys(one.name for one in problem.initial_properties if one.name not in later):
+            yield f"the property `{name}` is checked only in the initial state; list it under `invariants`", True
         idle, blind = self._idle, self._blind
         if idle.first is not None:
             words = "1 event checks" if idle.count == 1 else f"{idle.count} events check"
@@ -408,20 +413,21 @@ class Binder:
             fields[EVENT_NODE] = self.subject.node(event.node)
             condition = of_node if condition is None else f"(\n{condition}\n) /\\ ({of_node})"
         if condition is not None:
-            action = self._restricted(action, condition, tuple(fields), member)
+            action = self._restricted(event, action, condition, tuple(fields), member)
             positions += tuple(range(len(action.params) - len(fields), len(action.params)))
             known += tuple(fields.values())
         return self._step(action, positions, known, is_optional=member.is_optional)
 
     def _restricted(
-        self, action: ir.Definition, condition: str, fields: tuple[str, ...], member: Member
+        self, event: Event, action: ir.Definition, condition: str, fields: tuple[str, ...], member: Member
     ) -> ir.Definition:
         try:
             return self.subject.restricted(action, condition, fields)
         except SpecError as error:
             place = self.subject.mapping.place(action.name)
             message = f"`where` of `{action.name}` is invalid: {error.message}"
-            raise MappingError(message, place, got=member.condition, hint=error.hint) from error
+            notes = [("it was applied to this event", event.place())]
+            raise MappingError(message, place, got=member.condition, hint=error.hint, notes=notes) from error
 
     def _fields_of(self, event: Event, action: ir.Definition, member: Member, used: set[str]) -> dict[str, Value]:
         """Return the event fields that a `where` condition refers to, sorted by name."""
@@ -432,7 +438,7 @@ class Binder:
         for name in named:
             if name in self.subject.variables or name in module.constants or name in module.definitions:
                 self._check_meaning(event, member, name, is_field=name in fields)
-        found = {name: fields[name] for name in named if name in fields}
+        found = {name: selected(fields[name], member.references[name]) for name in named if name in fields}
         used.update(found)
         return {
             name: self.subject.reading.value(data, self._value_locator(event, "args", name))
@@ -546,10 +552,11 @@ class Binder:
                 expected=", ".join(observed) or "none",
             )
         for candidates in path.keys:
-            # Every string in a state comes from the specification, its constants or an argument. No state can contain
-            # a path such as `log[n9]` that has any other string as a key.
+            # Unless the specification builds strings, each string in a state comes from its text, its constants or an
+            # argument. No state can then contain a path such as `log[n9]` that has any other string as a key.
             strings = (self.subject.strings, self._new_strings)
-            if all(isinstance(key, str) and not any(key in known for known in strings) for key in candidates):
+            is_new = all(isinstance(key, str) and not any(key in known for known in strings) for key in candidates)
+            if is_new and not self.subject.computes_strings:
                 raise TraceError(
                     f"no state has an entry `{candidates[0]}`: neither the constants nor the specification mention it",
                     place(),

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Callable
+from collections.abc import Callable, Iterator
 from contextlib import suppress
 from functools import cached_property
 from typing import Any, NamedTuple
@@ -21,8 +21,9 @@ from ...interpreted.failures import checked_program, false_assumption, reproduce
 from ...interpreted.program import Program, State
 from ...interpreted.runtime import EVALUATION_FAILURES
 from ...interpreted.startup import create_startup_strings
+from ..conditions import STRING
 from ..logs.placeholders import unmarked, with_marks_replaced
-from ..mapping import STRING, Mapping, MappingError
+from ..mapping import OBSERVED, Mapping, MappingError
 from ..trace import Trace
 from .constants import Constants, constants_of, model_config, unused_replacements
 from .disjuncts import ARGUMENTS_REGISTER, Occurrence, equality, occurrences, unfollowed_call
@@ -185,6 +186,16 @@ class Subject:
             config_name,
         )
         self.warnings += [f"the temporal part of `{name}` cannot be checked on a finite trace" for name in temporal]
+        self.warnings += self._misplaced_formulas()
+
+    def _misplaced_formulas(self) -> Iterator[str]:
+        """Yield a warning for each `init`, `next` or `specification` that seems to stand under a table by mistake."""
+        mapping = self.mapping
+        used = {"init": mapping.init, "next": mapping.next, "specification": mapping.specification}
+        for table in (mapping.values, *mapping.values_of.values(), mapping.history):
+            for key, name in table.items():
+                if key in used and name != used[key] and name in (OBSERVED, *self.module.definitions):
+                    yield f'`{key} = "{name}"` stands under a table; as a setting it belongs before the first table'
 
     # --- building the Problem from the trace and the mapping ----------------------------------------------------------
 
@@ -284,20 +295,40 @@ class Subject:
     @cached_property
     def _listed_strings(self) -> frozenset[str]:
         """Return the string literals that are elements of a set enumeration in the model."""
-        found: set[str] = set()
+        sets = (node for node in self._formula_nodes() if isinstance(node, ir.SetEnumeration))
+        literals = (one.value for node in sets for one in node.elements if isinstance(one, ir.Literal))
+        return frozenset(value for value in literals if isinstance(value, str))
+
+    @cached_property
+    def computes_strings(self) -> bool:
+        """Return True if the model builds strings, so that a state may hold one that no literal spells."""
+        calls = (node for node in self._formula_nodes() if isinstance(node, ir.Builtin))
+        return any(
+            call.operator.name == "ToString"
+            or (call.operator.name in ("\\o", "\\circ", "SubSeq") and any(map(self._is_string, call.args)))
+            for call in calls
+        )
+
+    def _is_string(self, node: ir.Node) -> bool:
+        """Return True for a string literal, and for a constant or definition that is one."""
+        target = self.problem.resolve(referent(node))
+        if isinstance(target, ir.Constant):
+            return isinstance(self.problem.constants.get(target), str)
+        node = target.body if isinstance(target, ir.Definition) else node
+        return isinstance(node, ir.Literal) and isinstance(node.value, str)
+
+    def _formula_nodes(self) -> Iterator[ir.Node]:
+        """Yield the nodes of the model's formulas, and of the definitions that they use."""
         pending: list[ir.Node] = [expr for expr, _ in self.problem.formulas()]
         seen: set[ir.Definition] = set()
         while pending:
             node = pending.pop()
-            if isinstance(node, ir.SetEnumeration):
-                literals = (one.value for one in node.elements if isinstance(one, ir.Literal))
-                found.update(value for value in literals if isinstance(value, str))
+            yield node
             target = self.problem.resolve(referent(node))
             if isinstance(target, ir.Definition) and target not in seen:
                 seen.add(target)
                 pending.append(target.body)
             pending += ir.children(node)
-        return frozenset(found)
 
     def expression(self, text: str) -> Expression:
         """Compile an observed TLA+ expression. Raises SpecError if it is invalid or reads no variable.

@@ -13,7 +13,8 @@ from collections.abc import Callable
 from functools import lru_cache
 from typing import Any
 
-from ..mapping import NODE, PLACEHOLDER, STRING
+from ..conditions import STRING
+from ..mapping import NODE, PLACEHOLDER
 
 MARK = re.compile(rf'\$\((?P<node>@)?(?P<data>(?:{STRING.pattern}|[^()"])*)\)')
 PLAIN_KEY = re.compile(r"\w+")

@@ -328,7 +328,9 @@ def result_object(result: Result) -> dict[str, Any]:
                 ],
             }
             for step in result.silent_steps
-        ],
+        ]
+        if len(result.silent_steps) == result.silent
+        else None,
         "actions": dict(sorted(result.actions.items())),
         "seconds": round(result.seconds, 6),
         "warnings": list(result.warnings),

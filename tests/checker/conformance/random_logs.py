@@ -32,6 +32,10 @@ OBSERVATIONS: dict[tuple[str, str], tuple[str, Callable[[State, State, Line], in
     ("observe", "f[$node]"): ("own", lambda s, t, line: t.f[line["node"]]),
     ("observe", "Len(log[$key])"): ("size", lambda s, t, line: len(t.log[line["key"]])),
     ("observe", "f[$node] + x"): ("sum", lambda s, t, line: t.f[line["node"]] + t.x),
+    ("observe", "IF $key = $node THEN x ELSE f[$key]"): (
+        "either",
+        lambda s, t, line: t.x if line["key"] == line["node"] else t.f[line["key"]],
+    ),
     ("observe", "x' - x"): ("change", lambda s, t, line: t.x - s.x),
     ("before", "f[$key]"): ("old", lambda s, t, line: s.f[line["key"]]),
 }
@@ -140,7 +144,7 @@ class Setup:
         ]
         for event, alternatives in self.alternatives.items():
             lines += [f"[events.{event}]", f"any = [{', '.join(map(_alternative, alternatives))}]"]
-            lines.append('ignore = ["val", "key", "now", "own", "size", "sum", "change", "old"]')
+            lines.append('ignore = ["val", "key", "now", "own", "size", "sum", "either", "change", "old"]')
             lines += [f'{table}."{path}" = "{OBSERVATIONS[table, path][0]}"' for table, path in self.observed[event]]
         return "\n".join(lines)
 

@@ -6,11 +6,13 @@ import json
 from pathlib import Path
 
 import pytest
+from comitia.checker.conformance.follow import follow
 from comitia.checker.conformance.logs.runs import runs
-from comitia.checker.conformance.validation import Result, Verdict, load_validator
+from comitia.checker.conformance.reports.text import result_object
+from comitia.checker.conformance.validation import BUDGETS_USED_UP, Result, Verdict, load_validator
 from comitia.model.diagnostics import InputError, TraceError
 
-from .harness import event, mapping_of, trace_of, validate
+from .harness import COURIER, event, mapping_of, trace_of, validate
 
 SPEC = r"""---- MODULE Votes ----
 EXTENDS Naturals, TLC
@@ -114,3 +116,61 @@ def test_a_run_of_which_only_a_rotated_file_is_left_is_an_error(tmp_path):
 def test_a_lost_line_end_in_logfmt_is_a_gap(tmp_path, line, is_joined):
     log = 'format = "logfmt"\nonly = { tag = "trace" }'
     assert bool(check(tmp_path, ["tag=trace event=voted node=r1", line], log=log).gaps) == is_joined
+
+
+@pytest.mark.parametrize("table", ["values", "values_of.door", "log.patterns", "log.only", "history"])
+@pytest.mark.parametrize("setting", ['invariants = ["Light"]', 'node_is = "c"'])
+def test_a_setting_under_a_table_is_an_error(table, setting):
+    with pytest.raises(TraceError, match="where it is no setting"):
+        mapping_of(f"[{table}]\n{setting}")
+
+
+def test_a_value_may_have_the_name_of_a_setting():
+    result = validate(trace_of(event("Open", c="ann")), '[values]\n"properties" = "x"\nspecification = "Spec"')
+    assert result.verdict is Verdict.CONFORMS
+    assert any("stands under a table" in text for text in result.warnings)
+
+
+def test_a_state_predicate_under_properties_is_a_gap(tmp_path):
+    (gap,) = check(tmp_path, [VOTED, GOT], top='properties = ["Nobody"]').gaps
+    assert "only in the initial state" in gap
+
+
+@pytest.mark.parametrize("key", ['"k" \\o ToString(1)', '"k" \\o "1"'])
+def test_a_key_may_be_a_computed_string(tmp_path, key):
+    body = f"VARIABLE f\nInit == f = [k \\in {{{key}}} |-> 0]\nNext == f' = [k \\in DOMAIN f |-> 1]"
+    (tmp_path / "Courier.tla").write_text(
+        f"---- MODULE Courier ----\nEXTENDS Sequences, TLC\nCONSTANTS Client, Weight, Room\n{body}\n===="
+    )
+    assert validate(trace_of(event(obs={"f[k1]": 1})), module=tmp_path / "Courier.tla").verdict is Verdict.CONFORMS
+
+
+@pytest.mark.parametrize(
+    "where",
+    [
+        "m.src = msg.from",
+        r"m.src = from \* not the latency",
+        "(* latency *) m.src = from",
+        r"\E node \in RM : node = m.src /\ node = from",
+        "LET same(node) == node = from IN same(m.src)",
+    ],
+)
+@pytest.mark.parametrize("sender", ["r1", "r2"])
+def test_where_reads_only_the_fields_that_it_needs(tmp_path, where, sender):
+    got = GOT | {"from": sender, "latency": 0.3, "msg": {"from": sender, "latency": 0.3, "error": None}}
+    assert (check(tmp_path, [VOTED, got], f"where = '{where}'").verdict is Verdict.CONFORMS) == (sender == "r1")
+
+
+def test_a_field_that_where_lacks_is_located_in_the_log(tmp_path):
+    with pytest.raises(TraceError) as caught:
+        check(tmp_path, [VOTED, {"event": "got"}])
+    assert [place.line for _, place in caught.value.notes] == [2]
+
+
+def test_silent_steps_are_counted_when_following_and_reported_when_used_up():
+    mapping, opened = "[silent]\nShut = { total = 1 }", event("Open", c="ann")
+    validator = load_validator(COURIER)
+    validator.mapping = mapping_of(mapping)
+    data = result_object(follow(lambda _: validator, [trace_of(opened, opened)]))
+    assert (data["steps"], data["silent"], data["made_up"]) == (3, 1, None)
+    assert BUDGETS_USED_UP in validate(trace_of(opened, opened, opened), mapping).warnings
