@@ -22,9 +22,8 @@ def element_range(text: str, path: Path, *, key: bool = False) -> tuple[int, int
     start = OBJECT_START.search(text)
     for at in (_skip_space(text, 0), *([] if start is None else [start.start()])):
         with suppress(LookupError, ValueError):
-            found = _range(text, at, path, key)
-            if start is None or found[1] > start.start():
-                return found
+            if start is None or _end_of(text, at) > start.start():
+                return _range(text, at, path, key)
     return 0, len(text)
 
 

@@ -12,7 +12,7 @@ from comitia.checker.conformance.mapping import Mapping, read_mapping
 from comitia.checker.conformance.trace import parse_trace, read_trace, schema
 from comitia.model.diagnostics import InputError, TraceError
 from comitia.model.source import Source
-from hypothesis import given
+from hypothesis import example, given
 from hypothesis import strategies as st
 
 from .harness import event, header, parcel, trace_of, validate
@@ -208,6 +208,7 @@ DATA = st.recursive(
 
 @pytest.mark.slow
 @given(DATA, st.sampled_from([None, 1]), st.booleans())
+@example([None, {"": None}], None, False)
 def test_every_json_element_is_located(data: Any, indent: int | None, ascii_only: bool) -> None:
     text = json.dumps(data, indent=indent, ensure_ascii=ascii_only)
     for path, element in _elements(data):
