@@ -131,7 +131,9 @@ class Follower:
         again = Search(search.subject, search.events, search.silent, search.max_steps, initial=states)
         if fits_with_full_budgets(again):
             return replace(result, warnings=(BUDGETS_USED_UP,))
-        return replace(result, causes=self.validator.diagnose(again, 0))
+        causes = self.validator.diagnose(again, 0)
+        # Earlier events are not kept, so it is unknown which of them set a value.
+        return replace(result, causes=replace(causes, last_writes={}) if self.events else causes)
 
 
 def _silent(counts: Counts) -> int:

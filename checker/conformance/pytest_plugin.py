@@ -5,9 +5,11 @@ Every pytest run loads this file once Comitia is installed, so the validator is 
 
 from __future__ import annotations
 
+import os
 import re
 import shutil
 import warnings
+import zlib
 from collections.abc import Generator, Iterator
 from dataclasses import dataclass
 from pathlib import Path
@@ -66,12 +68,13 @@ def pytest_configure(config: pytest.Config) -> None:
     config.stash[JUDGES] = {}
 
 
-def _settings(config: pytest.Config, marker: pytest.Mark | None, folder: Path) -> Settings:
-    """Read the settings from the test's pytest marker, or else from the command line.
+def _settings(config: pytest.Config, test: pytest.Item | None, folder: Path) -> Settings:
+    """Read the settings from the pytest markers of the test, its class and its module, or else from the command line.
 
-    Paths in the marker are relative to `folder`.
+    The closest marker wins for each setting. Paths in a marker are relative to `folder`.
     """
-    given = {} if marker is None else dict(marker.kwargs)
+    markers = [] if test is None else list(test.iter_markers(MARKER))
+    given = {name: value for marker in reversed(markers) for name, value in marker.kwargs.items()}
     spec, mapping, strict = given.pop("spec", None), given.pop("mapping", None), given.pop("strict", False)
     if given:
         raise pytest.UsageError(f"the marker `{MARKER}` takes no {', '.join(given)}: {MARKER_HELP}")
@@ -112,6 +115,8 @@ def _judge(config: pytest.Config, settings: Settings) -> Judge:
 def _require(judgement: Judgement, *more: str) -> None:
     if judgement.exit_code:
         raise DoesNotConform("\n".join([judgement.text, *more]))
+    for text in judgement.unread:
+        warnings.warn(f"{judgement.name}: {text}", stacklevel=1)
 
 
 # --- one test for each trace -----------------------------------------------------------------------------------------
@@ -161,7 +166,7 @@ def pytest_generate_tests(metafunc: pytest.Metafunc) -> None:
         named = [] if marker is None else marker.args
         if not named:
             raise pytest.UsageError(f"{metafunc.definition.nodeid}: no traces: use @pytest.mark.{MARKER}('runs', …)")
-        log = _judge(metafunc.config, _settings(metafunc.config, marker, folder)).log()
+        log = _judge(metafunc.config, _settings(metafunc.config, metafunc.definition, folder)).log()
         paths = list(traces_of((str(folder / name) for name in named), log))
         ids = [str(path.relative_to(folder)) if path.is_relative_to(folder) else str(path) for path in paths]
         metafunc.parametrize("comitia_trace", paths, indirect=True, ids=ids)
@@ -172,7 +177,7 @@ def pytest_generate_tests(metafunc: pytest.Metafunc) -> None:
 @pytest.fixture
 def comitia_trace(request: pytest.FixtureRequest) -> Judgement:
     """Validate one trace listed in the test's pytest marker, and fail the test if the trace does not conform."""
-    settings = _settings(request.config, request.node.get_closest_marker(MARKER), request.path.parent)
+    settings = _settings(request.config, request.node, request.path.parent)
     judgement = _judge(request.config, settings)(request.param)
     _require(judgement)
     return judgement
@@ -206,7 +211,7 @@ class _Recorded:
     @property
     def judge(self) -> Judge:
         item = self.item
-        return _judge(item.config, _settings(item.config, item.get_closest_marker(MARKER), item.path.parent))
+        return _judge(item.config, _settings(item.config, item, item.path.parent))
 
     def judged(self) -> Judgement:
         """Validate the file unless it is unchanged, or pytest has removed it since the last call."""
@@ -262,8 +267,6 @@ def pytest_runtest_teardown(item: pytest.Item) -> Generator[None, None, None]:
     recorded = item.stash.get(RECORDED, None)
     if recorded is not None and recorded.has_passed:
         recorded.require()
-        for text in recorded.judged().unread:
-            warnings.warn(f"comitia_run: {text}", stacklevel=1)
 
 
 @pytest.hookimpl(wrapper=True, tryfirst=True)
@@ -308,7 +311,9 @@ def _save_run(item: pytest.Item, run: Path) -> Path:
         return run
     folder = Path(named) if named is not None else cache.mkdir(CACHE_FOLDER)  # pyright: ignore[reportOptionalMemberAccess]
     folder.mkdir(parents=True, exist_ok=True)
-    copy = folder / f"{UNSAFE.sub('-', item.nodeid)}{run.suffix}"
+    # Parameters such as `a<b` and `a>b` differ only in characters that a file name leaves out.
+    unique = f"-{zlib.crc32(os.fsencode(item.nodeid)):08x}" if "[" in item.nodeid else ""
+    copy = folder / f"{UNSAFE.sub('-', item.nodeid)}{unique}{run.suffix}"
     if run.is_dir():
         shutil.rmtree(copy, ignore_errors=True)  # the copy of an earlier failure
         shutil.copytree(run, copy)

@@ -11,12 +11,13 @@ from typing import Any
 
 from ....model.diagnostics import TraceError
 from ....model.values.core import PYTHON_DIGITS
-from .files import Recording
+from .files import Recording, uncoloured
 from .ignored import IgnoredLines, line_place
 from .json_lines import LOG_DECODER, DuplicateKey, JsonLines, read_number, unambiguous
 from .table import Log
 
 PAIR = re.compile(r'([^\s="]+)=("(?:[^"\\]|\\.)*"|\S*)')
+QUOTED = re.compile(r'"(?:[^"\\]|\\.)*"')
 NUMBER = re.compile(r"-?(0|[1-9][0-9]*)(\.[0-9]+)?")
 WORDS: dict[str, bool | None] = {"true": True, "false": False, "null": None}
 UNITS = ((1e17, 1), (1e14, 1_000), (1e11, 1_000_000))
@@ -67,6 +68,17 @@ def _logfmt(text: str) -> dict[str, Any] | None:
     return unambiguous([(key, _scalar(value)) for key, value in PAIR.findall(text)]) or None
 
 
+def is_torn(recording: Recording) -> bool:
+    """Test whether the last line of logfmt ends inside a key, before a value, or inside quotes or brackets."""
+    text = uncoloured(recording.source.lines[-1]).rstrip()
+    pairs = list(PAIR.finditer(text))
+    if not pairs or pairs[-1].end() < len(text):
+        return True
+    value = pairs[-1][2]
+    opened = value.count("{") + value.count("[") - value.count("}") - value.count("]")
+    return not QUOTED.fullmatch(value) if value.startswith('"') else not value or opened > 0
+
+
 def joined_logfmt(
     text: str, keys: tuple[str, ...], wanted: dict[str, list[Any]]
 ) -> Iterator[tuple[dict[str, Any], dict[str, Any]]]:
@@ -82,6 +94,9 @@ def joined_logfmt(
             places = (value.find(f"{one}=") for one in keys)
             cuts += [pair.start(2) + at for at in places if at >= 0 and value[:at][-1:] not in ("?", "&")]
             cuts += [pair.start(2) + len(str(one)) for one in wanted.get(key, ()) if value.startswith(str(one))]
+        elif QUOTED.fullmatch(value) and text[pair.end() : pair.end() + 1].strip():
+            # The closing quote opens a value of the next line.
+            cuts += [pair.start(2) + at for one in keys if (at := value.find(f"{one}=")) >= 0]
         for cut in cuts:
             first, second = ({k: _scalar(v) for k, v in PAIR.findall(part)} for part in (text[:cut], text[cut:]))
             yield first, second

@@ -84,7 +84,9 @@ class IgnoredLines:
         self.counts[NO_EVENT] += 1
         if not self._is_listed(text.strip(), "the line is not an event, and is not ignored", source, number):
             event = self.mentioned(text)
-            self._suspect(event and f"the event `{event}`", f"{source.name}:{number}")
+            is_torn = self.log.format == "json" and text.lstrip().startswith('{"') and not text.rstrip().endswith("}")
+            resembled = f"the event `{event}`" if event else "a truncated event" if is_torn else None
+            self._suspect(resembled, f"{source.name}:{number}")
 
     def _is_listed(self, text: str, message: str, source: Source, number: int) -> bool:
         if self.log.ignore is None:

@@ -15,7 +15,7 @@ from ....model.source import Source
 from ..mapping import Mapping
 from ..trace import Event, Header, Trace, parse_recording, read_trace
 from .files import STANDARD_INPUT, Recording, cut_line, read_recording, uncoloured
-from .formats import ABSENT, SECOND, Lines, field_at, groups, joined_logfmt, nanoseconds
+from .formats import ABSENT, SECOND, Lines, field_at, groups, is_torn, joined_logfmt, nanoseconds
 from .ignored import EXCLUDED, NO_EVENT, IgnoredLines, line_place, unanchored
 from .itf import is_itf, parse_itf
 from .json_lines import DuplicateKey, check_characters
@@ -80,7 +80,7 @@ def read_run(path: Path, mapping: Mapping, spec: str, actions: Iterable[str] = (
     ]
     if not any(files):
         raise reader.no_events(path)
-    order = _order(log, len(files))
+    order = _order(log, sum(map(bool, files)))
     if _is_folder(path):
         reader.warnings += [
             f"{part.name} is an older part of a log, but `files` under [log] does not select it"
@@ -237,6 +237,8 @@ class LogReader:
             is_cut = whole != recording.last_line
         prefix = "" if self.is_alone else f"{Path(recording.source.name).name}: "
         warnings = [*recording.warnings, *([cut_line(recording)] if is_cut or lines.is_cut else [])]
+        if found and found[-1].number == recording.last_line and self.log.format == "logfmt" and is_torn(recording):
+            warnings.append(f"line {recording.last_line} seems to be truncated: later events may be missing")
         self.warnings += [f"{prefix}{warning}" for warning in warnings]
         return found
 

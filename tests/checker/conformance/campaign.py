@@ -13,6 +13,7 @@ import argparse
 import gzip
 import io
 import json
+import re
 import sys
 import tempfile
 import time
@@ -37,6 +38,7 @@ MAPPINGS, RUNS = 5, 10
 """A block has one specification, so many mappings, and so many runs for each mapping."""
 PREFIXES = ("app_1  | ", "2026-05-01T12:00:00Z stdout F ", "[pool {1}] 12 ", "waiting... ", "7 ", "\t")
 NOISE = ("", "  ", "Traceback (most recent call last):", "listening on port 80")
+WHOLE_PAIR = re.compile(r' \w+=(-?\w+|"[^"]*"|\{.*\}) ?$')
 PLUGIN_TEST = """
 @pytest.mark.comitia({traces}spec="Random.tla", mapping={mapping!r}, strict=True)
 def test_{name}({fixture}):
@@ -94,14 +96,16 @@ def resaved(random: Random, case: Case, *, is_stream: bool) -> dict[str, bytes]:
     return files
 
 
-def damaged(random: Random, case: Case) -> dict[str, bytes]:
-    """Return the files of a run with one damaged line."""
+def damaged(random: Random, case: Case) -> dict[str, bytes] | None:
+    """Return the files of a run with one damaged line, or None if they are also the whole files of a shorter run."""
     files = texts(case.setup, case.lines)
     name = random.choice(sorted(files))
     lines = files[name]
     at = random.randrange(len(lines))
     line, fault = lines[at], random.randrange(5)
     cut = random.randrange(1, len(line) - 1)
+    if fault == 0 and case.setup.format == "logfmt" and WHOLE_PAIR.search(line[:cut]):
+        return None
     if fault == 0:
         return joined(files) | {name: "\n".join([*lines[:at], line[:cut]]).encode()}
     if fault == 1 and at:
@@ -138,8 +142,8 @@ def exit_codes(cases: list[Case], random: Random, folder: Path) -> Iterator[tupl
             yield case, "follow", followed(judge, random, joined(texts(setup, case.lines))["run.log"])
         if setup.order == "file" and not setup.is_folder:
             yield case, "resaved, follow", followed(judge, random, resaved(random, case, is_stream=True)["run.log"])
-        if case.code:
-            judgement = judge(saved(setup, folder / f"{case.name}-damaged", damaged(random, case)))
+        if case.code and (files := damaged(random, case)):
+            judgement = judge(saved(setup, folder / f"{case.name}-damaged", files))
             # Zero bytes at the start of a file look like malformed UTF-16, which is an input error.
             is_refused = judgement.exit_code == 2 or (judgement.data.get("error") or {}).get("kind") == "input"
             yield case, "damaged", case.code if is_refused else judgement.exit_code

@@ -95,6 +95,7 @@ def test_a_file_and_a_followed_stream_get_the_right_verdict(enter, folder, argum
         ("", '{"event": "tick"}', 0, 0),
         ("", '{"event": "lock.wrote"}', 0, 2),
         ("", '{"event": "next"}', 0, 2),
+        ("", '{"client": "c2", "ev', 0, 2),
         ("", '{"Event": "wrote", "client": "c2"}', 0, 2),
         ("", '{"log": "{\\"event\\": \\"wrote\\"}"}', 0, 2),
         ("", 'ent": "wrote", "client": "c2", "token": 1}', 0, 2),
@@ -119,6 +120,12 @@ def test_every_line_is_accounted_for(enter, log: str, line: str, plain: int, str
         ("event=wrote client=c2 token=1", 1),
         ("event=wrote client=c2", 2),
         ("event=wro", 2),
+        ("event=wrote client=c1 token=1 ms=3", 0),
+        ("event=wrote client=c1 token=1 m", 2),
+        ("event=wrote client=c1 token=1 ms=", 2),
+        ('event=wrote client=c1 token=1 vc={"a":1', 2),
+        ('event=tick text="all fievent=wrote client=c2 token=1 text="x"\n', 2),
+        ('event=tick text="all fits=1 event=wrote client=c2 token=1 text="x"\n', 2),
         ("event=wrote client=c1 token=7 token=1\n", 2),
     ],
 )
@@ -283,3 +290,26 @@ def test_folder(comitia_run):
     result = pytester.runpytest(Path("test_buffers.py").absolute(), f"--comitia-keep={Path('kept').absolute()}")
     result.stdout.fnmatch_lines(["*1 failed, 1 passed*"])
     assert [path.name for path in Path("kept").glob("*/*")] == ["a.log"]
+
+
+def test_a_file_without_events_does_not_loosen_the_order(enter) -> None:
+    enter("lock")
+    Path("run").mkdir()
+    Path("run/a.log").write_text(GRANTED + GRANTED.replace("c1", "c2").replace("1}", "2}") + RELEASED)
+    Path("run/stderr.log").touch()
+    Path("m.toml").write_text(Path("node-is.toml").read_text().replace("[log]", '[log]\nrun = "folder"'))
+    assert run("run --spec Lock.tla --mapping m.toml").exit_code == 1
+
+
+def test_the_plugin_combines_markers_and_keeps_each_failing_run(enter, pytester) -> None:
+    enter("lock")
+    Path("test_markers.py").write_text(f"""import pytest
+pytestmark = pytest.mark.comitia(strict=True)
+@pytest.mark.comitia(spec="Lock.tla")
+@pytest.mark.parametrize("name", ["a<b", "a>b"])
+def test_cut(comitia_run, name):
+    comitia_run.path.write_text({GRANTED + RELEASED[:20]!r})
+""")
+    result = pytester.runpytest(Path("test_markers.py").absolute(), f"--comitia-keep={Path('kept').absolute()}")
+    result.stdout.fnmatch_lines(["*2 failed*"])
+    assert len(list(Path("kept").iterdir())) == 2
