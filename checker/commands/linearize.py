@@ -74,7 +74,7 @@ def linearize(
     The exit code is 0 if all are linearizable, 1 if one is not, 2 if one is malformed or empty, and 3 if a limit
     stopped the search. If several apply, 1 wins, then 2, then other errors, then 3.
     """
-    require_report(json_file, histories, mapping)
+    require_report(json_file, histories, mapping, has_any_name=True)
     checker = HistoryChecker(target, mapping, library, constants, independent, strict, max_steps)
     is_quiet = json_file == STANDARD_OUTPUT
     results = [_checked(checker, path, is_quiet) for path in histories]

@@ -18,7 +18,8 @@ from ...model.writing import is_protected, protect, require_writable, require_wr
 
 STANDARD_OUTPUT = "-"
 INPUT_SUFFIXES = (".tla", ".cfg", ".checkpoint")
-RECORDING_SUFFIXES = (".ndjson", ".jsonl", ".edn", ".gz", ".itf.json")
+RECORDING_SUFFIXES = (".ndjson", ".jsonl", ".edn", ".gz", ".itf.json", ".log", ".txt", ".toml")
+"""The suffixes of traces, histories, logs and mappings."""
 REPORT_START = re.compile(rb'\s*(?:<\?xml|\{\s*"(?:exit_code|format)"\s*:|\Z)')
 """Matches the start of a JSON, JUnit or coverage report, or an empty file."""
 
@@ -38,11 +39,14 @@ def require_output(destination: str | Path | None, inputs: Iterable[str | Path] 
                 raise InputError(f"will not overwrite {destination}, which is an input file")
 
 
-def require_report(destination: str | None, recordings: Sequence[str | Path], mapping: Path | None) -> None:
-    """Check that a report can be written, and that it would not replace a trace or history.
+def require_report(
+    destination: str | None, recordings: Sequence[str | Path], mapping: Path | None, *, has_any_name: bool = False
+) -> None:
+    """Check that a report can be written, and that it would not replace a trace, history or mapping.
 
     The shell expands `--json *.edn` so that the first history becomes the destination and is not among `recordings`.
-    A file that is named like a recording is therefore replaced only if it holds an earlier report.
+    A file that is named like a recording is therefore replaced only if it holds an earlier report. With
+    `has_any_name`, recordings have no fixed suffix, so this applies to every file.
     """
     require_output(destination, [*recordings, *filter(None, [mapping])])
     if destination is None or destination == STANDARD_OUTPUT:
@@ -50,7 +54,7 @@ def require_report(destination: str | None, recordings: Sequence[str | Path], ma
     if not os.path.isfile(destination) or _is_redirected(destination):
         return
     suffixes = {Path(one).suffix for one in recordings if os.path.isfile(one)}
-    if destination.endswith(RECORDING_SUFFIXES) or Path(destination).suffix in suffixes:
+    if has_any_name or destination.endswith(RECORDING_SUFFIXES) or Path(destination).suffix in suffixes:
         with naming_errors(destination), open(destination, "rb") as file:
             if not REPORT_START.match(file.read(1024)):
                 raise InputError(

@@ -107,6 +107,7 @@ class HistoryChecker:
 
     def _searched(self, history: History, result: HistoryResult) -> HistoryResult:
         effects = Effects(self._module, self._rules, history, self._constants)
+        result = replace(result, warnings=(*result.warnings, *effects.warnings))
         if self._rules.is_independent:
             _require_keys(history)
         objects: dict[str, list[tuple[Operation, Call]]] = {}

@@ -24,7 +24,7 @@ from ..interpreted.failures import checked_program, reproduced
 from ..interpreted.program import State
 from ..interpreted.runtime import EVALUATION_FAILURES
 from .history import History, Operation
-from .mapping import RELAXED, HistoryMapping, parts_read, reads_output
+from .mapping import RELAXED, HistoryMapping, check_outcome_events, parts_read, reads_output
 from .values import NO_VALUE, Parts, below, canonical, opaque, unread_parts
 
 PAIRS_HINT = "if values are [key value] pairs, pass --independent"
@@ -39,6 +39,7 @@ class Effects:
     ) -> None:
         """Raise TraceError or MappingError if the history or the mapping does not fit the module."""
         self._rules, self._history = rules, history
+        self.warnings = list(check_outcome_events(rules, {operation.function for operation in history.operations}))
         self._parts = {name: parts_read(rule) for name, rule in rules.mapping.events.items()}
         self._reads = {name: {path[0] for path in parts} for name, parts in self._parts.items()}
         self._kept_types = self._concatenated_types() or {list}
@@ -57,6 +58,7 @@ class Effects:
         mapping = replace(rules.mapping, constants={k: v for k, v in rules.mapping.constants.items() if k not in given})
         trace = Trace(history.source, Header(0, module.name, self._collected() | given, None, None), self._events)
         self._subject = Subject(module, mapping, trace)
+        self.warnings += self._subject.warnings
         binder = Binder(self._subject, mapped(trace, mapping, module))
         self._bound = binder.events()
         self._silent = binder.silent()

@@ -15,6 +15,8 @@ from . import edn
 
 TYPES = ("invoke", "ok", "fail", "info")
 NOT_AN_OPERATION = "not an operation"
+NEMESIS = "nemesis"
+"""The process that injects faults in Jepsen. Its entries are not operations on the object."""
 
 _TYPE = "|".join(TYPES)
 _GAP = r"(?:\s|;[^\n]*+)*+"
@@ -106,7 +108,7 @@ def _text_fields(source: Source, line: int, text: str, match: re.Match[str]) -> 
     rest = text[match.end() :]
     if re.search(rf"\d\s+:(?:{_TYPE})\s+:", rest):
         raise _damaged(source, line, "this line holds two operations")
-    if not process.isdecimal() or kind == "info":
+    if fields["process"] == NEMESIS or kind == "info":
         return fields  # The rest is free text, such as `:timed-out`.
     try:
         value, end = edn.parse(rest)

@@ -12,11 +12,8 @@ from typing import Any
 from ...model.diagnostics import TraceError
 from ...model.source import Source, Span
 from ..conformance.logs.files import read_recording
-from .formats import TYPES, Entry, line_place, read_entries
+from .formats import NEMESIS, TYPES, Entry, line_place, read_entries
 from .values import canonical
-
-NEMESIS = "nemesis"
-"""The process that injects faults in Jepsen. Its entries are not operations on the object."""
 
 
 @dataclass(slots=True)

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import re
+from collections.abc import Collection, Iterator
 from dataclasses import dataclass, replace
 from pathlib import Path
 from typing import Any
@@ -20,6 +21,7 @@ OBJECTS = {"register": "Register", "kv": "KeyValue", "queue": "Queue", "lock": "
 FIELDS = ("process", "key", "input", "output")
 FIELD = re.compile(rf"(?<![\w.])({'|'.join(FIELDS)})\b")
 PART = re.compile(rf"{FIELD.pattern}(?:\.\w+)*")
+OUTCOME = r"(?i:ok|fail(?:s|ed|ure)?|info)"
 RELAXED = " (any output)"
 """Appended to an event's name for the rule that leaves the output open."""
 
@@ -92,6 +94,22 @@ def read_history_mapping(path: Path, module: ResolvedModule) -> HistoryMapping:
     relaxed = {name + RELAXED: _relaxed(rule) for name, rule in events.items()}
     mapping = replace(mapping, events=events | relaxed, log=Log())
     return HistoryMapping(mapping, events, nil, is_opaque, is_independent, collected, concatenating)
+
+
+def check_outcome_events(rules: HistoryMapping, called: Collection[str]) -> Iterator[str]:
+    """Look for misspelt events for outcomes, such as "cas failed". `called` has the functions that the history calls.
+
+    Raise MappingError for a name of several words. Yield a warning for one like `get-info`, which may be a function.
+    """
+    valid = [f"{function} {outcome}" for function in rules.events for outcome in ("fail", "info")]
+    for name in (name for name in rules.events if name not in called and name not in valid):
+        words = name.split()
+        message = f'the event "{name}" is not a function of the history, nor "FUNCTION fail" or "FUNCTION info"'
+        if words != [name] and any(word in rules.events or re.fullmatch(f":?{OUTCOME}", word) for word in words):
+            hint = "the event that has the function's own name is the one for `ok`" if "ok" in name.lower() else None
+            raise MappingError(message, rules.mapping.place(name), hint=hint or did_you_mean(name, valid))
+        if any(re.fullmatch(rf"{re.escape(function)}[\W_]*{OUTCOME}", name) for function in rules.events):
+            yield message
 
 
 def parts_read(rule: Rule) -> set[tuple[str, ...]]:

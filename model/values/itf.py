@@ -7,6 +7,7 @@ string.
 
 from __future__ import annotations
 
+import json
 import re
 from typing import Any
 
@@ -52,7 +53,7 @@ def _function_to_itf(value: Value) -> Any:
 def from_itf(data: Any) -> Value:
     """Convert JSON data, which may contain model values, to a TLA+ value.
 
-    Raises TraceError for `null`, floats and unknown tags.
+    Raises TraceError for `null`, floats, unknown tags, and a `#map` that gives a key two values.
     """
     if isinstance(data, bool):
         return boolean(data)
@@ -71,6 +72,15 @@ def from_itf(data: Any) -> Value:
     )
 
 
+def _map_from_itf(pairs: list[list[Any]]) -> Value:
+    results: dict[Value, Value] = {}
+    for key, item in pairs:
+        argument, result = from_itf(key), from_itf(item)
+        if results.setdefault(argument, result) != result:
+            raise TraceError("a key occurs twice in a #map, with different values", got=json.dumps(key, default=str))
+    return function(results)
+
+
 def _tagged_from_itf(data: dict[str, Any]) -> Value:
     tags = [key for key in data if key.startswith("#")]
     if not tags:
@@ -84,7 +94,7 @@ def _tagged_from_itf(data: dict[str, Any]) -> Value:
         if tag == "#bigint" and isinstance(content, str) and DECIMAL.fullmatch(content):
             return int(content)
         if tag == "#map" and isinstance(content, list) and all(isinstance(p, list) and len(p) == 2 for p in content):
-            return function({from_itf(key): from_itf(item) for key, item in content})
+            return _map_from_itf(content)
     raise TraceError(
         f"{tags[0]} does not have the form that ITF requires",
         expected='{"#set": […]}, {"#tup": […]}, {"#map": [[k, v], …]} or {"#bigint": "…"} with decimal digits, '

@@ -130,3 +130,14 @@ def test_a_report_replaces_an_earlier_report_but_no_trace(trace, option):
     assert "will not overwrite" in result.stderr and Path("first.itf.json").read_text() == before
     for _ in range(2):
         assert run("validate", "--spec", "Tally.tla", option, "report.json", "run.itf.json").exit_code == 0
+
+
+def test_a_report_does_not_replace_the_implicit_mapping(trace):
+    Path("Tally.trace.toml").write_text("[values]\n")
+    result = run("validate", "run.itf.json", "--spec", "Tally.tla", "--json", "Tally.trace.toml")
+    assert "will not overwrite" in result.stderr and Path("Tally.trace.toml").read_text() == "[values]\n"
+
+
+def test_a_map_that_gives_a_key_two_values_is_refused(trace):
+    result = validate({**trace, "states": [{"count": {"#map": [["a", 7], ["a", 0], ["b", 0]]}, "last": {"#set": []}}]})
+    assert result.exit_code == 2 and "a key occurs twice" in result.output

@@ -262,3 +262,50 @@ def test_the_string_no_value_is_not_nil():
     append = text('0 invoke append [1 "NoValue"]', '0 ok append [1 "NoValue"]')
     assert [run(history, "--independent", spec="kv").exit_code for history in (read, append + read)] == [1, 0]
     assert run(text("0 invoke append [1 1]", "0 ok append [1 1]"), "--independent", spec="kv").exit_code == 2
+
+
+@pytest.mark.parametrize("name", ["write failed", "write :fail", "write ok", "write fial", "wirte fail", "write_fail"])
+def test_a_misspelt_event_for_an_outcome_is_reported(name):
+    Path("Buffer.tla").write_text(BUFFER)
+    Path("Buffer.history.toml").write_text(MAPPING.replace("write fail", name))
+    result = run(WRITE, "--strict", spec="Buffer.tla")
+    assert result.exit_code == 2 and f'"{name}" is not a function of the history' in result.stderr
+
+
+@pytest.mark.parametrize("name", ["Buffer.history.toml", "history.txt", "jepsen.log", "run.1"])
+def test_a_report_replaces_no_other_kind_of_file(name):
+    Path("Buffer.tla").write_text(BUFFER)
+    for one in ("Buffer.history.toml", name):
+        Path(one).write_text(MAPPING)
+    assert "will not overwrite" in run(WRITE, "--json", name, spec="Buffer.tla").stderr
+    assert Path(name).read_text() == MAPPING
+
+
+def test_an_override_that_has_no_effect_is_reported():
+    Path("Buffer.tla").write_text(BUFFER)
+    Path("Buffer.cfg").write_text("INIT Init NEXT Next CONSTANT Write <- Refuse")
+    Path("Buffer.history.toml").write_text(MAPPING)
+    result = run(WRITE, "--strict", spec="Buffer.tla")
+    assert result.exit_code == 2 and "Buffer.cfg replaces Write" in result.stderr
+
+
+@pytest.mark.parametrize(
+    ("written", "read", "code"),
+    [
+        ("#a.Cat{:n 1}", "#a.Dog{:n 1}", 1),
+        ("#a.Cat{:n 1}", "#a.Cat {:n 1}", 0),
+        ('#uuid "1"', '"1"', 1),
+        ("1.00000000000000000001M", "1.00000000000000000002M", 1),
+        ("1.00000000000000000001M", "1.000000000000000000010M", 0),
+        ('#:a{:n :v, :b/n 2, :_/n 3, "s" 4}', '{:a/n :v, :b/n 2, :n 3, "s" 4}', 0),
+        ("#:a{:n 1}", "#:b{:n 1}", 1),
+    ],
+)
+def test_values_are_equal_as_in_edn(written, read, code):
+    history = text(f"0 invoke write {written}", "0 ok write nil", "0 invoke read nil", f"0 ok read {read}")
+    assert run(history).exit_code == code
+
+
+def test_a_named_process_keeps_its_values_in_a_text_log():
+    assert run(text(":a invoke write 1", ":a ok write 1", ":b invoke read nil", ":b ok read 1")).exit_code == 0
+    assert run(text(":a invoke acquire nil", ":a ok acquire false"), spec="lock").exit_code == 2
