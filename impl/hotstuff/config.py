@@ -18,6 +18,9 @@ class Config:
     its view begins. A replica that lacks a block requests it every `status_ticks`.
 
     Without `checkpoints`, a replica keeps every decision.
+
+    An idle replica sends its latest certificates to all every `heartbeat_ticks`. Without `heartbeat_ticks`, an idle
+    cluster is silent, so a replica that has missed the last decisions learns them only when there is work again.
     """
 
     replicas: tuple[str, ...]
@@ -27,11 +30,12 @@ class Config:
     status_ticks: int = 4
     max_value_bytes: int = 1 << 20
     checkpoints: CheckpointPolicy | None = None
+    heartbeat_ticks: int | None = None
 
     def __post_init__(self) -> None:
         if not self.replicas or len(set(self.replicas)) != len(self.replicas):
             raise ValueError(f"the replicas must be distinct, and one at least: {list(self.replicas)}")
-        if min(self.view_ticks, self.status_ticks) < 1:
+        if any(ticks is not None and ticks < 1 for ticks in (self.view_ticks, self.status_ticks, self.heartbeat_ticks)):
             raise ValueError(f"a replica has to wait for at least one tick: {self}")
         if min(self.growth_ticks, self.pause_ticks, self.max_value_bytes) < 0:
             raise ValueError(f"no time and no size can be negative: {self}")

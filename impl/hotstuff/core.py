@@ -256,7 +256,7 @@ class HotStuffCore(Pacemaker):
         view = timeout.content.view
         is_higher = high.vote.place > self.position.high.vote.place
         if not is_higher and view < self.position.view:
-            return self._send_certificates(timeout)
+            return self._on_late_timeout(timeout)
         if not is_higher and self._has_timed_out(timeout.sender, view):
             return Refusal.DUPLICATE
         if not self._is_authentic(timeout):
@@ -270,19 +270,24 @@ class HotStuffCore(Pacemaker):
             self._timeouts[timeout.sender] = timeout
         return None
 
-    def _send_certificates(self, timeout: Signed[Timeout]) -> Refusal | None:
-        """Send the latest certificates to a replica in an earlier view. An idle cluster sends it nothing else."""
+    def _on_late_timeout(self, timeout: Signed[Timeout]) -> Refusal | None:
+        """Send the latest certificates to a replica in an earlier view. An idle cluster may send it nothing else."""
         if not self._is_authentic(timeout):
             return Refusal.BAD_SIGNATURE
+        self._send_certificates(timeout.sender)
+        return None
+
+    def _send_certificates(self, *dests: str) -> None:
         high = self.position.high
         for certificate in (high, self._entry_proof(high)):
             if certificate is not None and certificate != GENESIS_CERTIFICATE:
-                self._send(certificate, timeout.sender)
-        return None
+                self._send(certificate, *dests)
 
     def _on_certificate(self, certificate: ViewCertificate) -> Refusal | None:
         if certificate.vote.view < self.position.view and certificate.vote.place <= self._known_place:
-            return Refusal.STALE
+            # A heartbeat that repeats this replica's own certificates is expected, and does not count as refused.
+            is_current = certificate.vote in (self.position.high.vote, self.position.entry.vote)
+            return None if is_current and self.config.heartbeat_ticks is not None else Refusal.STALE
         if not self._is_certified(certificate):
             return Refusal.BAD_CERTIFICATE
         self._take_view_certificate(certificate)
@@ -366,7 +371,13 @@ class HotStuffCore(Pacemaker):
     # Fetching missing blocks -----------------------------------------------------------------------------------------
 
     def _ask(self) -> None:
-        """Request the missing block when an attempt is due. Peers are asked in turn, so a correct one is reached."""
+        """Send a heartbeat and request the missing block, when they are due.
+
+        Peers are asked in turn, so a correct one is reached.
+        """
+        period = self.config.heartbeat_ticks
+        if period is not None and self._ticks % period == 0 and self.others and not self._has_begun():
+            self._send_certificates(*self.others)
         if self._wanted is not None:
             self._missing_ticks += 1
             if self._missing_ticks % self.config.status_ticks == 1 % self.config.status_ticks:

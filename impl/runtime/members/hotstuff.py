@@ -36,7 +36,9 @@ _CODEC = ValueCodec(
 def _make_core(
     name: str, replicas: Sequence[str], authentication: Authentication, ledger: Ledger, durable: DurableState
 ) -> HotStuffCore:
-    config = Config(tuple(replicas), view_ticks=6, max_value_bytes=MAX_VALUE_BYTES, checkpoints=CHECKPOINTS)
+    config = Config(
+        tuple(replicas), view_ticks=6, max_value_bytes=MAX_VALUE_BYTES, checkpoints=CHECKPOINTS, heartbeat_ticks=20
+    )
     return HotStuffCore(name, config, authentication, ledger, durable)
 
 

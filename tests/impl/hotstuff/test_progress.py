@@ -148,6 +148,25 @@ def test_a_leader_that_comes_back_leads_again() -> None:
     assert {value[:1] for value in cluster.decided()[0][-4:]} == {b"a", b"b", b"c", b"d"}
 
 
+@pytest.mark.parametrize("make_core", [HotStuffCore, BasicHotStuffCore])
+@pytest.mark.parametrize("away", "abcd")
+def test_heartbeats_let_a_replica_catch_up_with_an_idle_cluster(away: str, make_core: Any) -> None:
+    cluster = type("Cluster", (Cluster,), {"make_core": make_core})(replace(QUICK, heartbeat_ticks=5))
+    cluster.passes = lambda source, dest, message: away not in (source, dest)
+    cluster.ledgers[away].is_idle = True
+    cluster.run(20)
+    for ledger in cluster.ledgers.values():
+        ledger.is_idle = True
+    cluster.run(30)
+    assert not cluster.ledgers[away].decided
+    cluster.passes = lambda source, dest, message: True
+    cluster.run(15)
+    assert cluster.ledgers[away].decided == max(cluster.decided(), key=len) != []
+    refusals = [dict(core.refusals) for core in cluster.cores.values()]
+    cluster.run(10)
+    assert [dict(core.refusals) for core in cluster.cores.values()] == refusals
+
+
 @pytest.mark.parametrize("suspects", ["b--", "bca", "-a-", "bab", "cc-"])
 def test_replicas_that_are_wrong_about_who_is_down_still_decide(suspects: str) -> None:
     """d is down, so every vote is needed. a, b and c each keep suspecting the replica at their place in `suspects`."""

@@ -32,8 +32,8 @@ def test_a_member_that_diverges_stops_and_can_be_corrected(tmp_path, protocol):
                 await cluster.start("n4")
             await cluster.client.submit(b"1")
             await cluster.client.submit(b"2")
-            await cluster.start("n3", machine=Older)
             await cluster.client.submit(b"1")
+            await cluster.start("n3", machine=Older)  # It has to catch up although the cluster is idle.
             await cluster.stops("n3", Diverged, r"n3 has diverged: the result (at position|of request) \d+.*delete")
             with pytest.raises(StorageRefused, match="n3 has diverged"):
                 await cluster.start("n3")
