@@ -59,9 +59,16 @@ def validator_of(module: str) -> Validator:
 
 
 def unexpected_warnings(run: Run, result: Result) -> tuple[str, ...]:
-    """Return the warnings of trace validation, except the one about PBFT's client events, which observe no state."""
-    count = sum(event.action in ("SendRequest", "AcceptReply") for event in run.recorder.events)
-    return tuple(warning for warning in result.warnings if not warning.startswith(f"{count} events observe nothing"))
+    """Return the warnings of trace validation, except those that the run's events account for.
+
+    PBFT's client events observe no state. Only a Raft leader with followers has `nextIndex` and `matchIndex`, so
+    nothing observes them if no leader ever replicates, as in a cluster of one.
+    """
+    actions = Counter(event.action for event in run.recorder.events)
+    expected = [f"{actions['SendRequest'] + actions['AcceptReply']} events observe nothing"]
+    if not actions["SendAppendEntries"]:
+        expected += ["no event observes `nextIndex`", "no event observes `matchIndex`"]
+    return tuple(warning for warning in result.warnings if not warning.startswith(tuple(expected)))
 
 
 def run_seed(
