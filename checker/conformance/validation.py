@@ -235,11 +235,27 @@ class Validator:
                 return result if recorder is None else replace(result, coverage=recorder.data())
             if not explained or result.error is not None or result.violation is not None:
                 return result
-            if result.verdict is Verdict.DOES_NOT_CONFORM and _lacks_silent_steps(search):
-                result = replace(result, warnings=(*result.warnings, BUDGETS_USED_UP))
-            if announce is not None:
-                announce(result)
-            return replace(result, causes=self.diagnose(search, result.seconds, hinted=hinted))
+            return self._explained(result, search, trace.loop, announce, hinted=hinted)
+
+    def _explained(
+        self,
+        result: Result,
+        search: Search,
+        loop: range | None,
+        announce: Callable[[Result], None] | None,
+        *,
+        hinted: bool,
+    ) -> Result:
+        """Add warnings and causes to the result of a search that found no matching behaviour."""
+        if result.verdict is Verdict.DOES_NOT_CONFORM and _lacks_silent_steps(search):
+            result = replace(result, warnings=(*result.warnings, BUDGETS_USED_UP))
+        if loop and (search.findings.refused or 0) >= loop[-1]:
+            # Hints would edit events that are not in the file.
+            warning = f"event {loop.stop} is the step of `loop`, back to event {loop.start}"
+            result, hinted = replace(result, warnings=(*result.warnings, warning)), False
+        if announce is not None:
+            announce(result)
+        return replace(result, causes=self.diagnose(search, result.seconds, hinted=hinted))
 
     def diagnose(self, search: Search, search_seconds: float, *, hinted: bool = True) -> Causes:
         """Explain why `search` failed, within the time budget."""

@@ -129,7 +129,7 @@ class HistoryChecker:
             outcome = search.run(min(TURN_STEPS, self._max_steps - total))
             total += outcome.steps - before
             if outcome.is_linearizable is False:
-                return _explained(replace(result, steps=total), objects[key], outcome, effects)
+                return _explained(replace(result, steps=total), history, objects[key], outcome, effects)
             if outcome.is_linearizable:
                 del objects[key]
                 continue
@@ -148,25 +148,33 @@ def _require_keys(history: History) -> None:
 
 
 def _explained(
-    result: HistoryResult, pairs: list[tuple[Operation, Call]], outcome: Outcome, effects: Effects
+    result: HistoryResult, history: History, pairs: list[tuple[Operation, Call]], outcome: Outcome, effects: Effects
 ) -> HistoryResult:
+    """Add the explanation of a violation to the result. Raises TraceError if a truncated value may be its cause."""
     assert outcome.stuck is not None
+    stuck = pairs[outcome.stuck][0]
+    if stuck.end_line is not None and stuck.end_line == history.doubtful_line:
+        message = "this return is not linearizable, but the line has no newline, so its value may be truncated"
+        raise TraceError(message, history.place(stuck.end_line), hint="if the line is complete, add the newline")
+    unknown = [(one, call.effect) for one, call in pairs if call.returned is None and one.line < (stuck.end_line or 0)]
+    hints = [*effects.inputs_outside_constants(stuck), *effects.outputs_outside_constants(unknown, outcome.states)]
     search = partial(Search, initial=effects.initial, step=effects.step, is_frugal=True)
     part = minimal_part([call for _, call in pairs], outcome, search, effects.relaxed)
     return replace(
         result,
         verdict=NOT_LINEARIZABLE,
-        operation=_data(pairs[outcome.stuck][0]),
+        warnings=(*result.warnings, *hints),
+        operation=_data(stuck, effects),
         states=tuple(map(effects.show_state, outcome.states[: MAX_STATES_SHOWN + 1])),
-        part=tuple(_data(pairs[index][0]) for index in sorted(part.calls)),
+        part=tuple(_data(pairs[index][0], effects) for index in sorted(part.calls)),
         given=len(part.given),
         is_minimal=part.is_minimal,
     )
 
 
-def _data(operation: Operation) -> dict[str, Any]:
+def _data(operation: Operation, effects: Effects) -> dict[str, Any]:
     names = ("line", "end_line", "process", "function", "key", "input", "outcome", "output")
-    return {name: getattr(operation, name) for name in names}
+    return {name: getattr(operation, name) for name in names} | {"checks_output": effects.checks_output(operation)}
 
 
 # --- the report -------------------------------------------------------------------------------------------------------
@@ -201,7 +209,8 @@ def _title(operation: dict[str, Any]) -> str:
     """Format an operation as `process 3: cas [1, 2] -> ok`."""
     arguments = [_value(operation[name]) for name in ("key", "input") if operation[name] is not None]
     is_echo = operation["input"] is not None and operation["output"] in (None, operation["input"])
-    returned = operation["outcome"] if is_echo or operation["outcome"] != "ok" else _value(operation["output"])
+    is_shown = operation["outcome"] == "ok" and (operation["checks_output"] or not is_echo)
+    returned = _value(operation["output"]) if is_shown else operation["outcome"]
     return f"process {_value(operation['process'])}: {' '.join([operation['function'], *arguments])} -> {returned}"
 
 

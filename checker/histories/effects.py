@@ -6,7 +6,7 @@ Equal operations share one effect. Effects and states are numbered, and each pai
 from __future__ import annotations
 
 import json
-from collections.abc import Sequence
+from collections.abc import Iterator, Sequence
 from dataclasses import replace
 from typing import Any
 
@@ -185,6 +185,52 @@ class Effects:
             name: {"#set": [value for parameter in parameters for value in values.get(parameter, {}).values()]}
             for name, parameters in self._rules.collected.items()
         }
+
+    # --- explanations -------------------------------------------------------------------------------------------------
+
+    def checks_output(self, operation: Operation) -> bool:
+        return "output" in self._reads[operation.function]
+
+    def inputs_outside_constants(self, operation: Operation) -> Iterator[str]:
+        """Yield a warning for each input of a completed operation that no fixed constant set of its type contains."""
+        effect, constants = self._effect_of(operation), self._subject.problem.constants
+        assert effect is not None
+        event = self._events[effect]
+        for parameter, origin in self._sources(effect):
+            if not reads_output(origin):
+                value = self._subject.reading.value(field_at(event.fields, origin), lambda _: event.place())
+                sets = {
+                    constant.name: items
+                    for constant, items in constants.items()
+                    if isinstance(items, frozenset)
+                    and type(value) in map(type, items)
+                    and constant.name not in self._rules.collected
+                }
+                if sets and not any(value in items for items in sets.values()):
+                    yield (
+                        f"{show(value)} is not in {' or '.join(sets)}; if Next chooses `{parameter}` from that set, add"
+                        f' constants = {{ {next(iter(sets))} = ["{parameter}"] }} to [history] in the mapping'
+                    )
+
+    def outputs_outside_constants(self, unknown: list[tuple[Operation, int]], states: Sequence[int]) -> Iterator[str]:
+        """Yield a warning if an unknown call is impossible in all `states`, and a collected set limits its output."""
+        for operation, effect in unknown:
+            rule = self._rules.events[operation.function]
+            outputs = {name for member in rule.members for name, origin in member.args.items() if reads_output(origin)}
+            names = [name for name, parameters in self._rules.collected.items() if outputs.intersection(parameters)]
+            if names and not any(self.step(effect, state) for state in states):
+                yield (
+                    f"{names[0]} has only the values that the history shows, but the call in line {operation.line} may"
+                    " have had another output; if so, give the constant a larger set with --constant"
+                )
+                return
+
+    def _sources(self, effect: int) -> list[tuple[str, str]]:
+        """Return (parameter, field) for each parameter of an effect that has its value from the operation."""
+        actions = self._events[effect].actions
+        assert actions is not None
+        members = self._rules.mapping.events[actions[0]].members
+        return list(dict.fromkeys(pair for member in members for pair in member.args.items() if pair[1] != OPEN))
 
     # --- states -------------------------------------------------------------------------------------------------------
 

@@ -40,6 +40,8 @@ class Entry(NamedTuple):
 
     line: int
     fields: dict[str, Any]
+    is_open_ended: bool = False
+    """True if the line ends in a number or a name, which could be the start of a longer one."""
 
 
 def line_place(source: Source, line: int) -> Span:
@@ -96,7 +98,9 @@ def _text_log(source: Source, ignored: Counter[str]) -> Iterator[Entry]:
         if not is_analysis and LIKE_AN_ENTRY.search(before) and not STACK_FRAME.match(text):
             raise _damaged(source, line, "this line looks like an operation, but cannot be read")
         if match is not None:
-            yield Entry(line, _text_fields(source, line, text, match))
+            fields = _text_fields(source, line, text, match)
+            is_atom = type(fields.get("value")) in (int, float, str) and not text[-1].isspace() and text[-1] != '"'
+            yield Entry(line, fields, is_atom)
         elif text.strip():
             ignored[NOT_AN_OPERATION] += 1
             is_analysis = is_analysis or ANALYSIS.search(text) is not None

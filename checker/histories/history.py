@@ -45,6 +45,8 @@ class History:
     warnings: list[str] = field(default_factory=list)
     without_value: set[int] = field(default_factory=set)
     """The positions of the entries that have no field `value`."""
+    doubtful_line: int | None = None
+    """The last line of a text log, if it has no newline and ends in a value that may be truncated."""
 
     def place(self, line: int) -> Span:
         return line_place(self.source, line)
@@ -65,6 +67,9 @@ def read_history(path: Path, *, has_key_pairs: bool = False) -> History:
             continue
         recording.check_encoding(entry.line)
         _add(history, pending, position, entry, has_key_pairs)
+    if entries and entries[-1].is_open_ended and entries[-1].line == recording.last_line:
+        history.doubtful_line = recording.last_line
+        history.warnings.append(f"line {recording.last_line} has no newline, so its value may be truncated")
     if pending:
         first = min(operation.line for operation in pending.values())
         calls = "1 call has" if len(pending) == 1 else f"{len(pending)} calls have"

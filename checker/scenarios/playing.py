@@ -81,9 +81,9 @@ class Scenario:
     def play(self, make_driver: Callable[[], Any]) -> int:
         """Play the scenario on a new driver, and compare states at the start and after each step.
 
-        Return the number of steps played. That is fewer than the scenario has if the implementation makes another
-        valid choice, after which the next event is impossible. Raise Mismatch if the states differ, and TypeError if
-        the driver lacks a method or reports an invalid state.
+        Return the number of steps played. If the implementation makes another valid choice, after which an event is
+        impossible, a possible one replaces it; if there is none, the scenario ends early. Raise Mismatch if the states
+        differ, and TypeError if the driver lacks a method or reports an invalid state.
         """
         __tracebackhide__ = True
         driver = make_driver()
@@ -111,42 +111,57 @@ class _Player:
     load: Callable[[], Model]
     driver: Any
     played: list[ScenarioStep] = field(default_factory=list)
+    ambiguity: str = ""
     model: Model = field(init=False)
 
     def play(self, initial: int) -> int:
         __tracebackhide__ = True
         self.model = self.load()
         graph = self.model.graph
-        methods = self._methods()
+        self._require_methods()
         states = graph.initial()
         if hasattr(self.driver, "start"):
             self._call(self.driver.start, self.scenario.start)
             states = [states[initial]]
         states = self._matching(states)
-        for step in self.scenario.steps:
-            with prepared_interpreter():
-                after = {move.after: None for one in states for move in graph.outcomes(one, step.event, step.fields)}
-            if not after:
-                self._diverged(step)
+        for planned in self.scenario.steps:
+            step = planned if any(self._outcomes(states, planned)) else self._substitute(states, planned)
+            if step is None:
                 break
+            outcomes = self._outcomes(states, step)
             self.played.append(step)
-            self._call(methods[step.event], **step.arguments)
-            states = self._matching(list(after))
+            if not all(outcomes):
+                self._note_ambiguity(states)
+            self._call(self._method(step.event), **step.arguments)
+            states = self._matching(list(dict.fromkeys(after for found in outcomes for after in found)))
         return len(self.played)
 
-    def _methods(self) -> dict[str, Callable[..., Any]]:
-        """Return the driver's method for each event of the scenario. Raises TypeError if one is missing."""
-        methods: dict[str, Any] = {}
+    def _outcomes(self, states: list[State], step: ScenarioStep) -> list[list[State]]:
+        """Return the successors of each state under the step."""
+        graph = self.model.graph
+        with prepared_interpreter():
+            return [[move.after for move in graph.outcomes(state, step.event, step.fields)] for state in states]
+
+    def _method(self, event: str) -> Any:
+        """Return the driver's method for an event, or None."""
+        own = None if event in RESERVED else getattr(self.driver, event, None)
+        return getattr(self.driver, self._method_name(event), own)
+
+    def _method_name(self, event: str) -> str:
+        """Return the name of an event's method. Events that would share one, as `ACK` and `Ack`, keep their names."""
+        name = method_name(event)
+        is_shared = any(form.name != event and method_name(form.name) == name for form in self.model.graph.forms)
+        return event if is_shared and event not in RESERVED else name
+
+    def _require_methods(self) -> None:
+        """Raise TypeError if the driver lacks `state`, or the method of an event of the scenario."""
         missing = {} if callable(getattr(self.driver, "state", None)) else {"state": "state(self)"}
         for step in self.scenario.steps:
-            name = method_name(step.event)
-            own = None if step.event in RESERVED else getattr(self.driver, step.event, None)
-            methods[step.event] = getattr(self.driver, name, own)
-            if not callable(methods[step.event]):
+            if not callable(self._method(step.event)):
+                name = self._method_name(step.event)
                 missing[name] = f"{name}({', '.join(['self', *step.arguments])})"
         if missing:
             raise TypeError(f"{type(self.driver).__name__} needs these methods: {', '.join(missing.values())}")
-        return methods
 
     def _call(self, method: Callable[..., Any], /, *args: Any, **kwargs: Any) -> Any:
         __tracebackhide__ = True
@@ -161,16 +176,34 @@ class _Player:
         return result
 
     def _listing(self) -> Iterator[str]:
-        return (f"  {number}. {step}" for number, step in enumerate(self.played, 1))
+        yield from (f"  {number}. {step}" for number, step in enumerate(self.played, 1))
+        if self.ambiguity:
+            yield self.ambiguity
 
-    def _diverged(self, step: ScenarioStep) -> None:
+    def _note_ambiguity(self, states: list[State]) -> None:
+        """Record that the latest step is possible in only some of `states`, for the report of a later failure."""
+        variables = self.model.graph.problem.module.variables
+        names = ", ".join(one.name for one in variables if len({state[one.index] for state in states}) > 1)
+        self.ambiguity = (
+            f"The implementation may be right: step {len(self.played)} is possible only for some values of {names}, "
+            "which state() does not determine. Report them in state()."
+        )
+
+    def _substitute(self, states: list[State], planned: ScenarioStep) -> ScenarioStep | None:
+        """Return the least played step that can replace an impossible one, or None if there is none."""
         if not self.played:
             raise TypeError(
-                f"the driver begins in another initial state than {self.scenario.name}, and {step} is impossible "
+                f"the driver begins in another initial state than {self.scenario.name}, and {planned} is impossible "
                 "there; give it a method start(self, state)"
             )
-        message = f"{self.scenario.name} ends before {step}: the implementation made another valid choice"
-        warnings.warn(message, stacklevel=4)
+        with prepared_interpreter():
+            steps = [ScenarioStep.of(move.form.name, move.fields) for move in self.model.graph.moves(states[0])]
+        possible = (step for step in steps if callable(self._method(step.event)) and all(self._outcomes(states, step)))
+        found = min(possible, key=self.played.count, default=None)
+        if found is None:
+            message = f"{self.scenario.name} ends before {planned}: the implementation made another valid choice"
+            warnings.warn(message, stacklevel=4)
+        return found
 
     # --- comparing states ---------------------------------------------------------------------------------------------
 

@@ -141,3 +141,8 @@ def test_a_report_does_not_replace_the_implicit_mapping(trace):
 def test_a_map_that_gives_a_key_two_values_is_refused(trace):
     result = validate({**trace, "states": [{"count": {"#map": [["a", 7], ["a", 0], ["b", 0]]}, "last": {"#set": []}}]})
     assert result.exit_code == 2 and "a key occurs twice" in result.output
+
+
+def test_no_hint_edits_the_step_of_a_loop(trace):
+    output = validate({**trace, "loop": 1}).output
+    assert "event 6 is the step of `loop`, back to event 2" in output and "Hint" not in output

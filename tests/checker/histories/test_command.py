@@ -309,3 +309,28 @@ def test_values_are_equal_as_in_edn(written, read, code):
 def test_a_named_process_keeps_its_values_in_a_text_log():
     assert run(text(":a invoke write 1", ":a ok write 1", ":b invoke read nil", ":b ok read 1")).exit_code == 0
     assert run(text(":a invoke acquire nil", ":a ok acquire false"), spec="lock").exit_code == 2
+
+
+def test_a_value_that_may_be_truncated_is_not_a_violation():
+    history = WRITE + text("1 invoke write 12", "1 ok write 12", "2 invoke read nil", "2 ok read 12")
+    assert [run(history[:end]).exit_code for end in (None, -1, -2)] == [0, 0, 2]
+    assert run(history[:-1], "--strict").exit_code == 2 and run(history[:-2] + "\n").exit_code == 1
+
+
+def test_a_constant_that_lacks_a_value_is_named():
+    Path("Ids.tla").write_text(
+        "---- MODULE Ids ----\nCONSTANT Id\nVARIABLE used\nInit == used = {}\nAll(s) == s = used /\\ used' = used\n"
+        "New(i) == i \\notin used /\\ used' = used \\cup {i}\nNext == All(used) \\/ \\E i \\in Id : New(i)\n===="
+    )
+    Path("Ids.cfg").write_text("CONSTANT Id = {1, 2}")
+    events = (
+        '[events]\nnew = { action = "New", args = { i = "%s" } }\nall = { action = "All", args = { s = "output" } }\n'
+    )
+    Path("Ids.history.toml").write_text(events % "input")
+    assert "5 is not in Id" in run(text("0 invoke new 5", "0 ok new 5"), spec="Ids.tla").stderr
+    Path("Ids.history.toml").write_text(events % "output" + '[history]\nconstants = { Id = ["i"] }')
+    lost = text("0 invoke new nil", "0 ok new 1", "0 invoke new nil", "0 info new nil", "1 invoke all nil")
+    lost += text("1 ok all #{1 2}")
+    assert "the call in line 3 may have had another output" in run(lost, spec="Ids.tla").stderr
+    assert run(lost, "--constant", 'Id={"#set": [1, 2]}', spec="Ids.tla").exit_code == 0
+    assert "new 1 -> 1" in run(text("0 invoke new 1", "0 ok new 1") * 2, spec="Ids.tla").stdout

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import re
 from pathlib import Path
+from types import SimpleNamespace
 
 import comitia
 import pytest
@@ -129,7 +130,7 @@ def test_the_implementation_may_choose_any_outcome_that_the_specification_allows
             with pytest.raises(AssertionError, match="closest of 3 states"):
                 scenario.play(Driver)
         elif [step.event for step in scenario.steps] == ["Roll", "LookAt"]:
-            assert scenario.play(Driver) == (2 if rolled == 2 else 1)
+            assert scenario.play(Driver) == 2
     assert any(len(scenario.steps) == 2 for scenario in scenarios)
 
 
@@ -156,3 +157,31 @@ def test_a_method_whose_body_would_not_run_is_refused(manual, name):
     for method in (generator, coroutine, asynchronous_generator):
         with pytest.raises(TypeError, match="ordinary method"):
             manual["MODEL"].generate()[0].play(type("Lazy", (manual["Driver"],), {name: method}))
+
+
+def test_another_choice_is_followed_and_a_hidden_choice_is_named(tmp_path):
+    (tmp_path / "Coin.tla").write_text(
+        "---- MODULE Coin ----\nVARIABLES a, c\nInit == a = 0 /\\ c = 0\nFlip == a = 0 /\\ a' \\in {1, 2} /\\ c' = c\n"
+        "ACK == a = 1 /\\ a' = 0 /\\ c' = 0\nAck == a = 2 /\\ a' = 0 /\\ c' = 1\nNext == Flip \\/ ACK \\/ Ack\n===="
+    )
+    (tmp_path / "Coin.cfg").write_text("INIT Init NEXT Next")
+    (scenario,) = comitia.scenarios(tmp_path / "Coin.tla").generate(goal="ACK")
+
+    def driver(result=1, shown="ac"):
+        state = {"a": 0, "c": 0}
+        return SimpleNamespace(
+            flip=lambda: state.update(a=2),
+            ACK=lambda: state.update(c=-1),
+            Ack=lambda: state.update(a=0, c=result),
+            state=lambda: {name: state[name] for name in shown},
+        )
+
+    assert scenario.play(driver) == len(scenario.steps)
+    with pytest.raises(AssertionError, match=r"got: +99"):
+        scenario.play(lambda: driver(result=99))
+    with pytest.raises(AssertionError, match="only for some values of a,"):
+        scenario.play(lambda: driver(shown="c"))
+    with pytest.warns(UserWarning, match="another valid choice"):
+        assert scenario.play(lambda: SimpleNamespace(**{**vars(driver()), "Ack": None})) == 1
+    with pytest.raises(TypeError, match=r"needs these methods: ACK\(self\)"):
+        scenario.play(lambda: SimpleNamespace(flip=print, ack=print, state=dict))
