@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import json
 from collections.abc import Iterator
+from itertools import chain, islice
 from pathlib import Path
 
 import click
@@ -87,8 +88,11 @@ def scenarios(
     with prepared_interpreter():
         model = Model(find_target(target, config, library, Settings(constants)), mapping_file, without)
         planner, request = Planner(model.graph, seed, length, max_states, announce), Request(goal, count, edges)
-        paths = model.paths(planner, request)
-        write_output(file, lines())
+        paths = iter(model.paths(planner, request))
+        first = list(islice(paths, 1))
+        paths = chain(first, paths)
+        if first or not is_sample:  # an unreachable goal leaves an existing file as it is
+            write_output(file, lines())
     for message in shortfalls(planner, request, found):
         click.echo(f"warning: {message}", err=True)
     if planner.is_cut:

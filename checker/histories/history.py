@@ -87,6 +87,8 @@ def _add(history: History, pending: dict[int | str, Operation], position: int, e
         if not (isinstance(value, list) and len(value) == 2 and key is None):
             raise TraceError("with --independent, each value must be a pair", place, expected="[key value], no `key`")
         key, value = value
+    elif is_pair and kind == "fail" and key is None and isinstance(value, list) and len(value) == 2:
+        key, value = value  # a failure may also have a plain value, such as a reason
     if "value" not in entry.fields:
         history.without_value.add(position)
     operation = pending.pop(process, None)

@@ -334,3 +334,21 @@ def test_a_constant_that_lacks_a_value_is_named():
     assert "the call in line 3 may have had another output" in run(lost, spec="Ids.tla").stderr
     assert run(lost, "--constant", 'Id={"#set": [1, 2]}', spec="Ids.tla").exit_code == 0
     assert "new 1 -> 1" in run(text("0 invoke new 1", "0 ok new 1") * 2, spec="Ids.tla").stdout
+
+
+@pytest.mark.parametrize(("seen", "code"), [(1, 0), (2, 1)])
+def test_the_output_of_a_failure_is_a_pair_with_independent_keys(seen, code):
+    Path("Seen.tla").write_text("""---- MODULE Seen ----
+VARIABLE x
+Init == x = 0
+Write(v) == x' = v
+Miss(seen) == seen = x /\\ UNCHANGED x
+Next == Write(1) \\/ Miss(x)
+====""")
+    Path("Seen.history.toml").write_text("""[history]
+independent = true
+[events]
+write = { action = "Write", args = { v = "input" } }
+"write fail" = { action = "Miss", args = { seen = "output" }, ignore = ["input"] }""")
+    history = text("0 invoke write [7 1]", "0 ok write [7 1]", "0 invoke write [7 1]", f"0 fail write [7 {seen}]")
+    assert run(history, "--independent", spec="Seen.tla").exit_code == code
