@@ -59,6 +59,7 @@ def test_a_missing_rule_is_noticed(bug: str, validator: Validator) -> None:
 
 @pytest.mark.slow
 @pytest.mark.parametrize("bug", [bug for bug in SEEDED if bug != "half is enough"])
+@pytest.mark.sampled(2)
 def test_a_missing_rule_is_noticed_in_a_service(bug: str) -> None:
     assert find_failure(PROTOCOL, partial(PaxosLog, make_slot=SEEDED[bug]))
 

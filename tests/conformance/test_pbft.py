@@ -26,7 +26,7 @@ ACTIONS = {
 
 @pytest.mark.slow
 @pytest.mark.parametrize("chunk", range(CHUNKS))
-@pytest.mark.sampled(2)
+@pytest.mark.sampled(4)
 def test_under_every_attack_correct_replicas_agree_progress_and_conform(chunk: int) -> None:
     seeds = range(chunk * RUNS // CHUNKS, (chunk + 1) * RUNS // CHUNKS)
     counts, _ = assert_all_conform("pbft", seeds)
@@ -55,7 +55,7 @@ def test_the_published_table_has_every_seeded_bug() -> None:
 
 @pytest.mark.slow
 @pytest.mark.parametrize("guard", SEEDED_BUGS)
-@pytest.mark.sampled(2)
+@pytest.mark.sampled(4)
 def test_the_seeds_of_the_published_table_show_the_bug(guard: str) -> None:
     assert_published_seeds_expose("pbft", guard)
 

@@ -75,7 +75,7 @@ def test_every_run_passes_the_oracles_and_conforms(part: int) -> None:
 
 @pytest.mark.slow
 @pytest.mark.parametrize("bug", FOUND_IN_RUNS, ids=[bug.guard for bug in FOUND_IN_RUNS])
-@pytest.mark.sampled(2)
+@pytest.mark.sampled(3)
 def test_a_missing_guard_is_found(bug: SeededBug) -> None:
     assert bug.scenario is not None
     validator = raft_validator()
@@ -93,6 +93,7 @@ def test_a_missing_guard_is_found(bug: SeededBug) -> None:
 
 @pytest.mark.slow
 @pytest.mark.parametrize("bug", FOUND_IN_SERVICES, ids=[bug.guard for bug in FOUND_IN_SERVICES])
+@pytest.mark.sampled(2)
 def test_a_missing_guard_of_a_service_is_found(bug: SeededBug) -> None:
     assert bug.scenario is not None
     validator = extended_raft_validator()
@@ -115,7 +116,7 @@ Maps the name of each guard to a description of the difference.
 
 @pytest.mark.slow
 @pytest.mark.parametrize("bug", FOUND_IN_RUNS, ids=[bug.guard for bug in FOUND_IN_RUNS])
-@pytest.mark.sampled(3)
+@pytest.mark.sampled(4)
 def test_a_core_without_a_guard_follows_the_specification_without_it(bug: SeededBug) -> None:
     assert bug.scenario is not None
     validator = Validator(load_module(RAFT))

@@ -27,8 +27,9 @@ def merge_and_validate(processes, spec, faulty=()):
     assert result.exit_code == 0, result.output
 
 
-@pytest.mark.slow(quick=1)
+@pytest.mark.slow
 @pytest.mark.parametrize("protocol", ["raft", *REGISTERED])
+@pytest.mark.sampled(2)
 def test_a_cluster_whose_members_are_killed_conforms(tmp_path, request, protocol):
     cluster = make_cluster(tmp_path, protocol, dict(zip(NAMES[:3], free_addresses(3), strict=True)))
     processes = Processes(tmp_path, cluster, ("--log-megabytes", "0.01"), is_traced=True)

@@ -14,14 +14,18 @@ ACTIONS = {"StartRound", "SendProposal", "SendPrevote", "SendPrecommit", "LearnP
 
 
 @pytest.mark.slow
-def test_under_every_attack_correct_replicas_agree_progress_and_conform() -> None:
-    counts, actions = assert_all_conform("tendermint", range(RUNS))
-    assert counts["decided"] > 3 * RUNS
+@pytest.mark.parametrize("half", range(2))
+@pytest.mark.sampled(2)
+def test_under_every_attack_correct_replicas_agree_progress_and_conform(half: int) -> None:
+    seeds = range(half * RUNS // 2, (half + 1) * RUNS // 2)
+    counts, actions = assert_all_conform("tendermint", seeds)
+    assert counts["decided"] > 3 * len(seeds)
     assert actions == ACTIONS
 
 
 @pytest.mark.slow(quick=1)
 @pytest.mark.parametrize("guard", SEEDED_BUGS)
+@pytest.mark.sampled(2)
 def test_the_seeds_of_the_published_table_show_the_bug(guard: str) -> None:
     assert_published_seeds_expose("tendermint", guard)
 

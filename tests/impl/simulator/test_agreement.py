@@ -100,10 +100,12 @@ def test_beyond_f_hotstuff_replicas_disagree_and_the_guilty_are_known() -> None:
     assert accountability.evidence_of(scenario.config, one, one) == ()
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("protocol", "seed", "options"),
     [(tendermint, 84278, {}), (hotstuff, 153139, {"is_basic": True}), (hotstuff, 70010, {})],
 )
+@pytest.mark.sampled(3)
 def test_a_fork_across_rounds_names_the_faulty_replicas(protocol: ModuleType, seed: int, options: dict) -> None:
     run = find_fork(protocol, seed, across_rounds=True, **options)
     assert run.culprits == set(run.faulty)

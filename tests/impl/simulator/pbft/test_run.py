@@ -110,6 +110,7 @@ def test_with_real_keys_the_run_is_the_same(scheme: Scheme) -> None:
 
 @pytest.mark.slow
 @pytest.mark.parametrize("replicas", [4, 7])
+@pytest.mark.sampled(2)
 def test_with_more_faulty_replicas_than_tolerated_agreement_breaks(replicas: int) -> None:
     for attack in (Attack.EQUIVOCATION, Attack.TWINS):
         scenario = attack_scenario(attack, replicas)
