@@ -1,4 +1,4 @@
-"""Twins (Bano et al. 2021): two copies of a replica share its key, and the network is partitioned anew in each view.
+"""Twins (Bano et al. 2021): two copies of a replica share its key, and the network has new partitions in each view.
 
 A scenario is a number. It determines which replicas have twins, and on which of two sides each copy is in each of the
 first views. Replicas lead in turn, so it also determines the views in which twins lead. Consecutive numbers enumerate

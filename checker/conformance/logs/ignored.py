@@ -53,7 +53,7 @@ class IgnoredLines:
         self._patterns = {name: unanchored(pattern, re.IGNORECASE) for name, pattern in log.patterns.items()}
         self._listed = re.compile("|".join(map(translate, log.ignore))) if log.ignore else None
         self._suspects: dict[str, tuple[int, str]] = {}
-        """What a line resembles → the number of such lines, and a description of the first."""
+        """Maps each event or action to the number of ignored lines that resemble it, and a description of the first."""
         self._second_event: str | None = None
         """The location of the first line that seems to hold two events."""
         self._lookalike = lru_cache(MAX_NAMES)(self._find_lookalike)
