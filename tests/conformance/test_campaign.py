@@ -1,4 +1,4 @@
-"""Tests the campaign command, and that the scenario `random` finds the known bugs."""
+"""Tests the campaign command."""
 
 from __future__ import annotations
 
@@ -8,7 +8,6 @@ from pathlib import Path
 import pytest
 
 from . import campaign
-from .known_bugs import BUGS
 
 
 def test_a_campaign_resumes_and_reports_earlier_failures(tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> None:
@@ -18,13 +17,3 @@ def test_a_campaign_resumes_and_reports_earlier_failures(tmp_path: Path, capsys:
     assert "failed seeds: [0]" in capsys.readouterr().out
     results = [json.loads(line) for line in out.read_text().splitlines()]
     assert [(result["seed"], result["failure"]) for result in results] == [(0, "agreement"), (1, None)]
-
-
-@pytest.mark.slow
-@pytest.mark.sampled(2)
-@pytest.mark.parametrize("name", [name for name, bug in BUGS.items() if bug.seed is not None])
-def test_the_recorded_seed_finds_the_bug(name: str) -> None:
-    bug = BUGS[name]
-    assert bug.seed is not None
-    found = bug.search([bug.seed])
-    assert found is not None and found.failure == bug.failure

@@ -1,16 +1,12 @@
-"""Variants of the Byzantine cores with a known bug, and the seed of the scenario `random` that finds each.
+"""Known bugs of the Byzantine cores, each as a variant of a core.
 
-Most variants revert a fix. The others drop a check that simulation once failed to reach. A change to a core or to the
-simulator can change the seeds; this command finds them again:
-
-    python -m tests.conformance.regressions [NAME ...]
+Most variants revert a fix. The others drop a check that simulation once failed to reach.
 """
 
 from __future__ import annotations
 
-import sys
 from collections.abc import Callable, Collection
-from dataclasses import dataclass, replace
+from dataclasses import replace
 from typing import Any
 
 from comitia.impl import tendermint
@@ -18,15 +14,12 @@ from comitia.impl.encoding import digest_of
 from comitia.impl.hotstuff import HotStuffCore, Refusal
 from comitia.impl.hotstuff import core as hotstuff_module
 from comitia.impl.pbft import PbftCore
-from comitia.impl.simulator.registry import SIMULATORS
 from comitia.impl.tendermint import TendermintCore
 from comitia.impl.tendermint import core as tendermint_module
 from comitia.impl.tendermint.messages import NEW
 from comitia.impl.tendermint.votes import Ballots
 
-from .campaign import Outcome, run_seed
-
-MAX_SEEDS = 500
+from .bug import Bug
 
 
 class CountsOnlyThisView(PbftCore):
@@ -159,64 +152,24 @@ def _has_old_polkas(scenario: Any) -> bool:
     return scenario.faulty > 0 and scenario.attack.value == "old-proofs"
 
 
-@dataclass(frozen=True)
-class Regression:
-    """A variant, and the first seed that finds it, with the `Outcome.failure`. Only seeds that `suits` are tried."""
-
-    protocol: str
-    make_core: type
-    seed: int
-    failure: str
-    suits: Callable[[Any], bool] = lambda scenario: True
-
-    @property
-    def name(self) -> str:
-        return self.make_core.__name__
-
-    def run(self, seed: int, *, is_fixed: bool = False) -> Outcome:
-        variant = {} if is_fixed else {"make_core": self.make_core}
-        return run_seed(self.protocol, seed, validate=self.failure == "trace", **variant)
-
-    def search(self) -> Outcome | None:
-        """Return the first failure of the variant with a seed that the correct core passes."""
-        for seed in range(MAX_SEEDS):
-            if self.suits(SIMULATORS[self.protocol].draw(seed)):
-                outcome = self.run(seed)
-                if outcome.failure and not self.run(seed, is_fixed=True).failure:
-                    return outcome
-        return None
+def _bug(protocol: str, make_core: type, seed: int, failure: str, suits: Callable[[Any], bool] = lambda _: True) -> Bug:
+    return Bug(protocol, seed, failure, make_core=make_core, suits=suits)
 
 
-REGRESSIONS = (
-    Regression("pbft", CountsOnlyThisView, 9, "progress"),
-    Regression(
-        "pbft", SendsStateEveryTime, 4, "transfer", lambda one: one.state_bytes > 200 * one.link.bytes_per_ms > 0
-    ),
-    Regression("tendermint", ForgetsEntry, 151, "progress", under("staggering")),
-    Regression("tendermint", KeepsEmptyRounds, 101, "memory", under("flooding")),
-    Regression("tendermint", AnyPolkaUnlocks, 3, "trace", _has_old_polkas),
-    Regression(
+_VARIANTS = (
+    _bug("pbft", CountsOnlyThisView, 9, "progress"),
+    _bug("pbft", SendsStateEveryTime, 4, "transfer", lambda one: one.state_bytes > 200 * one.link.bytes_per_ms > 0),
+    _bug("tendermint", ForgetsEntry, 151, "progress", under("staggering")),
+    _bug("tendermint", KeepsEmptyRounds, 101, "memory", under("flooding")),
+    _bug("tendermint", AnyPolkaUnlocks, 3, "trace", _has_old_polkas),
+    _bug(
         "tendermint", TwoThirdsAreAQuorum, 10, "certificates", lambda one: (sum(one.weights) or one.replicas) % 3 == 0
     ),
-    Regression("tendermint", PolkaOfAnyRound, 116, "trace", _has_old_polkas),
-    Regression("tendermint", TrustsCertifiedValue, 4, "agreement", under("mutation", "mixed")),
-    Regression("hotstuff", DropsLateVotes, 117, "progress", under("early-timeouts")),
-    Regression("hotstuff", IgnoresEntry, 116, "progress", under("old-proofs")),
-    Regression("hotstuff", TrustsFetchedValues, 210, "agreement", under("mutation", "mixed")),
-    Regression("hotstuff", TrustsNewView, 30, "certificates", under("mutation", "mixed")),
+    _bug("tendermint", PolkaOfAnyRound, 116, "trace", _has_old_polkas),
+    _bug("tendermint", TrustsCertifiedValue, 4, "agreement", under("mutation", "mixed")),
+    _bug("hotstuff", DropsLateVotes, 117, "progress", under("early-timeouts")),
+    _bug("hotstuff", IgnoresEntry, 116, "progress", under("old-proofs")),
+    _bug("hotstuff", TrustsFetchedValues, 210, "agreement", under("mutation", "mixed")),
+    _bug("hotstuff", TrustsNewView, 30, "certificates", under("mutation", "mixed")),
 )
-
-
-def main(names: Collection[str]) -> int:
-    """Print the first seed that finds each of the named variants, or of all. Return 1 if one is not found."""
-    missed = 0
-    for regression in REGRESSIONS:
-        if regression.name in names or not names:
-            found = regression.search()
-            missed += found is None
-            print(regression.name, "not found" if found is None else f"{found.failure}: {found.seed}", flush=True)
-    return int(missed > 0)
-
-
-if __name__ == "__main__":
-    sys.exit(main(sys.argv[1:]))
+BUGS = {bug.make_core.__name__: bug for bug in _VARIANTS if bug.make_core}
