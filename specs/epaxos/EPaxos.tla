@@ -527,13 +527,23 @@ Closure(r, ids) ==
   LET more == ids \cup UNION {Between(executed[r], Entry(r, id).deps) : id \in ids}
   IN  IF more = ids THEN ids ELSE Closure(r, more)
 
+(*****************************************************************************)
+(* The members of `component' from which `ids' can be reached.               *)
+(*****************************************************************************)
+RECURSIVE Reaching(_, _, _)
+Reaching(r, component, ids) ==
+  LET more == {other \in component \ ids :
+                 LET deps == Entry(r, other).deps
+                 IN  \E id \in ids : Contains(deps, id)}
+  IN  IF more = {} THEN ids ELSE Reaching(r, component, ids \cup more)
+
 Execute(r, id) ==
   LET component == IF Kept("AwaitDependencies") THEN Closure(r, {id}) ELSE {id}
       Count(q)  == Cardinality({i \in component : i.owner = q})
   IN  /\ Executes
       /\ ~ Contains(executed[r], id)
-      /\ \A other \in component : /\ IsCommittedAt(r, other)
-                                  /\ id \in Closure(r, {other})
+      /\ \A other \in component : IsCommittedAt(r, other)
+      /\ Reaching(r, component, {id}) = component
       /\ executed' = [executed EXCEPT ![r] = [q \in Replica |-> @[q] + Count(q)]]
       /\ UNCHANGED <<log, seen, commitVars, recoveryVars>>
 
@@ -579,14 +589,14 @@ Restart(r, cut) ==
 
 Next ==
   \/ \E id \in Id, c \in Command : Submit(id, c)
-  \/ \E o \in offers :
-        \/ CommitFast(o.id)
-        \/ ProposeSlow(o.id)
-        \/ \E r \in Replica : \/ PreAccept(r, o.id)
-                              \/ Learn(r, o.id)
-                              \/ Execute(r, o.id)
-        \/ \E b \in Ballot : \/ Recover(o.id, b)
-                             \/ \E r \in Replica : Join(r, o.id, b)
+  \/ \E id \in {o.id : o \in offers} :
+        \/ CommitFast(id)
+        \/ ProposeSlow(id)
+        \/ \E r \in Replica : \/ PreAccept(r, id)
+                              \/ Learn(r, id)
+                              \/ Execute(r, id)
+        \/ \E b \in Ballot : \/ Recover(id, b)
+                             \/ \E r \in Replica : Join(r, id, b)
   \/ \E r \in Replica, p \in proposals : Accept(r, p)
   \/ \E c \in checks : \/ Conclude(c)
                        \/ \E r \in Replica : Check(r, c)

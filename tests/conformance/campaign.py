@@ -8,6 +8,7 @@ Each result is appended to the file as a line of JSON. The same command resumes 
 from __future__ import annotations
 
 import argparse
+import gc
 import hashlib
 import json
 import sys
@@ -30,6 +31,9 @@ from comitia.impl.simulator.registry import SIMULATORS
 from comitia.impl.simulator.simulation import Run
 
 from .harness import SPECS, replay
+
+GC_ALLOCATIONS = 500_000
+"""The garbage collector's threshold in the workers. With the default, collection takes an eighth of the time."""
 
 
 @dataclass(frozen=True)
@@ -156,7 +160,8 @@ def main(words: Sequence[str] | None = None) -> int:
     seeds = range(arguments.first, arguments.first + arguments.runs)
     missing = [(name, seed) for seed in seeds for name in protocols if (name, seed) not in results]
     run = partial(run_seed, validate=not arguments.no_validate)
-    with ProcessPoolExecutor(arguments.workers) as workers, arguments.out.open("a", encoding="utf-8") as file:
+    pool = ProcessPoolExecutor(arguments.workers, initializer=gc.set_threshold, initargs=(GC_ALLOCATIONS,))
+    with pool as workers, arguments.out.open("a", encoding="utf-8") as file:
         for outcome in workers.map(run, [name for name, _ in missing], [seed for _, seed in missing]):
             results[outcome.protocol, outcome.seed] = outcome
             print(json.dumps(asdict(outcome)), file=file, flush=True)
