@@ -10,25 +10,28 @@ from __future__ import annotations
 
 import os
 import sys
-from collections.abc import Iterable, Mapping
+from collections.abc import Iterable, Iterator, Mapping
+from contextlib import contextmanager
 from pathlib import Path
-from threading import RLock
 
 from ..model.diagnostics import InputError
 from ..model.files import is_folder
 from ..model.problem import Problem
 from ..model.structs import Struct, replace
+from ..model.values.order import ORDER_LOCK, StringOrder
 from .catalog import CONSTANT, Settings, Target, assignment, find_target
 from .engine import Engine, Limits, Observer, Options, Simulation
 from .plain_result import Result, plain_result
+from .plain_values import Converter
 from .result import CheckResult
 from .workers import AUTO, processors
 
-__all__ = ["Request", "Result", "check", "linearize", "make_engine", "run_check", "scenarios", "simulate"]
+__all__ = ["Request", "Result", "check", "linearize", "load", "make_engine", "run_check", "scenarios", "simulate"]
 
 TYPE_CHECKING = False  # replaces `typing.TYPE_CHECKING`, because importing `typing` would slow down start-up
 if TYPE_CHECKING:
     from .histories.checking import HistoryResult
+    from .interactive.model import Model
     from .scenarios.source import Scenarios
 
 ENGINES = ("auto", "interpreted", "compiled")
@@ -36,8 +39,6 @@ DEFAULT_BEHAVIOURS, DEFAULT_DEPTH = 1_000, 100
 MAX_RANDOM_SEED = 1 << 31
 
 AnyPath = str | os.PathLike[str]
-
-_ONE_AT_A_TIME = RLock()
 
 
 class Request(Struct, eq=True):
@@ -104,6 +105,27 @@ def simulate(
     return _run_plain(_target(target, config, constants, invariants, properties, library), request)
 
 
+def load(
+    target: AnyPath,
+    *,
+    config: AnyPath | None = None,
+    constants: Mapping[str, int | bool | str] | None = None,
+    invariants: Iterable[str] = (),
+    library: Iterable[AnyPath] = (),
+) -> Model:
+    """Open a model, to compute its states and evaluate expressions. The parameters are those of `check`.
+
+    Raise SpecError if the model cannot be loaded or an assumption is FALSE.
+    """
+    from .interactive.model import Model
+    from .interactive.session import Session
+
+    session = Session.open(_target(target, config, constants, invariants, (), library))
+    with session.active():
+        session.require_assumptions()
+    return Model(session)
+
+
 def linearize(
     history: AnyPath,
     spec: AnyPath,
@@ -123,7 +145,7 @@ def linearize(
 
     limit = MAX_STEPS if max_steps is None else _require_integer("max_steps", max_steps)
     file, folders = None if mapping is None else Path(mapping), _folders(library)
-    with _ONE_AT_A_TIME:
+    with ORDER_LOCK:
         checker = HistoryChecker(os.fspath(spec), file, folders, dict(constants or {}), independent, strict, limit)
         return checker.check(Path(history))
 
@@ -154,21 +176,24 @@ def run_check(target: Target, request: Request, observer: Observer | None = None
     The TLA+ values in the result are valid only until the next check starts. If the target is a model bundled with
     Comitia whose entry asks for simulation, it is simulated even without `request.simulation`.
     """
-    simulation = request.simulation or _catalog_simulation(target)
-    with _ONE_AT_A_TIME:
-        engine = make_engine(request.engine, request.workers)
-        problem = _load(target, request)
-        unverified: Iterable[str] = ()
-        if (checkpointing := request.options.checkpointing) is not None:
-            from .runs.checkpoints.header import set_aside, watch_data_files
+    with ORDER_LOCK:
+        return _run(_load(target, request), target, request, observer)
 
-            if checkpointing.resume is not None:
-                unverified = watch_data_files(checkpointing.resume, problem)
-            problem.warnings += set_aside(checkpointing, problem)
-        if simulation is None:
-            result = engine.check(problem, request.limits, observer, request.options)
-        else:
-            result = engine.simulate(problem, simulation, observer)
+
+def _run(problem: Problem, target: Target, request: Request, observer: Observer | None) -> CheckResult:
+    simulation = request.simulation or _catalog_simulation(target)
+    engine = make_engine(request.engine, request.workers)
+    unverified: Iterable[str] = ()
+    if (checkpointing := request.options.checkpointing) is not None:
+        from .runs.checkpoints.header import set_aside, watch_data_files
+
+        if checkpointing.resume is not None:
+            unverified = watch_data_files(checkpointing.resume, problem)
+        problem.warnings += set_aside(checkpointing, problem)
+    if simulation is None:
+        result = engine.check(problem, request.limits, observer, request.options)
+    else:
+        result = engine.simulate(problem, simulation, observer)
     return replace(result, warnings=(*problem.warnings, *result.warnings, *unverified))
 
 
@@ -176,7 +201,7 @@ def generate_cpp(target: Target, request: Request) -> str:
     """Return the C++ that the compiled engine would build. Raise SpecError if it does not support the model."""
     from .runs.compiled import translation
 
-    with _ONE_AT_A_TIME:
+    with ORDER_LOCK:
         return translation(_load(target, request), request.options)
 
 
@@ -220,14 +245,20 @@ def _load(target: Target, request: Request) -> Problem:
 
 
 def _run_plain(target: Target, request: Request) -> Result:
-    # Keep holding the lock while the result is converted to plain Python values. The conversion depends on the order in
-    # which TLA+ strings compare. That order is process-wide, and the next check would change it.
-    with _ONE_AT_A_TIME:
+    with _isolated():
+        problem = _load(target, request)
+        return plain_result(_run(problem, target, request, None), Converter(problem.model_values))
+
+
+@contextmanager
+def _isolated() -> Iterator[None]:
+    """Run the block with its own order of strings, and restore the recursion limit, which loading a module raises."""
+    with StringOrder().installed():
         recursion_limit = sys.getrecursionlimit()
         try:
-            return plain_result(run_check(target, request))
+            yield
         finally:
-            sys.setrecursionlimit(recursion_limit)  # loading a TLA+ module raises Python's recursion limit
+            sys.setrecursionlimit(recursion_limit)
 
 
 # --- arguments from Python --------------------------------------------------------------------------------------------

@@ -24,7 +24,7 @@ def load_problem(target: Target) -> Problem:
         if target.settings != NO_SETTINGS:
             from .settings import add_checks
 
-            add_checks(problem, target.settings, config)
+            add_checks(problem, target.settings)
     if target.model is not None and target == find_target(target.model.name):
         problem.bundled = (target.model.name, target.model.generated)
     if not target.check_deadlock:

@@ -2,16 +2,33 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping, Sequence
 from typing import Any
 
+from ..model.source import Span
 from ..model.structs import Struct
-from ..model.values import Bool, LazyFunction, LazySet, ModelValue, Value, ordered
-from .result import CheckResult, Verdict
+from .plain_values import Converter
+from .result import CheckResult, Step, Verdict
+
+
+class Place(Struct, eq=True):
+    """A range of a source file. Lines and columns count from 1, and the end is inclusive."""
+
+    file: str
+    line: int
+    column: int
+    end_line: int
+    end_column: int
+
+    @staticmethod
+    def of(span: Span) -> Place:
+        return Place(span.source.name, span.line, span.column, span.end_line, span.end_column)
+
+    def __str__(self) -> str:
+        return f"{self.file}:{self.line}:{self.column}"
 
 
 class TraceStep(Struct, eq=True):
-    """One state of a counterexample, with the action that led to it and that action's arguments.
+    """One state of a behaviour, with the action that led to it and that action's arguments.
 
     `action` is None for the initial state.
     """
@@ -19,6 +36,14 @@ class TraceStep(Struct, eq=True):
     action: str | None
     arguments: dict[str, Any]
     state: dict[str, Any]
+    place: Place | None = None
+    """The place of the action's definition."""
+
+    __iter__ = None  # without this, `__getitem__` would make a step look like a sequence
+
+    def __getitem__(self, variable: str) -> Any:
+        """Return the value of a variable in the state."""
+        return self.state[variable]
 
 
 class Result(Struct, eq=True):
@@ -49,14 +74,13 @@ class Result(Struct, eq=True):
         return self.passed
 
 
-class _Function(dict[Any, Any]):
-    """A dict that can be hashed, because TLA+ records and functions may be elements of sets."""
+def plain_step(step: Step, converter: Converter) -> TraceStep:
+    """Convert an engine's step to plain Python values."""
+    place = None if step.span is None else Place.of(step.span)
+    return TraceStep(step.action, converter.plain_fields(step.arguments), converter.plain_fields(step.state), place)
 
-    def __hash__(self) -> int:  # type: ignore[override]
-        return hash(frozenset(self.items()))
 
-
-def plain_result(result: CheckResult) -> Result:
+def plain_result(result: CheckResult, converter: Converter) -> Result:
     """Convert an engine's result to plain Python values.
 
     Call this before the next check starts. TLA+ values depend on the order in which strings compare, and each check
@@ -72,7 +96,7 @@ def plain_result(result: CheckResult) -> Result:
         depth=stats.depth,
         seconds=stats.seconds,
         engine=result.engine,
-        trace=tuple(TraceStep(step.action, _plain_values(step.arguments), _plain_values(step.state)) for step in steps),
+        trace=tuple(plain_step(step, converter) for step in steps),
         loop=None if counterexample is None else counterexample.loop,
         error=None if result.error is None else str(result.error),
         warnings=result.warnings,
@@ -80,33 +104,3 @@ def plain_result(result: CheckResult) -> Result:
         seed=result.seed,
         exit_code=result.exit_code,
     )
-
-
-def _plain_values(values: Mapping[str, Value]) -> dict[str, Any]:
-    return {name: plain_value(value) for name, value in values.items()}
-
-
-def plain_value(value: Value, suffix: str = "") -> Any:
-    """Convert a TLA+ value to plain Python. A model value becomes its name plus `suffix`, to tell it from a string."""
-    if isinstance(value, int | str):
-        return value
-    if isinstance(value, Bool):
-        return value.truth
-    if isinstance(value, ModelValue):
-        return value.name + suffix
-    if isinstance(value, LazyFunction):
-        return plain_value(value.expand(), suffix)
-    if isinstance(value, tuple):
-        domain, items = value[0], [plain_value(item, suffix) for item in value[1:]]
-        if domain.is_sequence:
-            return tuple(items)
-        return _Function(zip(_distinct(domain.keys_in_order, suffix), items, strict=True))
-    if isinstance(value, LazySet) and not value.is_finite():
-        return value.describe()
-    return frozenset(_distinct(ordered(value), suffix))
-
-
-def _distinct(values: Sequence[Value], suffix: str) -> list[Any]:
-    """Convert the elements of a set so that none is lost, even if a model value and a string have the same name."""
-    found = [plain_value(value, suffix) for value in values]
-    return found if len(set(found)) == len(found) else [plain_value(value, " (model value)") for value in values]

@@ -98,16 +98,16 @@ def default_configuration(name: str, module: ResolvedModule) -> Source:
     return Source(name, "SPECIFICATION Spec\n" if "Spec" in module.definitions else "INIT Init\nNEXT Next\n")
 
 
-def add_checks(problem: Problem, settings: Settings, config: ModelConfig) -> None:
+def add_checks(problem: Problem, settings: Settings) -> None:
     """Add to `problem` the `--invariant` and `--property` values that are expressions and not plain names.
 
     Raise SpecError if one is invalid.
     """
     for text in expressions(settings.invariants):
-        definition, name = defined_by_option(problem, "--invariant", text, Level.STATE, config)
+        definition, name = defined_by_option(problem, "--invariant", text, Level.STATE)
         problem.invariants.append(NamedExpr(text, ir.Call(name.span, definition), name.span))
     for text in expressions(settings.properties):
-        definition, name = defined_by_option(problem, "--property", text, Level.TEMPORAL, config)
+        definition, name = defined_by_option(problem, "--property", text, Level.TEMPORAL)
         add_property(problem, ir.Call(name.span, definition), name)
         if problem.levels.definition_level(definition) == Level.STATE:
             problem.warnings.append(
@@ -115,13 +115,11 @@ def add_checks(problem: Problem, settings: Settings, config: ModelConfig) -> Non
             )
 
 
-def defined_by_option(
-    problem: Problem, option: str, text: str, most: Level, config: ModelConfig
-) -> tuple[ir.Definition, ConfigName]:
+def defined_by_option(problem: Problem, option: str, text: str, most: Level) -> tuple[ir.Definition, ConfigName]:
     """Resolve the expression `text`, which the user gave with `option`. Its level may be at most `most`."""
     source = Source(option, text)
     tree = parse_expression(source)
-    definition = define(problem, text, Expression(tree, tree.span), config)
+    definition = define(problem, text, Expression(tree, tree.span), with_standard=True)
     level = problem.levels.definition_level(definition)
     if level > most:
         raise ConfigError(
@@ -132,15 +130,15 @@ def defined_by_option(
             hint="use --property" if most is Level.STATE else None,
         )
     problem.sources.append(source)
-    problem.strings += [string for string in _strings(definition.body) if string not in problem.strings]
+    problem.strings += [string for string in strings_in(definition.body) if string not in problem.strings]
     return definition, ConfigName(text, tree.span)
 
 
-def _strings(node: ir.Node) -> Iterator[str]:
+def strings_in(node: ir.Node) -> Iterator[str]:
     """Yield the string literals and field names of an expression, in source order."""
     if isinstance(node, ir.Literal) and isinstance(node.value, str):
         yield node.value
     if isinstance(node, ir.Record | ir.RecordSet):
         yield from (name for name, _ in node.fields)
     for child in ir.children(node):
-        yield from _strings(child)
+        yield from strings_in(child)

@@ -18,7 +18,7 @@ from .semantics import ir
 from .semantics.ir import Level
 from .semantics.levels import LEVEL_NAMES, LEVELS_UP_TO, Levels
 from .semantics.names import referent
-from .semantics.operators import BUILT_IN_MODULES, LANGUAGE_OPERATORS
+from .semantics.operators import BUILT_IN_MODULES, LANGUAGE_OPERATORS, exported_rows
 from .semantics.references import count
 from .semantics.resolved import ResolvedModule
 from .semantics.stand_ins import IMPORTED, as_arguments, as_definition
@@ -42,12 +42,13 @@ def build_problem(module: ResolvedModule, config: ModelConfig) -> Problem:
         module = module.with_stand_ins(stand_ins)
     strings = [*config.identifiers, *config.expression_names, *module.strings, *config.expression_strings]
     problem = Problem(module, strings=strings, warnings=[*module.warnings, *config.warnings])
+    problem.model_values = frozenset(config.model_values)
     tables: dict[tuple[str, str | None], list[Assignment]] = {}
     for assignment in config.assignments:
         if assignment.arguments:
             tables.setdefault((assignment.name, assignment.module), []).append(assignment)
         else:
-            _assign(problem, assignment, config)
+            _assign(problem, assignment)
     for lines in tables.values():
         _assign_table(problem, lines, config)
     replaced = {r.name: r for r in config.replacements if r.module is None}
@@ -227,9 +228,9 @@ Key = ir.Constant | ir.Definition
 """The target of an assignment in the configuration: a constant, or a definition that is overridden."""
 
 
-def _assign(problem: Problem, assignment: Assignment, config: ModelConfig) -> None:
+def _assign(problem: Problem, assignment: Assignment) -> None:
     """Apply `name = value` or `name = [Module] value`."""
-    value = _value(problem, assignment, config)
+    value = _value(problem, assignment)
     for key in _assigned(problem, assignment):
         _put(problem, key, _ignoring_arguments(value, key))
 
@@ -240,14 +241,14 @@ def _assign_table(problem: Problem, lines: Sequence[Assignment], config: ModelCo
     if other := next((a for a in config.assignments if a.name == first.name and not a.arguments), None):
         notes = [("the value for all arguments is here", other.span)]
         raise ConfigError(f"`{first.name}` is assigned both with and without arguments", first.span, notes=notes)
-    values = [_value(problem, line, config) for line in lines]
+    values = [_value(problem, line) for line in lines]
     for key in _assigned(problem, first):
         _put(problem, key, _with_instance_params(tabulated(problem, lines, values, _arity(key)), key))
 
 
-def _value(problem: Problem, assignment: Assignment, config: ModelConfig) -> object:
+def _value(problem: Problem, assignment: Assignment) -> object:
     value = assignment.value
-    return _defined_by(problem, assignment.name, value, config) if isinstance(value, Expression) else value
+    return _defined_by(problem, assignment.name, value) if isinstance(value, Expression) else value
 
 
 def _put(problem: Problem, key: Key, value: object) -> None:
@@ -328,15 +329,21 @@ def _with_instance_params(replacement: ir.Definition, key: Key) -> ir.Definition
     return ir.Definition(replacement.name, params, span, replacement.module, call, replacement.level)
 
 
-def define(problem: Problem, name: str, expression: Expression, config: ModelConfig) -> ir.Definition:
+STANDARD_MODULES = ("Integers", "Sequences", "FiniteSets", "Bags", "TLC")
+"""The modules that an expression of the command line may use, even if the root module does not extend them."""
+
+
+def define(problem: Problem, name: str, expression: Expression, *, with_standard: bool = False) -> ir.Definition:
     """Resolve `name == expression`. The expression may use the module's names and the configuration's model values.
 
+    With `with_standard`, it may also use the standard modules that the module does not extend.
     Raises ConfigError if the expression has a semantic error.
     """
     module = problem.module
-    model_values = {other: ir.Constant(other, 0, expression.span) for other in config.model_values}
+    model_values = {other: ir.Constant(other, 0, expression.span) for other in sorted(problem.model_values)}
+    standard = {row.name: row for home in STANDARD_MODULES for row in exported_rows(home)} if with_standard else {}
     try:
-        definition = module.define(name, expression.tree, model_values)
+        definition = module.define(name, expression.tree, {**standard, **model_values})
     except SemanticError as error:
         hint = error.hint
         if hint is None and error.expected is None:
@@ -350,9 +357,9 @@ def define(problem: Problem, name: str, expression: Expression, config: ModelCon
     return definition
 
 
-def _defined_by(problem: Problem, name: str, expression: Expression, config: ModelConfig) -> ir.Definition:
+def _defined_by(problem: Problem, name: str, expression: Expression) -> ir.Definition:
     """Resolve the expression assigned to constant `name`, and check that it has constant level."""
-    definition = define(problem, name, expression, config)
+    definition = define(problem, name, expression)
     if definition.level > Level.CONSTANT:
         raise ConfigError(
             f"the value of `{name}` is not constant",

@@ -80,6 +80,8 @@ class Problem(Struct, frozen=False):
     """Computes the level of any expression, taking the configuration's replacements into account."""
     strings: list[str] = field(default_factory=list)
     """Strings and model values in TLC's order: those of the configuration, then those of the modules."""
+    model_values: frozenset[str] = frozenset()
+    """The names of the model values of the configuration."""
 
     @property
     def counts_possible(self) -> bool:

@@ -33,7 +33,7 @@ LAYERS = (
     ("model/problem",),
     ("model/properties", "model/tables", "model/config_warnings", "model/verifier"),
     ("model/actions", "model/build"),
-    ("checker/result", "checker/workers", "checker/operators"),
+    ("checker/result", "checker/plain_values", "checker/workers", "checker/operators"),
     ("checker/engine", "checker/difference", "checker/plain_result", "checker/analysis"),
     ("checker/liveness", "checker/codegen"),
     ("checker/interpreted", "checker/symbolic"),
@@ -44,7 +44,7 @@ LAYERS = (
     ("checker/conformance",),
     ("checker/report", "checker/settings", "checker/seeded_bugs"),
     ("checker/loading", "checker/tlc"),
-    ("checker/histories", "checker/scenarios"),
+    ("checker/histories", "checker/scenarios", "checker/interactive"),
     ("checker/api",),
     ("checker/commands", "model/comitia"),
     ("checker/cli",),
@@ -81,6 +81,7 @@ IMPL_EXCEPTION = ("impl/commands/simulation", "model/writing")
 """The only import allowed between `impl` and the checker. It lets all commands write files in the same way."""
 
 ENTRY_POINTS = (
+    "model/comitia/__main__",
     "checker/start",
     "checker/cli",
     "checker/compiled/toolchain/wheel",

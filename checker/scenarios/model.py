@@ -6,7 +6,6 @@ from collections.abc import Callable, Collection, Iterator
 from dataclasses import dataclass
 from pathlib import Path as FilePath
 
-from ...model.config import read_config
 from ...model.diagnostics import ConfigError
 from ...model.semantics.ir import Call, Level
 from ...model.values import model_value
@@ -14,7 +13,7 @@ from ..catalog import Target
 from ..conformance.binding.values import Reading
 from ..conformance.mapping import Mapping, mapping_beside, read_mapping
 from ..conformance.validation import string_order_token
-from ..loading import configuration, load_problem
+from ..loading import load_problem
 from ..settings import defined_by_option
 from .graph import Graph, Move, Path
 from .planning import Planner
@@ -37,9 +36,8 @@ class Model:
         mapping_file = mapping_file or mapping_beside(target.module)
         mapping = Mapping() if mapping_file is None else read_mapping(mapping_file)
         problem = load_problem(target)
-        self._config = read_config(configuration(target, problem.module))
         self.graph = Graph(problem, mapping, excluded)
-        self.reading = Reading(mapping, {name: model_value(name) for name in self._config.model_values})
+        self.reading = Reading(mapping, {name: model_value(name) for name in problem.model_values})
         self._token = string_order_token()
 
     @property
@@ -58,7 +56,7 @@ class Model:
         if any(text in form.names for form in self.graph.forms):
             return lambda move: text in move.form.names
         problem = self.graph.problem
-        definition, name = defined_by_option(problem, "--goal", text, Level.TEMPORAL, self._config)
+        definition, name = defined_by_option(problem, "--goal", text, Level.TEMPORAL)
         if problem.levels.definition_level(definition) > Level.STATE:
             raise ConfigError(f"`{text}` cannot be a goal", name.span, expected="an event's name or a state predicate")
         holds = self.graph.test(Call(name.span, definition))

@@ -12,7 +12,7 @@ from ...model.structs import replace
 from ...model.values import from_itf
 from ..catalog import Target
 from ..interpreted.failures import prepared_interpreter
-from ..plain_result import plain_value
+from ..plain_values import plain_value
 from .graph import Path
 from .model import Model, Request, shortfalls
 from .planning import MAX_LENGTH, Planner

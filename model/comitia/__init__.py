@@ -12,10 +12,10 @@ from importlib import import_module
 TYPE_CHECKING = False  # replaces `typing.TYPE_CHECKING`, because importing `typing` would slow down `import comitia`
 if TYPE_CHECKING:
     # These relative imports resolve only in the installed package, not in the source tree.
-    from .checker.api import Result, check, linearize, scenarios, simulate  # pyright: ignore[reportMissingImports]
+    from .checker.api import Result, check, linearize, load, scenarios, simulate  # pyright: ignore[reportMissingImports]
     from .model.diagnostics import SpecError  # pyright: ignore[reportMissingImports]
 
-__all__ = ["Result", "SpecError", "check", "linearize", "scenarios", "simulate"]
+__all__ = ["Result", "SpecError", "check", "linearize", "load", "scenarios", "simulate"]
 __version__: str
 
 

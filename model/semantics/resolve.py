@@ -12,7 +12,7 @@ from . import ir
 from .elaborate import Elaborator
 from .operators import Operator
 from .replacements import copies, in_module
-from .resolved import ResolvedModule
+from .resolved import Extra, ResolvedModule
 from .resolver import Resolver
 from .stand_ins import Key, make_stand_in
 from .state import State
@@ -76,7 +76,7 @@ def resolve(
     names = elaborate_module(elaborator, root, state.root, *outermost())
     state.check_levels()
 
-    def define(name: str, body: tree.Expr, more: Mapping[str, ir.Constant | ir.Local]) -> ir.Definition:
+    def define(name: str, body: tree.Expr, more: Mapping[str, Extra]) -> ir.Definition:
         added = {
             other: symbol
             for other, symbol in more.items()
@@ -84,6 +84,7 @@ def resolve(
         }
         resolver = Resolver(elaborator, state.root, (), True, root.name.name, names.modules)
         scope = Scope(names.scope, dict(added), ScopeKind.DEFINITION)
+        scope.redefinable = frozenset(other for other, symbol in added.items() if isinstance(symbol, Operator))
         definition = ir.Definition(name, (), body.span, root.name.name, resolver.expr(body, scope))
         state.check_levels()
         state.levels.check(definition)

@@ -11,6 +11,8 @@ from . import ir
 from .levels import Levels
 from .operators import Operator
 
+Extra = ir.Constant | ir.Local | Operator
+
 
 def _no_copies(
     _definition: ir.Definition, _replacement: str | None = None
@@ -22,7 +24,7 @@ def _no_definitions(_module: str, _name: str) -> list[ir.Definition]:
     return []
 
 
-def _no_scope(_name: str, _body: tree.Expr, _more: Mapping[str, ir.Constant | ir.Local]) -> ir.Definition:
+def _no_scope(_name: str, _body: tree.Expr, _more: Mapping[str, Extra]) -> ir.Definition:
     raise AssertionError("this module was not resolved from a text")
 
 
@@ -60,11 +62,11 @@ class ResolvedModule(Struct, frozen=False):
     warnings: list[str] = field(default_factory=list)
     exported: frozenset[str] = frozenset()
     """The names that an extending module can use: all except the LOCAL ones."""
-    define: Callable[[str, tree.Expr, Mapping[str, ir.Constant | ir.Local]], ir.Definition] = _no_scope
+    define: Callable[[str, tree.Expr, Mapping[str, Extra]], ir.Definition] = _no_scope
     """`define(name, body, more)` resolves `name == body` as if it were at the end of the root module.
 
-    `more` gives `body` extra names, each mapped to a local or a constant. If the module already has such a name, an
-    extra local takes precedence, but an extra constant is ignored. Raises SemanticError or UnsupportedError.
+    `more` gives `body` extra names. If the module already has such a name, an extra local takes precedence, but an
+    extra constant or operator is ignored. Raises SemanticError or UnsupportedError.
     """
     copies: Callable[..., list[tuple[ir.Definition, ir.Definition | None]]] = _no_copies
     """Lists a definition's copies, one per instance of its module, each with the definition that replaces it.

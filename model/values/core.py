@@ -27,6 +27,7 @@ from typing import Final
 from weakref import WeakValueDictionary
 
 from ..diagnostics import EvaluationError
+from . import order
 from .base import (
     ATOMIC,
     ATOMS,
@@ -46,7 +47,7 @@ from .base import (
     kind_of,
     model_value,
 )
-from .order import incomparable, interned_domains, not_a_set, ordered, rank_of, require_comparable, sort_key
+from .order import incomparable, not_a_set, ordered, rank_of, require_comparable, sort_key
 from .text import brief
 
 __all__ = [
@@ -166,7 +167,7 @@ def sequence_domain(length: int) -> Domain:
 
 def domain_of(keys: frozenset[Value]) -> Domain:
     """Return the interned domain with these keys."""
-    domain = interned_domains.get(keys)
+    domain = order.interned_domains.get(keys)
     if domain is None:
         n = len(keys)
         if all(type(key) is int and 1 <= key <= n for key in keys):
@@ -176,7 +177,7 @@ def domain_of(keys: frozenset[Value]) -> Domain:
         else:
             domain = Domain(tuple(map(written_out, ordered(keys))), False)
             domain.order_key = tuple(map(sort_key, domain.keys_in_order))
-        interned_domains[keys] = domain
+        order.interned_domains[keys] = domain
     return domain
 
 
@@ -192,7 +193,7 @@ EMPTY_SEQUENCE: Final = sequence(())
 def function(mapping: dict[Value, Value]) -> Value:
     """Build the TLA+ function with these keys and values."""
     keys = frozenset(mapping)
-    if keys not in interned_domains:
+    if keys not in order.interned_domains:
         # Register new strings in TLC's order of first appearance now. Sorting the keys would register them in hash
         # order.
         for key in mapping:

@@ -15,6 +15,7 @@ from collections.abc import Iterable, Iterator
 from contextlib import contextmanager
 from contextvars import ContextVar
 from functools import cmp_to_key
+from threading import RLock
 from typing import Any, NamedTuple
 
 from ..diagnostics import EvaluationError
@@ -76,6 +77,8 @@ interned_domains: dict[frozenset[Value], Any] = {}
 """The interned function domains, by key set. They store their keys sorted, so a new string order clears this table."""
 CACHE_LIMIT = 200_000
 """A cache is emptied when it reaches this many entries."""
+ORDER_LOCK = RLock()
+"""Held by the thread that works with TLA+ values, because the order of strings is process-wide."""
 
 
 def set_string_order(names: Iterable[str]) -> None:
@@ -90,6 +93,25 @@ def set_string_order(names: Iterable[str]) -> None:
     interned_domains.clear()
     for name in names:
         rank_of(name)
+
+
+class StringOrder:
+    """A private order of strings, with the caches that depend on it, for a model that stays open while others run."""
+
+    def __init__(self) -> None:
+        self._tables: tuple[dict[Any, Any], ...] = ({}, {}, {}, {}, {})
+
+    @contextmanager
+    def installed(self) -> Iterator[None]:
+        """Use this order inside the block, then restore the previous one. Other threads wait for the block to end."""
+        global _rank, _sorted, _orders, _keys, interned_domains
+        with ORDER_LOCK:
+            previous = _rank, _sorted, _orders, _keys, interned_domains
+            try:
+                _rank, _sorted, _orders, _keys, interned_domains = self._tables
+                yield
+            finally:
+                _rank, _sorted, _orders, _keys, interned_domains = previous
 
 
 def rank_of(name: str) -> int:

@@ -1,0 +1,1 @@
+"""Models that stay open: for `comitia.load`, `comitia eval` and `comitia repl`."""

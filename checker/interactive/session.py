@@ -1,0 +1,238 @@
+"""`Session`: an open model, with the interpreter's code for its states and for expressions that a user types.
+
+A session works on the engines' values. `model.Model` wraps it for plain Python values.
+"""
+
+from __future__ import annotations
+
+from collections import deque
+from collections.abc import Callable, Hashable, Iterable, Iterator, Sequence
+from contextlib import contextmanager
+from typing import Any, TypeVar
+
+from ...model.build import define
+from ...model.config import Expression
+from ...model.diagnostics import ConfigError, EvaluationError, InputError
+from ...model.problem import NamedExpr, Problem
+from ...model.semantics import ir
+from ...model.semantics.ir import Level
+from ...model.semantics.levels import LEVEL_NAMES
+from ...model.source import Source
+from ...model.structs import Struct
+from ...model.syntax import tree
+from ...model.syntax.parser import parse_expression
+from ...model.values.core import Value, written_out
+from ...model.values.order import StringOrder, rank_of, set_string_order
+from ..catalog import Target
+from ..interpreted.failures import checked_program, false_assumption, prepared_interpreter, reproduced
+from ..interpreted.program import Program, State
+from ..interpreted.runtime import EVALUATION_FAILURES
+from ..interpreted.search import UNNAMED_ACTION
+from ..interpreted.startup import create_startup_strings
+from ..loading import load_problem
+from ..result import Step
+from ..settings import strings_in
+
+T = TypeVar("T")
+EXPRESSION = "<expression>"
+"""The name under which errors show an expression that is not in a file."""
+NEEDS = {
+    Level.STATE: "it reads variables, so it needs a state",
+    Level.ACTION: "it has primes, so it needs a state and a next state",
+    Level.TEMPORAL: "a temporal formula has no value in a state; check it as a property",
+}
+
+
+class Reached(Struct):
+    """The outcome of a search for a state.
+
+    `steps` is a shortest path to the goal, and is empty if none was found. `is_complete` is False if the limit stopped
+    the search. `distinct` counts the states that were visited.
+    """
+
+    steps: tuple[Step, ...]
+    is_complete: bool
+    distinct: int
+
+
+class Session:
+    """An open model. Call its methods, and work with its values, only inside `with session.active()`.
+
+    Its methods raise SpecError, with a place, if an evaluation fails.
+    """
+
+    def __init__(self, name: str, load: Callable[[], Problem]) -> None:
+        self.name = name
+        self._order = StringOrder()
+        self._compiled: dict[tuple[Hashable, bool], Callable[..., Any]] = {}
+        self._expressions: dict[str, ir.Expr] = {}
+        self._definitions: list[ir.Definition] = []
+        """Keeps every resolved expression alive, because analyses cache their results by the `id` of a node."""
+        with self.active():
+            self.problem = load()
+            set_string_order(self.problem.strings)
+            self.program = Program(self.problem)
+            create_startup_strings(self.program)
+            self._checked = checked_program(self.program)
+        self.variables = tuple(variable.name for variable in self.problem.module.variables)
+
+    @staticmethod
+    def open(target: Target) -> Session:
+        """Load a target. Raise SpecError if it is invalid."""
+        return Session(target.name, lambda: load_problem(target))
+
+    @contextmanager
+    def active(self) -> Iterator[None]:
+        """Inside the block, use this model's order of strings, and make other threads wait. Blocks may be nested."""
+        with self._order.installed(), prepared_interpreter():
+            yield
+
+    def require_assumptions(self) -> None:
+        """Raise SpecError if an ASSUME is FALSE."""
+        if (assumption := false_assumption(self.program)) is not None:
+            raise ConfigError("this assumption is FALSE", assumption.span, hint="check the values of the constants")
+
+    def _run(self, key: Hashable, compile_in: Callable[[Program], Callable[..., Any]], use: Callable[[Any], T]) -> T:
+        """Compile a function once, and `use` it. After a failure, repeat both in checked code to locate the error."""
+
+        def run(program: Program) -> T:
+            if (key, program.checked) not in self._compiled:
+                self._compiled[key, program.checked] = compile_in(program)
+            return use(self._compiled[key, program.checked])
+
+        try:
+            return run(self.program)
+        except EVALUATION_FAILURES as failure:
+            raise reproduced(failure, self.program, self._checked, lambda: run(self._checked)) from None
+
+    # --- expressions --------------------------------------------------------------------------------------------------
+
+    def expression(self, text: str, origin: str = EXPRESSION) -> ir.Expr:
+        """Parse and resolve an expression. Errors show `origin` in place of a file name."""
+        if text not in self._expressions:
+            self._expressions[text] = self.resolved(parse_expression(Source(origin, text)))
+        return self._expressions[text]
+
+    def resolved(self, syntax: tree.Expr) -> ir.Expr:
+        """Resolve an expression as if it stood at the end of the module."""
+        definition = define(self.problem, syntax.span.brief(), Expression(syntax, syntax.span), with_standard=True)
+        self._definitions.append(definition)
+        for string in strings_in(definition.body):
+            rank_of(string)
+        return definition.body
+
+    def _require_level(self, expr: ir.Expr, states: Sequence[State]) -> None:
+        level = self.problem.levels.level_of(expr)
+        if level > (Level.CONSTANT, Level.STATE, Level.ACTION)[len(states)]:
+            raise InputError(f"this is {LEVEL_NAMES[level]}", expr.span, hint=NEEDS[level])
+
+    def value(self, expr: ir.Expr, *states: State) -> Value:
+        """Evaluate an expression without a state, in one state, or on a step between two."""
+        self._require_level(expr, states)
+        try:
+            return self._run(
+                ("value", expr, len(states)),
+                lambda program: program.compile_value(expr, state=bool(states), action=len(states) > 1),
+                lambda evaluate: written_out(evaluate(*states)),
+            )
+        except EvaluationError as error:
+            raise error.located(expr.span) from None
+
+    def holds(self, expr: ir.Expr, *states: State) -> bool:
+        """Test a formula in one state, or on a step between two."""
+        return self._run(
+            ("test", expr, len(states)),
+            lambda program: program.compile_test(expr, action=len(states) > 1),
+            lambda test: test(*states),
+        )
+
+    def predicate(self, text: str, origin: str = EXPRESSION) -> Callable[[State], bool]:
+        """Return a function that tests the state predicate `text`."""
+        expr = self.expression(text, origin)
+        self._require_level(expr, [()])
+        return lambda state: self.holds(expr, state)
+
+    def violated(self, state: State) -> list[NamedExpr]:
+        """Return the invariants that are FALSE in a state."""
+        return [one for one in self.problem.invariants if not self.holds(one.expr, state)]
+
+    # --- states -------------------------------------------------------------------------------------------------------
+
+    def state_of(self, values: Iterable[Value]) -> State:
+        """Build a state from the values of the variables, in the order of their declaration."""
+        return tuple(self.program.interned[value] for value in values)
+
+    def initial_step(self, state: State) -> Step:
+        """Return a state as the first step of a behaviour."""
+        return Step(dict(zip(self.variables, state, strict=True)))
+
+    def initial_states(self, *, constrained: bool = True) -> list[State]:
+        """Return the distinct initial states in TLC's order. With `constrained`, omit those outside the constraints."""
+        init = self._formula(self.problem.init)
+        found = self._run("init", lambda program: program.compile_init(init), _collected)
+        return [state for state in dict.fromkeys(one[0] for one in found) if not constrained or self.is_inside(state)]
+
+    def successors(self, state: State, *, constrained: bool = True) -> list[Step]:
+        """Return the distinct steps of Next from a state. With `constrained`, omit those outside the constraints."""
+        action = self._formula(self.problem.next)
+        found = self._run("next", lambda program: program.compile_steps(action), lambda run: _collected(run, state))
+        steps: list[Step] = []
+        for after, number, arguments in dict.fromkeys(found):
+            if not constrained or self.is_inside(after, state):
+                label = self.program.labels[number]
+                values, named = zip(self.variables, after, strict=True), zip(label.parameters, arguments, strict=True)
+                steps.append(Step(dict(values), label.name or UNNAMED_ACTION, label.span, dict(named)))
+        return steps
+
+    def actions(self) -> list[str]:
+        """Return the names of the actions of Next."""
+        action = self._formula(self.problem.next)
+        self._run("next", lambda program: program.compile_steps(action), lambda _: None)
+        labels = [self.program.labels[number] for number in self.program.action_labels]
+        return list(dict.fromkeys(label.name or UNNAMED_ACTION for label in labels))
+
+    def is_inside(self, state: State, before: State | None = None) -> bool:
+        """Test whether a state satisfies the constraints, and the step from `before` the action constraints."""
+        problem = self.problem
+        return all(self.holds(one.expr, state) for one in problem.constraints) and (
+            before is None or all(self.holds(one.expr, before, state) for one in problem.action_constraints)
+        )
+
+    def _formula(self, formula: ir.Expr | None) -> ir.Expr:
+        if formula is None:
+            raise InputError(f"{self.name} has no behaviours", expected="INIT and NEXT, or SPECIFICATION")
+        return formula
+
+    def find(self, is_goal: Callable[[State], bool], starts: Sequence[State], max_states: int) -> Reached:
+        """Search breadth-first from `starts`, within the constraints. SYMMETRY and VIEW are not applied."""
+        parents: dict[State, tuple[State | None, Step]] = {}
+        queue: deque[State] = deque()
+
+        def candidates() -> Iterator[tuple[State | None, Step]]:
+            yield from ((None, self.initial_step(state)) for state in starts)
+            while queue:
+                before = queue.popleft()
+                yield from ((before, step) for step in self.successors(before))
+
+        for before, step in candidates():
+            state = tuple(step.state.values())
+            if state in parents:
+                continue
+            if len(parents) >= max_states:
+                return Reached((), False, len(parents))
+            parents[state] = before, step
+            if is_goal(state):
+                steps = [step]
+                while before is not None:
+                    before, step = parents[before]
+                    steps.append(step)
+                return Reached(tuple(reversed(steps)), True, len(parents))
+            queue.append(state)
+        return Reached((), True, len(parents))
+
+
+def _collected(generate: Callable[..., None], *states: State) -> list[Any]:
+    """Call a compiled Init or Next, and return all that it generates."""
+    found: list[Any] = []
+    generate(*states, found.append)
+    return found
