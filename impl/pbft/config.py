@@ -32,6 +32,7 @@ class Config:
     client_timeout_ticks: int = 12
     max_operation_bytes: int = 4096
     max_state_bytes: int = 1 << 24
+    max_result_bytes: int | None = None
 
     def __post_init__(self) -> None:
         members = (*self.replicas, *self.clients)
@@ -50,6 +51,11 @@ class Config:
         # A window that ends at the next checkpoint would stop the protocol until that checkpoint is stable.
         if self.window < 2 * self.checkpoint_interval or self.window % self.checkpoint_interval != 0:
             raise ValueError(f"the window must be a multiple of the checkpoint interval, from its double on: {self}")
+
+    @property
+    def result_limit(self) -> int:
+        """The size of the largest result: `max_result_bytes`, by default that of the largest operation."""
+        return self.max_operation_bytes if self.max_result_bytes is None else self.max_result_bytes
 
     @property
     def faults(self) -> int:

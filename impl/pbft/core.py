@@ -130,7 +130,7 @@ class PbftCore(NormalCase):
         self.executed = execution.sequence
         oldest = self.clients.oldest
         for request, result in zip(execution.requests, outcome.results, strict=True):
-            assert len(result) <= self.config.max_operation_bytes
+            assert len(result) <= self.config.result_limit
             self.clients.executed(request, result)
             self._reply(request.client, request.timestamp, result)
         if self._restarts_timer(oldest):

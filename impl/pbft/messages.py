@@ -270,7 +270,7 @@ def _reply(content: Reply, config: Config) -> Fault | None:
         and type(content.result) is bytes
     ):
         return "malformed"
-    return "oversized" if len(content.result) > config.max_operation_bytes else None
+    return "oversized" if len(content.result) > config.result_limit else None
 
 
 def fault_of_batch(batch: object, config: Config) -> Fault | None:

@@ -9,6 +9,7 @@ if find_spec("msgspec") is None:
     raise ImportError("services need more packages: pip install 'comitia[service]'")
 
 from .client import Client
+from .clock import Context
 from .cluster import create_cluster, open_client, open_replica
 from .errors import (
     CommandFailed,
@@ -30,6 +31,7 @@ from .storage.interface import Notebook, Recovered, Storage
 __all__ = [
     "Client",
     "CommandFailed",
+    "Context",
     "Digestible",
     "Diverged",
     "Keyed",

@@ -6,7 +6,7 @@ import asyncio
 import time
 import uuid
 from collections import Counter
-from collections.abc import Awaitable, Callable, Mapping, Sequence
+from collections.abc import Awaitable, Callable, Coroutine, Mapping, Sequence
 from functools import partial
 from types import TracebackType
 from typing import Any, TypeVar
@@ -15,13 +15,26 @@ import msgspec  # pyright: ignore[reportMissingImports]
 
 from ..pbft import ClientCore, ClientEffects, Config
 from ..pbft.messages import Reply, Signed, fault_of
+from ..signing import MAX_PROOF_BYTES
+from .bundler import Bundler, Call
 from .client import TIMEOUT_SECONDS, Caller, enters_new_loop, require_size
+from .clock import NOT_UPGRADED
 from .errors import CommandFailed, NotLeader, OutcomeUnknown, ServiceError, reason_of
 from .keys import Credentials
 from .limits import Limit
 from .logs import Log
-from .members.operations import COMMAND, MAX_OPERATION_BYTES, NO_SUCH_OPERATION, QUERY, TOO_LARGE
-from .members.sessions import Verdict
+from .members.operations import (
+    APPLIED,
+    COMMAND,
+    FAILED,
+    MAX_OPERATION_BYTES,
+    NO_SUCH_OPERATION,
+    QUERY,
+    TOO_LARGE,
+    ClockAnswer,
+    Failures,
+    signed_failures,
+)
 from .network.handshake import OLD_VERSION, Identity
 from .network.link import Link
 from .network.requests import Kind, Status
@@ -43,7 +56,8 @@ class _Requester:
         )
         # "Timestamps for c's requests are totally ordered", also across restarts of this program.
         self.core = self._make_core(time.time_ns() // 1000)
-        self.result: asyncio.Future[bytes] | None = None
+        self.result: asyncio.Future[bytes | None] | None = None
+        self.calls: list[Call] = []
         # The clock may have gone back, so the replicas are asked for the last timestamp at first and after a timeout.
         self.knows_timestamp = False
 
@@ -61,8 +75,23 @@ class _Requester:
             case _:
                 raise ValueError("the answer is not a signed reply")
 
-    def begin(self, operation: bytes) -> ClientEffects:
-        """Start a request. The previous one has its result, or its caller has given up."""
+    def texts_in(self, replica: str, answer: bytes) -> dict[int, bytes]:
+        """Return the texts in a replica's answer to FAILURES. Raises ValueError if they are not of the last request."""
+        texts, signature = msgspec.msgpack.decode(answer, type=Failures)
+        signer = self.core.authentication
+        content = signed_failures(signer.cluster, self.core.client_id, self.core.timestamp, texts)
+        if not signer.keyring.verifies(replica, content, signature):
+            raise ValueError("the answer is not signed, or is about another request")
+        return texts
+
+    def end(self, result: bytes | None) -> None:
+        """End the wait for the request, with its result or because all its callers have given up."""
+        if self.result is not None and not self.result.done():
+            self.result.set_result(result)
+
+    def begin(self, operation: bytes, calls: list[Call]) -> ClientEffects:
+        """Start a request. The previous one has its result, or its callers have given up."""
+        self.calls, self.knows_timestamp = calls, False
         if self.core.is_waiting:
             view = self.core.view
             self.core = self._make_core(self.core.timestamp)
@@ -71,12 +100,25 @@ class _Requester:
         return self.core.invoke(operation)
 
 
+def _is_exception(result: bytes) -> bool:
+    return result.startswith(FAILED) and result[1:] not in (TOO_LARGE, NO_SUCH_OPERATION)
+
+
 class _Replica(Caller):
     """A connection to one replica."""
 
     def __init__(self, client: ByzantineClient, dest: str) -> None:
         super().__init__(client.identity, dest)
         self._client = client
+
+    async def ask(self, kind: Kind, body: bytes, deadline: float) -> bytes:
+        """Return the answer to a request of version 3. Raises OSError or ServiceError."""
+        if self.version == OLD_VERSION:
+            raise ServiceError(f"{self.dest} runs an older version")
+        status, answer = await self.call(kind, body, deadline, deadline)
+        if status is not Status.DONE:
+            raise ServiceError(f"{self.dest} is not serving")
+        return answer
 
     def told(self, status: Status, body: bytes) -> None:
         if status is not Status.DONE:
@@ -87,8 +129,9 @@ class _Replica(Caller):
 class ByzantineClient:
     """A client of the service whose replicas are `nodes`, with the calls and errors of `Client`.
 
-    It has one command in flight for each of its `credentials`. The replicas run the protocol `title`. With `asks_all`,
-    requests go to all of them at once.
+    Commands that wait at the same time share one request. Each of its `credentials` can have one request in flight;
+    more than one is used only if the commands do not fit, or if some member has not been upgraded. The replicas run the
+    protocol `title`. With `asks_all`, requests go to all of them at once.
     """
 
     def __init__(
@@ -112,12 +155,14 @@ class ByzantineClient:
         self._context = tls.connecting() if tls else None
         self._requesters = {one.name: _Requester(one, config, cluster, asks_all) for one in credentials}
         self._free = list(self._requesters.values())
-        self._has_free = asyncio.Semaphore(len(self._free))
+        self._bundler = Bundler(config)
+        self._has_ended = asyncio.Event()
+        self._is_dispatching = False
+        self._tasks: set[asyncio.Task[None]] = set()
         self._links: dict[str, Link[_Replica]] = {}
         self._has_waited = False
         self._log = Log(client=self.identity.name)
         self._limit = Limit("command bytes", MAX_OPERATION_BYTES - 1, self._log)
-        self._ticking: asyncio.Task[None] | None = None
         self._loop: asyncio.AbstractEventLoop | None = None
 
     async def submit(self, command: bytes, timeout: float | None = None) -> bytes:
@@ -172,7 +217,7 @@ class ByzantineClient:
         await self._request(b"", deadline - time.monotonic())
         problems: list[str] = []
         while time.monotonic() < deadline:
-            states, problems = await self._ask_all(lambda one: one.export(deadline), self._config.quorum, deadline)
+            states, problems = await self._ask_all(lambda one: one.export(deadline), self._has_quorum, deadline)
             for state, count in Counter(states).items():
                 if count >= self._config.quorum:
                     return state
@@ -195,8 +240,11 @@ class ByzantineClient:
     async def close(self) -> None:
         """End all connections."""
         self._enter_loop()
-        if self._ticking is not None:
-            self._ticking.cancel()
+        for task in self._tasks:
+            task.cancel()
+        for call in (*self._bundler.queue, *[call for one in self._requesters.values() for call in one.calls]):
+            if not call.result.done():
+                call.result.set_exception(OutcomeUnknown("the client was closed"))
         for link in self._links.values():
             await link.close()
         for credentials in self._credentials:
@@ -215,7 +263,7 @@ class ByzantineClient:
     async def _invoke(self, operation: bytes, timeout: float | None) -> bytes:
         answer = await self._request(operation, self.timeout if timeout is None else timeout)
         verdict, result = answer[:1], answer[1:]
-        if verdict == bytes([Verdict.APPLIED]):
+        if verdict == APPLIED:
             return result
         if result == TOO_LARGE:
             raise CommandFailed(
@@ -223,30 +271,105 @@ class ByzantineClient:
             )
         if result == NO_SUCH_OPERATION:
             raise CommandFailed("this service answers no queries")
-        raise CommandFailed(f"the state machine raised {result.decode()}")
+        raise CommandFailed.described(result)
 
     async def _request(self, operation: bytes, timeout: float) -> bytes:
         if not self._requesters:
             raise ServiceError("there is no key of a client here")
         self._enter_loop()
+        call = Call(operation, asyncio.get_running_loop().create_future())
+        self._enqueue(call)
         try:
-            async with asyncio.timeout(timeout), self._has_free:
-                await self._have_connections()
-                requester = self._free.pop()
-                try:
-                    if not requester.knows_timestamp:
-                        await self._learn_timestamp(requester)
-                    requester.knows_timestamp = False
-                    effects = requester.begin(operation)
-                    assert requester.result is not None
-                    self._send(effects)
-                    result = await requester.result
-                    requester.knows_timestamp = True
-                    return result
-                finally:
-                    self._free.append(requester)
+            async with asyncio.timeout(timeout):
+                return await call.result
         except TimeoutError:
+            if call in self._bundler.queue and self._bundler.lacks_time:
+                raise NotLeader(None, f"{NOT_UPGRADED}; {self._answers()}") from None
             raise OutcomeUnknown(f"no answer in time ({self._answers()})") from None
+
+    def _enqueue(self, *calls: Call) -> None:
+        """Queue these calls, and make sure that the queue is served."""
+        self._bundler.queue.extend(calls)
+        if self._bundler.queue and not self._is_dispatching:
+            self._is_dispatching = True
+            self._spawn(self._dispatch())
+
+    async def _dispatch(self) -> None:
+        """Turn the queued calls into requests, until none is left."""
+        bundler = self._bundler
+        try:
+            await self._have_connections()
+            while bundler.has_calls():
+                is_idle = len(self._free) == len(self._requesters)
+                if not (is_idle or (self._free and bundler.overflows)):
+                    self._has_ended.clear()
+                    await self._has_ended.wait()
+                    continue
+                requester = self._free[-1]
+                if not requester.knows_timestamp:
+                    await self._learn_timestamp(requester)
+                if bundler.wants_readings:
+                    await self._read_clocks()
+                if not bundler.has_calls():
+                    break
+                if bundler.lacks_time:
+                    await asyncio.sleep(TICK_SECONDS)
+                    continue
+                self._free.remove(requester)
+                self._spawn(self._order(requester, *bundler.take()))
+        finally:
+            self._is_dispatching = False
+
+    async def _order(self, requester: _Requester, operation: bytes, calls: list[Call]) -> None:
+        """Have one request executed, and give its calls their results."""
+        try:
+            self._send(requester.begin(operation, calls))
+            assert requester.result is not None
+            answer = await requester.result
+            if answer is None:
+                return
+            requester.knows_timestamp = True
+            results = self._bundler.results_of(operation, calls, answer)
+            raised = [at for at, result in enumerate(results) if _is_exception(result)]
+            for position, text in (await self._read_failures(requester, raised) if raised else {}).items():
+                results[position] += text and b": " + text
+            for call, result in zip(calls, results, strict=False):
+                if not call.result.done():
+                    call.result.set_result(result)
+            self._enqueue()
+        finally:
+            requester.calls = []
+            self._free.append(requester)
+            self._has_ended.set()
+
+    async def _read_clocks(self) -> None:
+        """Fetch the members' signed clock readings."""
+        deadline = time.monotonic() + CONNECT_SECONDS
+
+        async def ask(replica: _Replica) -> ClockAnswer:
+            found = msgspec.msgpack.decode(await replica.ask(Kind.CLOCK, b"", deadline), type=ClockAnswer)
+            if found.reading and (
+                found.reading.member != replica.dest or len(found.reading.signature) > MAX_PROOF_BYTES
+            ):
+                raise ValueError("the reading is not this member's")
+            return found
+
+        answers, _ = await self._ask_all(ask, self._bundler.has_enough, deadline)
+        self._bundler.note_clocks(answers)
+
+    async def _read_failures(self, requester: _Requester, positions: Sequence[int]) -> dict[int, bytes]:
+        """Return the texts that f + 1 replicas give for the exceptions at these positions of the last request."""
+        deadline, name = time.monotonic() + CONNECT_SECONDS, requester.core.client_id.encode()
+
+        async def ask(replica: _Replica) -> dict[int, bytes]:
+            return requester.texts_in(replica.dest, await replica.ask(Kind.FAILURES, name, deadline))
+
+        def agreed(answers: list[dict[int, bytes]]) -> dict[int, bytes]:
+            votes = Counter((at, texts[at]) for texts in answers for at in positions if at in texts)
+            return {at: text for (at, text), count in votes.items() if count >= self._config.witness}
+
+        answers, _ = await self._ask_all(ask, lambda so_far: len(agreed(so_far)) == len(positions), deadline)
+        return agreed(answers)
 
     async def _learn_timestamp(self, requester: _Requester) -> None:
         """Raise the requester's timestamp to the highest that f + 1 replicas have executed."""
@@ -255,17 +378,20 @@ class ByzantineClient:
         async def ask(replica: _Replica) -> int:
             if replica.version == OLD_VERSION:
                 return 0
-            _, answer = await replica.call(Kind.LAST_REPLY, core.client_id.encode(), deadline, deadline)
+            answer = await replica.ask(Kind.LAST_REPLY, core.client_id.encode(), deadline)
             return requester.timestamp_in(replica.dest, answer)
 
-        timestamps, _ = await self._ask_all(ask, self._config.quorum, deadline)
+        timestamps, _ = await self._ask_all(ask, self._has_quorum, deadline)
         if len(timestamps) >= self._config.witness:
             core.timestamp = max(core.timestamp, sorted(timestamps)[-self._config.witness])
 
+    def _has_quorum(self, answers: Sequence[object]) -> bool:
+        return answers.count(answers[-1]) >= self._config.quorum
+
     async def _ask_all(
-        self, ask: Callable[[_Replica], Awaitable[Value]], enough: int, deadline: float
+        self, ask: Callable[[_Replica], Awaitable[Value]], are_enough: Callable[[list[Value]], bool], deadline: float
     ) -> tuple[list[Value], list[str]]:
-        """Ask the connected replicas until `enough` agree or all have answered. Return the answers and the errors."""
+        """Ask the connected replicas until the answers `are_enough` or complete. Return them and the errors."""
         tasks = [asyncio.ensure_future(ask(link.connection)) for link in self._links.values() if link.connection]
         answers: list[Value] = []
         problems: list[str] = []
@@ -273,9 +399,9 @@ class ByzantineClient:
             for task in asyncio.as_completed(tasks, timeout=deadline - time.monotonic()):
                 try:
                     answers.append(await task)
-                except (OSError, ServiceError, ValueError) as error:
+                except (OSError, RecursionError, ServiceError, ValueError) as error:
                     problems.append(reason_of(error))
-                if answers and answers.count(answers[-1]) >= enough:
+                if answers and are_enough(answers):
                     break
         finally:
             for task in tasks:
@@ -298,11 +424,15 @@ class ByzantineClient:
         if not isinstance(message, Signed) or not isinstance(message.content, Reply):
             raise ValueError("a replica sends replies")
         requester = self._requesters.get(message.content.client)
-        if requester is not None:
-            effects = requester.core.step(message)
-            self._send(effects)
-            if effects.result is not None and requester.result is not None and not requester.result.done():
-                requester.result.set_result(effects.result)
+        # Replies that come after the first f + 1 are not worth verifying.
+        if (
+            requester is not None
+            and requester.core.is_waiting
+            and message.content.timestamp == requester.core.timestamp
+        ):
+            result = requester.core.step(message).result
+            if result is not None:
+                requester.end(result)
 
     def _send(self, effects: ClientEffects) -> None:
         for send in effects.send:
@@ -320,6 +450,8 @@ class ByzantineClient:
             news = [name for name, link in self._links.items() if link.connection is not known.get(name)]
             known = {name: link.connection for name, link in self._links.items()}
             for requester in self._requesters.values():
+                if requester.calls and all(call.result.done() for call in requester.calls):
+                    requester.end(None)
                 for name in news:
                     self._send(requester.core.send_again(name))
                 self._send(requester.core.tick())
@@ -328,7 +460,7 @@ class ByzantineClient:
         """Return the links to all replicas, which the first call creates."""
         self._enter_loop()
         if not self._links:
-            self._ticking = asyncio.create_task(self._tick())
+            self._spawn(self._tick())
             for name, address in self.nodes.items():
                 self._links[name] = Link(name, partial(_Replica, self, name), address, self._context, self._log)
         return self._links
@@ -337,8 +469,16 @@ class ByzantineClient:
         """Drop the connections of an earlier event loop, as after `asyncio.run`."""
         if enters_new_loop(self._loop):
             self._loop = asyncio.get_running_loop()
-            self._links, self._ticking, self._has_waited = {}, None, False
-            self._has_free = asyncio.Semaphore(len(self._free))
+            self._links, self._tasks, self._has_waited, self._is_dispatching = {}, set(), False, False
+            self._free, self._has_ended = list(self._requesters.values()), asyncio.Event()
+            self._bundler.queue.clear()
+            for requester in self._free:
+                requester.calls, requester.result = [], None
+
+    def _spawn(self, work: Coroutine[Any, Any, None]) -> None:
+        task = asyncio.create_task(work)
+        self._tasks.add(task)
+        task.add_done_callback(self._tasks.discard)
 
     def _answers(self) -> str:
         """Return the likely reason for a missing answer."""

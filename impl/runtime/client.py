@@ -372,7 +372,7 @@ class Client:
                     raise _SessionOver(may_be_taken)
                 _raise_final(status, answer)
                 may_be_taken |= status is Status.UNDECIDED and changes
-                tried[target] = status.name.lower().replace("_", " ")
+                tried[target] = (status is Status.BUSY and answer.decode()) or status.name.lower().replace("_", " ")
                 if status in (Status.NOT_LEADER, Status.UNDECIDED):
                     self.leader = self._learn(answer.decode())
                     if self.leader is not None and not is_led:
@@ -454,6 +454,6 @@ async def _before(deadline: float, wait: Awaitable[object], reason: str) -> None
 def _raise_final(status: Status, body: bytes) -> None:
     """Raise the exception for an answer that a retry cannot change."""
     if status is Status.FAILED:
-        raise CommandFailed(f"the state machine raised {body.decode()}")
+        raise CommandFailed.described(body)
     if status is Status.REFUSED:
         raise ServiceError(body.decode())

@@ -183,7 +183,7 @@ def open_replica(
 def open_client(
     file: str | Path, *, tls: Tls | None = None, timeout: float = TIMEOUT_SECONDS, parallel: int = 1
 ) -> ServiceClient:
-    """Return a client of the cluster in `file`. If clients sign, it can have `parallel` commands in flight.
+    """Return a client of the cluster in `file`. If clients sign, it borrows up to `parallel` keys.
 
     Raises ServiceError if the file or a key is invalid.
     """

@@ -39,7 +39,17 @@ class OutcomeUnknown(ServiceError):
 
 
 class CommandFailed(ServiceError):
-    """The state machine raised an exception while it applied the command. The message names its class."""
+    """The state machine raised an exception. `kind` is the name of its class, and `text` its message, if known."""
+
+    kind = text = ""
+
+    @classmethod
+    def described(cls, description: bytes) -> CommandFailed:
+        """Return the error for a replica's description: the class, and optionally a colon and the text."""
+        said = description.decode(errors="replace")
+        error = cls(f"the state machine raised {said}")
+        error.kind, _, error.text = said.partition(": ")
+        return error
 
 
 class MachineFailed(ServiceError):

@@ -13,7 +13,8 @@ class StateMachine(Protocol):
     """A deterministic service. Every replica has its own instance, and applies the same commands in the same order.
 
     The same state and command must give the same new state and result, so do not use clocks, randomness, files or
-    iteration over sets of strings. An exception in `apply` reaches the client as CommandFailed.
+    iteration over sets of strings. An exception in `apply` reaches the client as CommandFailed. If `apply` has a
+    parameter named `context`, it gets the command's `Context`, with an index and an agreed time.
     """
 
     def apply(self, command: bytes) -> bytes:

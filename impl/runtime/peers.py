@@ -5,6 +5,10 @@ the sender's origin and lineage, its sightings of the others, and the checksums 
 between members of different origins, or to or from a member whose folder has lost something. A member stops itself if
 others show that its folder has lost something, or that it has diverged.
 
+Members of release 2dbf04e send no reports. So the upgrade from that release is final once a member has a report from
+every other, or hears that another has. From then on it refuses old members, and may issue time stamps and accept the
+commands that depend on them. It reports this before it sends anything else, so no member passes a stamp to an old one.
+
 With a Byzantine protocol reports are signed, and a member believes only what f + 1 others say.
 """
 
@@ -17,6 +21,7 @@ import msgspec  # pyright: ignore[reportMissingImports]
 
 from ..quorum import majority, tolerated_byzantine_faults
 from ..signing import Authentication
+from .clock import wall_clock
 from .errors import Diverged, ServiceError, StorageFailed, StorageRefused
 from .logs import Log
 from .members.member import Member
@@ -34,6 +39,8 @@ class _Report(msgspec.Struct, frozen=True):
     members: frozenset[str]
     results: Checksums
     is_copy: bool
+    is_upgraded: bool = False
+    microseconds: int = 0
 
 
 class _Sealed(NamedTuple):
@@ -77,6 +84,38 @@ class Peers:
         self._members_of: dict[str, frozenset[str]] = {}
         self._reported: Lineage | None = None
         self._has_news = False
+        # The members whose last connection was of this version, and those that report that the upgrade is final.
+        self._upgraded: set[str] = {name}
+        self._finished: set[str] = set()
+        self._has_reported_upgrade = roster.is_upgraded
+        member.local_clock.is_ready = roster.is_upgraded
+
+    @property
+    def must_report(self) -> bool:
+        """True if the upgrade has become final, and `next_report` has not said so yet."""
+        return self._roster.is_upgraded and not self._has_reported_upgrade
+
+    @property
+    def not_upgraded(self) -> list[str]:
+        """The members that keep the upgrade from becoming final."""
+        if self._roster.is_upgraded:
+            return []
+        return sorted(self._member.members.union(*self._members_of.values()) - self._upgraded)
+
+    def refusal_of_old(self, name: str) -> str:
+        """Note that the member `name` speaks wire protocol 2, and return the reason to refuse it, if any."""
+        self._upgraded.discard(name)
+        if self._roster.is_upgraded:
+            return f"all members have been upgraded, so {name} must not run an older version; {MANUAL}"
+        return ""
+
+    def check_upgrade(self) -> None:
+        """Make the upgrade final if all members are known to run this version. Raises StorageFailed."""
+        if self._roster.is_upgraded:
+            return
+        if len(self._finished) > self._tolerated or (self._member.members and not self.not_upgraded):
+            self._roster.finish_upgrade()
+            self._member.local_clock.is_ready = True
 
     @property
     def awaited(self) -> list[str]:
@@ -106,9 +145,9 @@ class Peers:
         if fresh or self._has_news:
             self._has_news = False
             self._compare()
-        if not fresh and lineage == self._reported:
+        if not fresh and lineage == self._reported and not self.must_report:
             return None
-        self._reported = lineage
+        self._reported, self._has_reported_upgrade = lineage, self._roster.is_upgraded
         return self._report(fresh)
 
     def report_received(self, sender: str, data: bytes) -> None:
@@ -126,21 +165,26 @@ class Peers:
             # An unconfirmed copy is not remembered, because it may yet be refused and the original put back.
             if report.lineage is not None and not report.is_copy:
                 self._remember(sender, report.lineage)
+            if self._signer is None:
+                self._members_of[sender] = report.members
+            self._upgraded.add(sender)
+            if report.is_upgraded:
+                self._finished.add(sender)
+            self.check_upgrade()
         except StorageFailed as error:
             self._stop(error)
             raise ValueError(str(error)) from error
         self._confirmers.add(sender)
-        if self._signer is None:
-            self._members_of[sender] = report.members
         if sender in self._member.voters:
+            if self._signer is None and report.microseconds:
+                self._member.local_clock.hear(sender, report.microseconds, self._member.voters)
             self._member.results.hear(sender, report.results)
             self._has_news = True
 
     def _report(self, results: Checksums) -> bytes:
         roster = self._roster
-        report = _encode(
-            _Report(roster.origin, roster.lineage, roster.sightings, self._member.members, results, roster.is_copy)
-        )
+        known = roster.origin, roster.lineage, roster.sightings, self._member.members, results, roster.is_copy
+        report = _encode(_Report(*known, is_upgraded=roster.is_upgraded, microseconds=wall_clock()))
         signature = self._signer.keyring.sign(self._signed_part(report)) if self._signer else b""
         return _encode(_Sealed(report, signature))
 

@@ -165,6 +165,8 @@ class Replica(Receiver):
             status["disagrees"] = {"on": self._peers.mismatch.place, "with": list(self._peers.mismatch.peers)}
         if self._peers.awaited:
             status["waits_for"] = self._peers.awaited
+        if self._peers.not_upgraded:
+            status["not_upgraded"] = self._peers.not_upgraded
         return status
 
     async def run(self) -> None:
@@ -390,6 +392,9 @@ class Replica(Receiver):
     def _report(self) -> None:
         """Compare results with the other members, and tell them of this member's progress."""
         self._reported_at = time.monotonic()
+        self._peers.check_upgrade()
+        if self._peers.must_report:
+            self._transport.drop_old_members()
         report = self._peers.next_report()
         if report is not None:
             self._transport.send_report(report)
@@ -418,7 +423,11 @@ class Replica(Receiver):
 
     async def _round(self) -> None:
         member = self._member
-        if self._failure is not None or time.monotonic() - self._reported_at > REPORT_SECONDS:
+        if (
+            self._failure is not None
+            or self._peers.must_report
+            or time.monotonic() - self._reported_at > REPORT_SECONDS
+        ):
             self._report()
         done = member.handle(self._due_ticks())
         self.counters.rounds += 1

@@ -53,6 +53,7 @@ class AgreementMember(ByzantineMember):
         self._protocol = protocol
         self._machine = machine
         self.ledger = Ledger(config, self._authentication, machine)
+        self._use(self.ledger.executor)
         durable = self._restore(recovered)
         self.core = protocol.make_core(self._name, config.replicas, self._authentication, self.ledger, durable)
         # The members that have signed contradictory statements.

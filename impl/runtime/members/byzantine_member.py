@@ -13,6 +13,7 @@ from ...signing import Authentication, Signed
 from ..network.requests import Answer, Kind, Status
 from ..network.value_codec import ValueCodec
 from .member import Member, Round
+from .operations import Executor
 from .results import Results
 
 MAX_ROUTES = 4
@@ -49,6 +50,10 @@ class ByzantineMember(Member):
         self._replies: list[tuple[str, bytes]] = []
         self._is_compacted = False
 
+    def _use(self, executor: Executor) -> None:
+        """Set the executor of requests. A subclass calls this when it is created."""
+        self._executor, self.local_clock = executor, executor.local_clock
+
     # Hooks for protocols ---------------------------------------------------------------------------------------------
 
     @abstractmethod
@@ -77,12 +82,19 @@ class ByzantineMember(Member):
         return self._codec.decode(frame)
 
     def request_received(self, client: str, kind: Kind, body: bytes, answer: Answer) -> None:
-        if kind is Kind.LAST_REPLY:
-            answer(Status.DONE, self._last_reply(body.decode()))
-            return
-        if kind is not Kind.MESSAGE:
-            answer(Status.REFUSED, f"{self._title} has no requests of the kind {kind.name}".encode())
-            return
+        match kind:
+            case Kind.MESSAGE:
+                self._queue_request(client, body, answer)
+            case Kind.CLOCK:
+                answer(Status.DONE, self._executor.clock_answer())
+            case Kind.FAILURES:
+                answer(Status.DONE, self._executor.failures_of(body.decode()))
+            case Kind.LAST_REPLY:
+                answer(Status.DONE, self._last_reply(body.decode()))
+            case _:
+                answer(Status.REFUSED, f"{self._title} has no requests of the kind {kind.name}".encode())
+
+    def _queue_request(self, client: str, body: bytes, answer: Answer) -> None:
         message = self._codec.decode(body)
         if not isinstance(message, Signed) or not isinstance(message.content, Request):
             raise ValueError("a client sends requests")

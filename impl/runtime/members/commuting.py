@@ -5,6 +5,10 @@ Beginning a session interferes with everything, so all replicas agree on which c
 
 A query of one key is answered without a log entry. Two queries of several keys could see two concurrent writes in
 opposite orders, so such a query is replicated as a command that interferes with everything.
+
+The agreed time and index depend on the order of commands, so a stamped command interferes with everything too. If the
+state machine's context is optional, the first stamp is on a command that names no keys. All replicas agree on which
+commands follow it. They turn back those without a stamp, and the clients' retries are stamped.
 """
 
 from __future__ import annotations
@@ -16,8 +20,19 @@ from typing import NamedTuple
 
 import msgspec  # pyright: ignore[reportMissingImports]
 
+from ..clock import Need
 from ..machine import Keyed, Readable, StateMachine
-from .sessions import ENVELOPE, ENVELOPE_BYTES, MAX_SESSIONS, Applied, Sessions, envelope, read_machine
+from .sessions import (
+    ENVELOPE,
+    ENVELOPE_BYTES,
+    MAX_SESSIONS,
+    STAMP_SESSION,
+    Applied,
+    Sessions,
+    Verdict,
+    envelope,
+    read_machine,
+)
 
 KEY_BUCKETS = 4096
 """Keys and sessions are each hashed to this many buckets, because the core's index has an entry for every key."""
@@ -49,10 +64,17 @@ class CommutingSessions(Sessions):
     def keys(self, enveloped: bytes) -> Collection[bytes]:
         """Return the keys of an envelope, for the core. The empty key interferes with all others."""
         name = ENVELOPE.unpack_from(enveloped)[0]
-        keys = None if name in (0, QUERY_SESSION) else self._machine_keys(enveloped[ENVELOPE_BYTES:])
+        keys = None if name in (0, QUERY_SESSION, STAMP_SESSION) else self._machine_keys(enveloped[ENVELOPE_BYTES:])
         if keys is None:
             return _EVERYTHING
         return [b"s%d" % (name % KEY_BUCKETS), *(b"k%d" % bucket for bucket in keys)]
+
+    def stamp(self, enveloped: bytes) -> bytes:
+        if self.clock.need is Need.OPTIONAL and not self.clock.microseconds:
+            opens_session = ENVELOPE.unpack_from(enveloped)[0] == 0
+            if opens_session or self._machine_keys(enveloped[ENVELOPE_BYTES:]) is not None:
+                return enveloped
+        return super().stamp(enveloped)
 
     def query_envelope(self, query: bytes) -> bytes | None:
         """Return the envelope in which a query must be replicated, or None if it can be answered without one."""
@@ -71,6 +93,13 @@ class CommutingSessions(Sessions):
 
     def apply(self, index: int, enveloped: bytes) -> Applied:
         name = ENVELOPE.unpack_from(enveloped)[0]
+        if name == STAMP_SESSION:
+            enveloped = self._take_stamp(enveloped)
+            if not enveloped:
+                return Applied(Verdict.EXPIRED)
+            name = ENVELOPE.unpack_from(enveloped)[0]
+        elif self.clock.microseconds and self.clock.need and name not in (0, QUERY_SESSION):
+            return Applied(Verdict.RETRY)
         if name == QUERY_SESSION and isinstance(self.machine, Readable):
             return read_machine(self.machine, enveloped[ENVELOPE_BYTES:])
         if name == 0:

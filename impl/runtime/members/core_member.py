@@ -14,6 +14,7 @@ import msgspec  # pyright: ignore[reportMissingImports]
 from ...protocols import ReplicationProtocol
 from ...replication import Compaction, Effects, Input, Proposal, Read, Receipt, Tick
 from ...trace import Event, Value
+from ..clock import NOT_UPGRADED
 from ..machine import Readable, StateMachine, require_state_size
 from ..network.codec import Codec
 from ..network.requests import Answer, Kind, Status
@@ -82,7 +83,7 @@ class CoreMember(Member):
             self._tracer = protocol.make_tracer(self.core, not self._trace.is_new)
             self._trace.write(self._tracer.take(), self._records)
         self._nodes = nodes
-        self.results = self.sessions.results
+        self.results, self.local_clock = self.sessions.results, self.sessions.local_clock
         self.members = self.voters = frozenset(nodes)
         self.addresses = {node: nodes[node] for node in nodes if node != name}
         self._inputs: deque[Input] = deque()
@@ -119,6 +120,8 @@ class CoreMember(Member):
             answer(Status.DONE, msgspec.json.encode(self.status()))
         elif len(self._inputs) + len(self._taken) >= MAX_WAITING:
             answer(Status.BUSY, b"")
+        elif kind is Kind.SUBMIT and self.sessions.must_wait(body):
+            answer(Status.BUSY, NOT_UPGRADED.encode())
         else:
             try:
                 self._inputs.append(self._input_of(kind, body, answer))
@@ -129,7 +132,7 @@ class CoreMember(Member):
         match kind:
             case Kind.SUBMIT:
                 check_envelope(body)
-                return Proposal(body, _Request(answer))
+                return Proposal(self.sessions.stamp(body), _Request(answer))
             case Kind.READ:
                 if not isinstance(self.sessions.machine, Readable):
                     raise ValueError("this service answers no queries")

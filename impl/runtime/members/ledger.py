@@ -14,7 +14,7 @@ from ...pbft.messages import Batch, ClientRecord, Reply, Request, fault_of_batch
 from ...signing import Authentication, Signed
 from ..machine import StateMachine
 from ..network.value_codec import ValueCodec
-from .operations import execute
+from .operations import Executor
 
 MAX_BATCH_BYTES = 2**20
 """The limit for the total size of a batch's operations, unless it has only one."""
@@ -35,7 +35,7 @@ class Ledger:
         self.refused = 0
         self._config = config
         self._authentication = authentication
-        self._machine = machine
+        self.executor = Executor(machine, config, authentication)
         self._clients = Clients()
         # For each undecided height, the client and timestamp of each request in its latest known batch.
         self._under_way: dict[int, set[tuple[str, int]]] = {}
@@ -96,7 +96,7 @@ class Ledger:
             request = message.content
             last = self._clients.last(request.client)
             if last is None or request.timestamp > last.timestamp:
-                self._clients.executed(request, execute(self._machine, request.operation))
+                self._clients.executed(request, self.executor.execute(request))
                 record = self._clients.last(request.client)
                 assert record is not None
                 self._reply(record)
@@ -105,12 +105,12 @@ class Ledger:
 
     def save(self) -> bytes:
         """Return the state that results from the decisions so far, including each client's last reply."""
-        return _CODEC.encode((self.height, self._machine.save(), self._clients.records))
+        return _CODEC.encode((self.height, self.executor.save(), self._clients.records))
 
     def load(self, state: bytes) -> None:
         """Replace the state with one that `save` returned, and answer the pending requests that it has executed."""
         self.height, service, records = _CODEC.decode(state)  # pyright: ignore[reportGeneralTypeIssues]
-        self._machine.load(service)
+        self.executor.load(service)
         waiting = set(map(_place_of, self._clients.pending.values()))
         self._clients.restore(records)
         self._under_way.clear()

@@ -12,6 +12,7 @@ from dataclasses import dataclass, field
 from typing import TypeAlias
 
 from ...signing import Authentication
+from ..clock import LocalClock
 from ..network.requests import Answer, Kind
 from .results import Results
 
@@ -39,6 +40,8 @@ class Member(ABC):
 
     results: Results
     """The checksums of the state machine's recent results."""
+    local_clock: LocalClock
+    """The source of this member's time stamps."""
     addresses: Mapping[str, str]
     """The members to keep connections to. It is replaced by a new object whenever the membership changes."""
     members: frozenset[str]

@@ -15,7 +15,7 @@ from ..storage.interface import Recovered
 from ..traces.pbft_tracing import TracedCore
 from .byzantine_member import ByzantineMember
 from .member import Round
-from .operations import execute
+from .operations import Executor
 
 CHECKPOINT_FORMAT = 2
 """Format 1 is a bare `DurableState`. Format 2 is a tuple: this number, the number of records so far, and the state."""
@@ -57,8 +57,9 @@ class PbftMember(ByzantineMember):
         super().__init__("PBFT", authentication, nodes, config.clients, PBFT_CODEC)
         self._records, self._durable = restore(recovered)
         self._machine = machine
+        self._use(Executor(machine, config, authentication))
         if self._durable.state is not None:
-            machine.load(self._durable.state.service)
+            self._executor.load(self._durable.state.service)
         self.core = PbftCore(name, config, authentication, self._durable)
         self._persists: list[Persist] = []
         self._trace: TracedCore | None = None
@@ -102,15 +103,15 @@ class PbftMember(ByzantineMember):
                 self._persists.append(effects.persist)
             self._post(effects.send, done)
             if effects.restore is not None:
-                self._machine.load(effects.restore)
+                self._executor.load(effects.restore)
             if effects.apply is None:
                 return
             effects = self._give(Executed(self._execute(effects.apply)))
 
     def _execute(self, execution: Execution) -> Outcome:
-        results = tuple([execute(self._machine, request.operation) for request in execution.requests])
+        results = tuple([self._executor.execute(request) for request in execution.requests])
         self.results.note_digest(self._machine, execution.sequence)
-        return Outcome(results, self._machine.save() if execution.is_checkpoint else None)
+        return Outcome(results, self._executor.save() if execution.is_checkpoint else None)
 
     # Checkpoints -----------------------------------------------------------------------------------------------------
 

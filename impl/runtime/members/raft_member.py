@@ -28,6 +28,7 @@ from ...raft.effects import MachineSnapshot
 from ...raft.inputs import Compaction, Input, Proposals, Read, Receipt, Tick, Transfer
 from ...raft.messages import MESSAGE_TYPES
 from ...raft.tracing import Tracer
+from ..clock import NOT_UPGRADED
 from ..machine import Readable, StateMachine, require_state_size
 from ..network.codec import Codec
 from ..network.requests import Answer, ChangeRequest, Kind, Status
@@ -119,7 +120,7 @@ class RaftMember(Member):
         durable = restore(recovered)
         founders = nodes if founders is None else founders
         self.sessions = Sessions(machine)
-        self.results = self.sessions.results
+        self.results, self.local_clock = self.sessions.results, self.sessions.local_clock
         if durable.snapshot is not None:
             self.sessions.load(durable.snapshot.data)
         self.core = RaftCore(
@@ -189,6 +190,9 @@ class RaftMember(Member):
         if self._is_full():
             answer(Status.BUSY, b"")
             return
+        if not self.local_clock.is_ready and self.sessions.must_wait(body):
+            answer(Status.BUSY, NOT_UPGRADED.encode())
+            return
         try:
             check_envelope(body)
         except ValueError as error:
@@ -241,6 +245,7 @@ class RaftMember(Member):
         answers, self._answers = self._answers[:MAX_INPUTS_A_ROUND], self._answers[MAX_INPUTS_A_ROUND:]
         batches = list(split_batches(submitted))
         if batches:
+            submitted[0] = self.sessions.stamp(submitted[0])
             inputs.append(Proposals(tuple([pack_batch(submitted[batch]) for batch in batches])))
         effects = self._effects = self.core.handle(inputs)
         self._records += effects.persist is not None

@@ -4,6 +4,8 @@ Each command is replicated in an envelope with its session, its number, and the 
 results. Replicas keep each result until the client has it, and repeat it for a duplicate. An envelope of session 0
 opens a session, whose name is the index of that entry. Above MAX_SESSIONS the least recently used one ends. That
 depends only on the log, so it happens at the same entry on all replicas.
+
+The member that accepts an envelope may put a time stamp before it, for the agreed time (see `clock`).
 """
 
 from __future__ import annotations
@@ -18,6 +20,7 @@ from typing import Any, NamedTuple
 
 import msgspec  # pyright: ignore[reportMissingImports]
 
+from ..clock import AgreedClock, LocalClock, Need
 from ..errors import MachineFailed
 from ..logs import LOGGER
 from ..machine import Readable, StateMachine
@@ -31,6 +34,11 @@ MAX_UNANSWERED = 1024
 ENVELOPE = struct.Struct(">QQQ")
 ENVELOPE_BYTES = ENVELOPE.size
 NEW_SESSION = ENVELOPE.pack(0, 0, 0)
+STAMP_SESSION = 2**64 - 2
+"""A time stamp begins with this in place of a session's name."""
+_STAMP = struct.Struct(">QQ")
+_STAMP_MARK = STAMP_SESSION.to_bytes(8)
+MAX_FAILURE_CHARACTERS = 1000
 
 
 class Verdict(IntEnum):
@@ -38,18 +46,20 @@ class Verdict(IntEnum):
 
     APPLIED = 0
     FAILED = 1
-    """The state machine raised; the result names the exception."""
+    """The state machine raised; the result has the exception's class, and a colon and its text if it has one."""
     EXPIRED = 2
     """The session has ended, so it is unknown whether the command was applied before."""
     TOO_MANY = 3
     """The session has MAX_UNANSWERED results already; the command was not applied."""
+    RETRY = 4
+    """The command lacks a time stamp (see `commuting`), and was not applied."""
 
 
-STATUS_OF = (Status.DONE, Status.FAILED, Status.EXPIRED, Status.BUSY)
+STATUS_OF = (Status.DONE, Status.FAILED, Status.EXPIRED, Status.BUSY, Status.LOST)
 """The status that a client gets, by verdict."""
 
-_APPLIED = Verdict.APPLIED
-"""Python 3.11 is slow to look up enumeration members, and every command needs this one."""
+_APPLIED, _REQUIRED = Verdict.APPLIED, Need.REQUIRED
+"""Python 3.11 is slow to look up enumeration members, and every command needs these."""
 
 
 class Applied(msgspec.Struct, frozen=True, gc=False):
@@ -71,6 +81,8 @@ def check_envelope(body: bytes) -> None:
     """Raise ValueError if `body` is too short for an envelope, or its command is too long."""
     if not ENVELOPE_BYTES <= len(body) <= MAX_COMMAND_BYTES + ENVELOPE_BYTES:
         raise ValueError(f"a command has at most {MAX_COMMAND_BYTES} bytes")
+    if body.startswith(_STAMP_MARK):
+        raise ValueError("only members stamp commands")
 
 
 @dataclass(slots=True)
@@ -100,6 +112,8 @@ class _Saved(NamedTuple):
     sessions: list[_SavedSession]
     machine: Any
     """Bytes. An earlier release stored a string if `save` returned one."""
+    clock: tuple[int, int] = (0, 0)
+    """The agreed time and index. It is omitted before the first stamp, because release 2dbf04e must read the state."""
 
 
 _encode = msgspec.msgpack.Encoder().encode
@@ -115,6 +129,8 @@ class Sessions:
     def __init__(self, machine: StateMachine, max_sessions: int = MAX_SESSIONS, *, is_ordered: bool = True) -> None:
         self.machine = machine
         self.results = Results()
+        self.clock = AgreedClock(machine)
+        self.local_clock = LocalClock()
         self._is_ordered = is_ordered
         self._max_sessions = max_sessions
         # The least recently used session comes first.
@@ -123,11 +139,28 @@ class Sessions:
     def __len__(self) -> int:
         return len(self._sessions)
 
+    @property
+    def has_time(self) -> bool:
+        """True if this member may stamp commands."""
+        return self.local_clock.is_ready or self.clock.microseconds > 0
+
+    def must_wait(self, enveloped: bytes) -> bool:
+        """Return True if a command cannot be accepted yet, because the state machine requires the agreed time."""
+        return self.clock.need is _REQUIRED and not self.has_time and enveloped != NEW_SESSION
+
+    def stamp(self, enveloped: bytes) -> bytes:
+        """Return an accepted envelope, with a time stamp if the state machine takes a context."""
+        if not (self.clock.need and self.has_time):
+            return enveloped
+        return _STAMP.pack(STAMP_SESSION, self.local_clock.now()) + enveloped
+
     def apply(self, index: int, enveloped: bytes) -> Applied:
         """Apply the entry at `index` of the log."""
         name, number, answered = ENVELOPE.unpack_from(enveloped)
         session = self._sessions.get(name)
         if session is None:
+            if name == STAMP_SESSION and (inner := self._take_stamp(enveloped)):
+                return self.apply(index, inner)
             return self._begin(index) if name == 0 else Applied(Verdict.EXPIRED)
         self._sessions.move_to_end(name)
         if answered > session.answered:
@@ -143,9 +176,18 @@ class Sessions:
         checksums = self.results.fresh
         if index % DIGEST_INTERVAL == 0 and self._is_ordered and index not in checksums:
             self.results.note_digest(self.machine, index)
-        result = session.results[number] = apply_command(self.machine, enveloped[ENVELOPE_BYTES:])
-        checksums[index] = zlib.crc32(result.result, checksums.get(index, 0) + result.verdict)
+        result = session.results[number] = apply_command(self.clock.apply, enveloped[ENVELOPE_BYTES:])
+        agreed = split_failure(result.result)[0] if result.verdict else result.result
+        checksums[index] = zlib.crc32(agreed, checksums.get(index, 0) + result.verdict)
         return result
+
+    def _take_stamp(self, stamped: bytes) -> bytes:
+        """Advance the agreed time by a stamp, and return the envelope after it. Return b"" if there is none."""
+        inner = stamped[_STAMP.size :]
+        if len(inner) < ENVELOPE_BYTES or inner.startswith(_STAMP_MARK):
+            return b""
+        self.clock.advance(_STAMP.unpack_from(stamped)[1])
+        return inner
 
     def save(self) -> bytes:
         """Return the state of the sessions and the machine."""
@@ -153,11 +195,13 @@ class Sessions:
             _SavedSession(name, one.answered, [(n, past.verdict, past.result) for n, past in one.results.items()])
             for name, one in self._sessions.items()
         ]
-        return _encode(_Saved(sessions, self.machine.save()))
+        saved = _Saved(sessions, self.machine.save(), (self.clock.microseconds, self.clock.index))
+        return _encode(saved if self.clock.microseconds else saved[:-1])
 
     def load(self, state: bytes) -> None:
         """Replace the state by one that `save` returned."""
         saved = _decode(state)
+        self.clock.microseconds, self.clock.index = saved.clock
         self._sessions.clear()
         for one in saved.sessions:
             results = {number: Applied(Verdict(verdict), result) for number, verdict, result in one.results}
@@ -175,12 +219,12 @@ class Sessions:
         self._sessions.popitem(last=False)
 
 
-def apply_command(machine: StateMachine, command: bytes) -> Applied:
+def apply_command(apply: Callable[[bytes], bytes], command: bytes) -> Applied:
     """Return the outcome of `command`, even if the machine raises, so that no client can stop every replica.
 
     Raises MachineFailed for a MemoryError, which depends on the computer and would make the replicas diverge.
     """
-    applied = _attempt(machine.apply, command)
+    applied = _attempt(apply, command)
     if applied is _OUT_OF_MEMORY:
         raise MachineFailed(
             "the state machine ran out of memory, which other members may not; give it more and start again"
@@ -194,15 +238,27 @@ def read_machine(machine: StateMachine, query: bytes) -> Applied:
     return _attempt(machine.read, query)
 
 
+def split_failure(description: bytes) -> tuple[bytes, bytes]:
+    """Return the class and the text of an exception. Replicas compare only the class, because texts may differ."""
+    kind, _, text = description.partition(b": ")
+    return kind, text
+
+
+def _describe(error: Exception) -> bytes:
+    try:
+        text = str(error)[:MAX_FAILURE_CHARACTERS]
+    except Exception:
+        text = "<the exception's text cannot be printed>"
+    return (type(error).__name__ + (text and f": {text}")).encode(errors="backslashreplace")
+
+
 def _attempt(operation: Callable[[bytes], bytes], argument: bytes) -> Applied:
-    """Call `operation`. Keep only the class of an exception, because its text may differ between replicas."""
+    """Call `operation`, and turn an exception into a verdict."""
     try:
         result = operation(argument)
         if not isinstance(result, bytes):
             raise TypeError(f"the state machine returned {type(result).__name__}, not bytes")
     except Exception as error:
         LOGGER.exception("the state machine raised")
-        return (
-            _OUT_OF_MEMORY if isinstance(error, MemoryError) else Applied(Verdict.FAILED, type(error).__name__.encode())
-        )
+        return _OUT_OF_MEMORY if isinstance(error, MemoryError) else Applied(Verdict.FAILED, _describe(error))
     return Applied(_APPLIED, result)

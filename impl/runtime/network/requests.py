@@ -44,6 +44,10 @@ class Kind(IntEnum):
     """An offset in decimal. Any member answers with that part of its saved state. Since version 3."""
     LAST_REPLY = 8
     """The name of a signing client. The answer is the last signed reply to it, or empty. Since version 3."""
+    CLOCK = 9
+    """No body. A Byzantine member answers with an `operations.ClockAnswer`. Since version 3."""
+    FAILURES = 10
+    """The name of a signing client. The answer has the exceptions' texts from its last request. Since version 3."""
 
 
 class Status(IntEnum):
@@ -52,7 +56,7 @@ class Status(IntEnum):
     DONE = 0
     """The result."""
     FAILED = 1
-    """The class of the exception that the state machine raised."""
+    """The class of the exception that the state machine raised, and optionally a colon and its text."""
     NOT_LEADER = 2
     """Nothing was accepted. The body has the leader's name, a space and its address, or is empty."""
     LOST = 3
@@ -60,7 +64,7 @@ class Status(IntEnum):
     UNDECIDED = 4
     """The command was accepted, and this member will not learn its outcome. Send it again in the same session."""
     BUSY = 5
-    """The member is overloaded, and nothing was accepted."""
+    """Nothing was accepted. The body has the reason, or is empty if the member is overloaded."""
     EXPIRED = 6
     """The session has ended."""
     REFUSED = 7

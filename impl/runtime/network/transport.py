@@ -46,6 +46,10 @@ class Gatekeeper(Protocol):
         """Return True if a certificate for `name` may connect as a member."""
         ...
 
+    def refusal_of_old(self, name: str) -> str:
+        """Note that the member `name` speaks wire protocol 2, and return the reason to refuse it, if any."""
+        ...
+
     def first_report(self) -> bytes:
         """Return the report for a new connection."""
         ...
@@ -80,6 +84,8 @@ class Incoming(Accepted):
             return f"it has too many connections ({limit.maximum} open files); raise its limit with ulimit -n"
         if hello.role == "member" and self.identity.tls and not self._owner.gatekeeper.is_member(hello.sender):
             return f"{hello.sender!r} is not a member of the cluster"
+        if hello.role == "member" and hello.version == OLD_VERSION:
+            return self._owner.gatekeeper.refusal_of_old(hello.sender)
         return ""
 
     def will_flush(self) -> None:
@@ -126,10 +132,12 @@ class Outgoing(Dialled):
         self._owner.will_flush(self)
 
     def greeted(self) -> None:
-        if self.version == OLD_VERSION:
-            super().greeted()
-        else:
+        if self.version != OLD_VERSION:
             self.send(REPORT, self._owner.gatekeeper.first_report())
+        elif reason := self._owner.gatekeeper.refusal_of_old(self.dest):
+            raise ValueError(reason)
+        else:
+            super().greeted()
 
     def report_received(self, report: bytes) -> None:
         self._owner.gatekeeper.report_received(self.dest, report)
@@ -198,6 +206,14 @@ class Transport:
         for link in self.links.values():
             if link.connection is not None and link.connection.version != OLD_VERSION:
                 link.send((REPORT, report))
+
+    def drop_old_members(self) -> None:
+        """End the connections to members that speak wire protocol 2."""
+        for link in self.links.values():
+            if link.connection is not None and link.connection.version == OLD_VERSION:
+                link.connection.abort()
+        for connection in [one for one in self.incoming if one.version == OLD_VERSION and one.role == "member"]:
+            connection.abort()
 
     def _link_back(self, dest: str) -> Link[Outgoing] | None:
         """Dial a member that is known only from its own connection, such as a leader that was added recently."""

@@ -2,6 +2,7 @@
 
     member.json   the cluster's founders and initial state, the folder's history, and the sightings of other members
     location      identifies the folder's files, so that a copy is noticed
+    upgraded      exists once every member has run a version that has these notes
     stopped       the reason why the member must not start again
 
 Releases without these notes ignore them. A folder that lacks them takes the settings of its next start.
@@ -19,7 +20,7 @@ from .lineage import Lineage, Sighting
 
 FORMAT = 1
 MANUAL = "see docs/operations.md"
-_MEMBER, _LOCATION, _STOPPED = "member.json", "location", "stopped"
+_MEMBER, _LOCATION, _STOPPED, _UPGRADED = "member.json", "location", "stopped", "upgraded"
 
 
 class Origin(msgspec.Struct, frozen=True):
@@ -62,6 +63,7 @@ class Roster:
         self.origin = origin
         self.sightings: dict[str, Sighting] = {}
         self.is_copy = False
+        self.is_upgraded = notebook is not None and notebook.read_note(_UPGRADED) is not None
         self._notebook = notebook
         self._lineage: Lineage | None = None
         self._is_changed = False
@@ -126,6 +128,12 @@ class Roster:
         if self._lineage is not None and seen.generation_of(self._lineage.mark) > self._lineage.generation:
             self._lineage = msgspec.structs.replace(self._lineage, generation=seen.generation_of(self._lineage.mark))
             self._write()
+
+    def finish_upgrade(self) -> None:
+        """Record that every member has run this version, so that the log may get entries that 2dbf04e misreads."""
+        if self._notebook is not None:
+            self._notebook.write_note(_UPGRADED, b"every member has run wire protocol 3\n")
+        self.is_upgraded = True
 
     def forbid_start(self, reason: str) -> None:
         """Refuse every later start with `reason`, so that a supervisor's restart does not hide it."""

@@ -78,7 +78,7 @@ def test_a_large_command_and_its_result_cross_a_slow_link_once(monkeypatch):
 
     async def main():
         async with service(names=("n1",)) as cluster, proxied(cluster.nodes["n1"]) as proxy:
-            cluster.replicas["n1"]._checked.apply = lambda command: command
+            cluster.replicas["n1"]._member.sessions.clock.apply = lambda command: command
             async with Client({"n1": proxy.address}, timeout=50) as client:
                 await client.submit(b"")
                 proxy.delay, command = 0.02, os.urandom(2**20)

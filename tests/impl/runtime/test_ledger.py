@@ -65,7 +65,7 @@ def test_a_request_is_executed_once_however_often_it_is_decided():
     one.decide(1, batch)
     one.decide(2, batch)
     one.decide(3, NOTHING)
-    assert one._machine.total == 2
+    assert one.executor._machine.total == 2
     assert [(reply.client, reply.result) for reply in one.replies] == [("ada", b"\x001"), ("ben", b"\x002")]
     # Who asks again is told again.
     one.request(request("ada"))
