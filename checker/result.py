@@ -8,6 +8,7 @@ from enum import StrEnum
 from ..model.diagnostics import SpecError
 from ..model.source import Span
 from ..model.structs import Struct, field
+from .explanation import Explanation
 
 
 class Verdict(StrEnum):
@@ -113,6 +114,7 @@ class Violation(Struct, eq=True):
     counterexample: Counterexample
     is_of_prefix: bool = False
     """True if this finite behaviour violates a temporal property, however it continues."""
+    explanation: Explanation | None = None
 
 
 class Count(Struct, eq=True):
@@ -227,6 +229,11 @@ class CheckResult(Struct, eq=True):
     graph: StateGraph | None = None
     seed: int | None = None
     """The random seed of a simulation."""
+
+    @property
+    def explanation(self) -> Explanation | None:
+        """The explanation of `counterexample`, or None if there is none."""
+        return self.violations[0].explanation if self.violations and self.error is None else None
 
     @property
     def exit_code(self) -> int:

@@ -273,17 +273,25 @@ class Program(Namespace):
         return UnsupportedError("this is nested too deeply", span, hint="move parts of it into separate definitions")
 
     def compile_value(
-        self, node: ir.Expr, *, state: bool = True, action: bool = False, values: Values = NO_VALUES
+        self,
+        node: ir.Expr,
+        *,
+        state: bool = True,
+        action: bool = False,
+        values: Values = NO_VALUES,
+        parameters: Sequence[ir.Local] = (),
     ) -> Callable[..., Value]:
         """Compile an expression to a Python function that returns its value.
 
-        The function takes one state by default, two states with `action`, and no argument if `state` is False.
+        The function takes one state by default, two states with `action`, and no argument if `state` is False. A
+        value for each of `parameters` follows the states.
         """
-        self.verify(node, values)
+        self.verify(node, [*values, *parameters])
         emitter = self.emitter(CURRENT if state else None, NEXT if action else None)
         name = self.function_name("V")
-        with self._function(emitter, name, state_parameters(state=state, action=action), node):
-            emitter.writer.return_(emitter.value(node, self.context(values)).code)
+        names, context = _with_parameters(emitter, parameters, self.context(values))
+        with self._function(emitter, name, [*state_parameters(state=state, action=action), *names], node):
+            emitter.writer.return_(emitter.value(node, context).code)
         return self.install(emitter, name)
 
     def compile_test(

@@ -3,9 +3,9 @@
 from __future__ import annotations
 
 from ...model.diagnostics import SpecError
-from ...model.source import Span
 from ...model.structs import values_of
 from ..result import ActionReport, CheckResult, Count, Counterexample, Guard
+from .explanation_json import explanation_object, place_object
 
 
 def report_object(result: CheckResult, source: str, *, all_violations: bool = False) -> dict[str, object]:
@@ -27,13 +27,20 @@ def report_object(result: CheckResult, source: str, *, all_violations: bool = Fa
         "error": None if result.error is None else error_object(result.error),
         "warnings": list(result.warnings),
     }
+    if result.explanation is not None:
+        report["explanation"] = explanation_object(result.explanation)
     if stats.fingerprints is not None:
         report["fingerprints"] = values_of(stats.fingerprints)
     if result.possible:
         report["possible"] = dict(result.possible)
     if all_violations:
         report["violations"] = [
-            {"verdict": str(one.verdict), "violated": one.violated, "trace": _trace(one.counterexample, source)}
+            {
+                "verdict": str(one.verdict),
+                "violated": one.violated,
+                "trace": _trace(one.counterexample, source),
+                "explanation": one.explanation and explanation_object(one.explanation),
+            }
             for one in result.violations
         ]
     if stats.behaviours is not None:
@@ -52,26 +59,16 @@ def report_object(result: CheckResult, source: str, *, all_violations: bool = Fa
 
 
 def _count_object(count: Count) -> dict[str, object]:
-    return {**_place_object(count.span), "evaluated": count.evaluated, "true": count.true}
+    return {**place_object(count.span), "evaluated": count.evaluated, "true": count.true}
 
 
 def _guard_object(guard: Guard) -> dict[str, object]:
     return {
-        **_place_object(guard.span),
+        **place_object(guard.span),
         "evaluated": guard.evaluated,
         "false": guard.false,
         "alone": guard.alone,
         "text": " ".join(guard.span.text.split()),
-    }
-
-
-def _place_object(span: Span) -> dict[str, object]:
-    return {
-        "file": span.source.name,
-        "line": span.line,
-        "column": span.column,
-        "end_line": span.end_line,
-        "end_column": span.end_column,
     }
 
 

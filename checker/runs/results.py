@@ -89,12 +89,13 @@ def action_report(name: str, search: Search) -> ActionReport:
 
 
 def with_display_states(program: Program, result: CheckResult) -> CheckResult:
-    """Add the arguments of actions to the counterexamples, and apply the ALIAS to their states."""
+    """Explain the violations, add the arguments of actions to the counterexamples, and apply the ALIAS to them."""
     if result.counterexample is None and not result.violations:
         return result
+    from ..explain.violations import with_explanations
     from ..interpreted.arguments import with_arguments
 
-    result = with_arguments(program, result)
+    result = with_explanations(program, with_arguments(program, result))
     if program.problem.alias is None or result.counterexample is None:
         return result
     from ..interpreted.alias import Alias

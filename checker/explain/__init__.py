@@ -1,0 +1,15 @@
+"""Explains violations by evaluating the parts of a formula on the states of a counterexample.
+
+Every statement comes from an evaluation by the interpreter, after the search. Explanations are therefore the same for
+all engines, and cost a passing check nothing. An expression that fails, or has side effects, has an unknown value, and
+nothing is said about it.
+
+evaluator: evaluates subexpressions, enters calls and enumerates quantifiers, within a budget.
+operands: the values that a formula reads, and the part of a value that breaks a relation.
+predicates: why a formula is TRUE or FALSE in a state or on a step.
+actions: why an action is disabled, or refuses a step.
+temporal: why a behaviour violates a temporal property.
+fairness: why the loop of that behaviour is fair.
+departures: where a counterexample depends on a guard that a seeded bug drops.
+violations: the entry points, which combine these parts for each verdict.
+"""

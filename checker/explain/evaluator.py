@@ -1,0 +1,223 @@
+"""Evaluates any subexpression of a specification in the scope in which it occurs."""
+
+from __future__ import annotations
+
+import itertools
+import time
+from collections.abc import Callable, Iterator, Mapping, Sequence
+from typing import NamedTuple, TypeVar
+
+from ...model.diagnostics import SpecError
+from ...model.problem import Problem
+from ...model.properties import called_definition
+from ...model.semantics import ir
+from ...model.semantics.names import within
+from ...model.semantics.substitute import substitute
+from ...model.structs import replace
+from ...model.values import Bool, LazySet, Value, is_set, ordered
+from ..analysis.facts import Facts
+from ..interpreted.program import Program, State
+from ..interpreted.runtime import EVALUATION_FAILURES, components
+from ..operators import native_of
+
+T = TypeVar("T")
+
+MAX_SECONDS = 3.0
+"""The processor time after which an explanation is cut short."""
+MAX_EVALUATIONS = 200_000
+MAX_ELEMENTS = 100_000
+"""The size of the largest lazy set that is enumerated."""
+FAILURES = (SpecError, *EVALUATION_FAILURES)
+
+
+class BudgetExhausted(Exception):
+    """Raised when an explanation has used up its evaluations or its time."""
+
+
+class Scope(NamedTuple):
+    """The states and the local names on which the value of an expression depends."""
+
+    current: State
+    next: State | None = None
+    """The next state, with None for each variable that has no value yet."""
+    values: Mapping[ir.Local, Value] = {}
+    lets: tuple[ir.Let, ...] = ()
+    """The enclosing LETs, outermost first."""
+    history: Sequence[State] = ()
+    """The states of the behaviour before `current`."""
+
+    def bind(self, values: Mapping[ir.Local, Value]) -> Scope:
+        return self._replace(values={**self.values, **values})
+
+    def inside(self, let: ir.Let) -> Scope:
+        return self._replace(lets=(*self.lets, let))
+
+
+class Entered(NamedTuple):
+    """The body of a called definition, and the parameters that are bound to values, each with its argument."""
+
+    definition: ir.Definition
+    body: ir.Expr
+    scope: Scope
+    arguments: tuple[tuple[ir.Local, ir.Expr], ...]
+
+
+def attempt(compute: Callable[[], T]) -> T | None:
+    """Return the result of an operation on TLA+ values, or None if it is undefined."""
+    try:
+        return compute()
+    except FAILURES:
+        return None
+
+
+class Evaluator:
+    """Compiles subexpressions on demand, in a program of its own, so that the search's counters stay as they are.
+
+    `problem` replaces the model of `program`. It must have the same module.
+    """
+
+    def __init__(self, program: Program, problem: Problem | None = None) -> None:
+        self.problem = problem or program.problem
+        self.program = Program(self.problem, checked=True, registers=program.registers)
+        if problem is None:
+            self.program.adopt_constants(program)
+        self._evaluations = 0
+        self._ends = time.thread_time() + MAX_SECONDS
+        self._closed: dict[tuple[ir.Expr, tuple[ir.Let, ...]], ir.Expr] = {}
+        self._functions: dict[ir.Expr, tuple[Callable[..., Value] | None, tuple[ir.Local, ...]]] = {}
+        self._bodies: dict[tuple[ir.Call, tuple[bool, ...]], tuple[ir.Expr, dict[ir.Local, ir.Local]]] = {}
+        self._built: dict[tuple[object, ...], ir.Expr] = {}
+
+    def spend(self) -> None:
+        """Count one unit of work, and raise BudgetExhausted if there has been too much."""
+        self._evaluations += 1
+        if self._evaluations > MAX_EVALUATIONS or time.thread_time() > self._ends:
+            raise BudgetExhausted
+
+    def build(self, kind: Callable[..., ir.Expr], *fields: object) -> ir.Expr:
+        """Return the node `kind(*fields)`. Equal calls return the same node, which is thus compiled only once."""
+        key = (kind, *fields)
+        if key not in self._built:
+            self._built[key] = kind(*fields)
+        return self._built[key]
+
+    def facts(self, expr: ir.Expr, scope: Scope) -> Facts:
+        """Return what an expression reads, including through the definitions of enclosing LETs."""
+        return self.program.analysis.facts(self._close(expr, scope))
+
+    def _close(self, expr: ir.Expr, scope: Scope) -> ir.Expr:
+        key = (expr, scope.lets)
+        if key not in self._closed:
+            for let in reversed(scope.lets):
+                expr = within(let, expr)
+            self._closed[key] = expr
+        return self._closed[key]
+
+    def value(self, expr: ir.Expr, scope: Scope) -> Value | None:
+        """Evaluate an expression. Return None if it fails, has side effects, or reads something without a value."""
+        self.spend()
+        closed = self._close(expr, scope)
+        facts = self.program.analysis.facts(closed)
+        if facts.impure or not facts.free <= scope.values.keys():
+            return None
+        if facts.primed and (scope.next is None or any(scope.next[index] is None for index in facts.primed_reads)):
+            return None
+        if closed not in self._functions:
+            names = tuple(local for local in scope.values if local in facts.free)
+            compiled = attempt(lambda: self.program.compile_value(closed, action=True, parameters=names))
+            self._functions[closed] = compiled, names
+        function, names = self._functions[closed]
+        if function is None:
+            return None
+        return attempt(lambda: function(scope.current, scope.next, *[scope.values[local] for local in names]))
+
+    def truth(self, expr: ir.Expr, scope: Scope) -> bool | None:
+        """Evaluate a formula. Return None if its value is unknown."""
+        value = self.value(expr, scope)
+        return value.truth if type(value) is Bool else None
+
+    def elements(self, expr: ir.Expr, scope: Scope) -> Sequence[Value] | None:
+        """Return the elements of a set in TLC's order, or None if they are unknown or too many."""
+        return elements_of(self.value(expr, scope))
+
+    def instances(self, bounds: Sequence[ir.Bound], scope: Scope) -> Iterator[Scope] | None:
+        """Return one scope for each choice of a quantifier's variables, or None if its sets are unknown."""
+        choices: list[Sequence[tuple[tuple[ir.Local, Value], ...]]] = []
+        for bound in bounds:
+            elements = self.elements(bound.set, scope)
+            rows = None if elements is None else attempt(lambda: _choices(bound, elements))  # noqa: B023
+            if rows is None:
+                return None
+            choices += rows
+        return (scope.bind(dict(itertools.chain(*chosen))) for chosen in itertools.product(*choices))
+
+    def enter(self, call: ir.Call, scope: Scope) -> Entered | None:
+        """Expand a call to the body of its definition, or return None if it has no body that is evaluated.
+
+        A parameter is bound to the value of its argument where that has the same meaning. Other arguments, such as
+        those that the body primes, are substituted. The body is a copy with fresh names, so recursion captures nothing.
+        """
+        self.spend()
+        definition = called_definition(self.problem, call)
+        if definition is None or native_of(definition) is not None:
+            return None
+        if not definition.params:
+            return Entered(definition, definition.body, scope, ())
+        facts = self.program.analysis.facts(self._close(definition.body, scope))
+        passed = list(zip(definition.params, call.args, strict=True))
+        values = [
+            None
+            if isinstance(arg, ir.Lambda | ir.OperatorRef) or facts.primes(param) or param in facts.enabled
+            else self.value(arg, scope)
+            for param, arg in passed
+        ]
+        key = (call, tuple(value is not None for value in values))
+        if key not in self._bodies:
+            fresh = {param: replace(param) for (param, _), is_bound in zip(passed, key[1], strict=True) if is_bound}
+            substituted = {param: arg for param, arg in passed if param not in fresh}
+            self._bodies[key] = substitute(definition.body, substituted, fresh), fresh
+        body, fresh = self._bodies[key]
+        bound = {fresh[param]: value for (param, _), value in zip(passed, values, strict=True) if param in fresh}
+        arguments = tuple((fresh[param], expression(arg)) for param, arg in passed if param in fresh)
+        return Entered(definition, body, scope.bind(bound), arguments)
+
+    def unfold(self, expr: ir.Expr, scope: Scope) -> tuple[ir.Expr, Scope]:
+        """Follow LETs and calls of non-recursive definitions to the expression that they stand for."""
+        while True:
+            if isinstance(expr, ir.Let):
+                expr, scope = expr.body, scope.inside(expr)
+                continue
+            entered = self.enter(expr, scope) if isinstance(expr, ir.Call) else None
+            if entered is None or entered.definition.is_recursive:
+                return expr, scope
+            expr, scope = entered.body, entered.scope
+
+
+def elements_of(value: Value | None) -> Sequence[Value] | None:
+    """Return the elements of a set in TLC's order, or None if the value is no set or is too large."""
+
+    def enumerate_set() -> Sequence[Value] | None:
+        is_large = isinstance(value, LazySet) and (not value.is_finite() or value.exceeds(MAX_ELEMENTS))
+        return None if is_large else ordered(value)
+
+    return attempt(enumerate_set) if value is not None and is_set(value) else None
+
+
+def _choices(bound: ir.Bound, elements: Sequence[Value]) -> list[list[tuple[tuple[ir.Local, Value], ...]]]:
+    if bound.is_tuple:
+        rows = (components(element, len(bound.locals))[1:] for element in elements)
+        return [[tuple(zip(bound.locals, row, strict=True)) for row in rows]]
+    return [[((local, element),) for element in elements] for local in bound.locals]
+
+
+def expression(argument: ir.Node) -> ir.Expr:
+    """Narrow the type of an argument that is known not to be an operator."""
+    assert isinstance(argument, ir.Expr)
+    return argument
+
+
+def operands_of(expr: ir.Expr, *names: str) -> list[ir.Expr] | None:
+    """Return the operands if `expr` applies one of the named built-in operators, and otherwise None."""
+    if isinstance(expr, ir.Builtin) and expr.operator.name in names:
+        return [expression(arg) for arg in expr.args]
+    return None

@@ -1,0 +1,65 @@
+"""Quotes formulas, comments and values for explanations, with a limit on their length."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Sequence
+
+from ...model.semantics import ir
+from ...model.source import Span
+from ...model.values import Value, show
+
+MAX_FORMULA = 200
+MAX_VALUE = 400
+MAX_COMMENT = 600
+STRING_OR_BLANKS = re.compile(r'("(?:[^"\\\n]|\\.)*")|(?:\s|\\\*.*|\(\*[\s\S]*?\*\))+')
+"""Matches a string literal, or a run of white space and comments."""
+COMMENT_MARKS = re.compile(r"^\s*(?:\\\*+|\(\*+\)?)|\*+\)\s*$")
+
+
+def truncated(text: str, limit: int) -> str:
+    return text if len(text) <= limit else f"{text[: limit - 1]}…"
+
+
+def value_text(value: Value) -> str:
+    return truncated(show(value), MAX_VALUE)
+
+
+def source_text(span: Span) -> str:
+    """Return the text of a span on one line, without comments."""
+    return truncated(STRING_OR_BLANKS.sub(lambda match: match[1] or " ", span.text).strip(), MAX_FORMULA)
+
+
+def formula_text(expr: ir.Expr) -> str:
+    """Return the source text of an expression. The body of a quantifier that spans several lines is left out."""
+    if isinstance(expr, ir.Quantifier) and expr.span.line != expr.span.end_line:
+        return quantifier_text(expr)
+    if isinstance(expr, ir.Call) and not expr.args and expr.span == getattr(expr.target, "span", None):
+        return expr.target.name  # a formula that the configuration names
+    return source_text(expr.span)
+
+
+def quantifier_text(expr: ir.Quantifier) -> str:
+    symbol = r"\A" if expr.is_forall else r"\E"
+    return f"{symbol} {_bounds_text(expr.bounds)} : …"
+
+
+def _bounds_text(bounds: Sequence[ir.Bound]) -> str:
+    def one(bound: ir.Bound) -> str:
+        names = ", ".join(local.name for local in bound.locals)
+        return f"{f'<<{names}>>' if bound.is_tuple else names} \\in {source_text(bound.set.span)}"
+
+    return ", ".join(map(one, bounds))
+
+
+def comment_above(span: Span | None) -> str | None:
+    """Return the comment that ends on the line above a definition. Each of its lines must be a whole comment."""
+    if span is None:
+        return None
+    lines: list[str] = []
+    for number in range(span.line - 1, 0, -1):
+        line = span.source.line(number).strip()
+        if not (line.startswith("\\*") or (line.startswith("(*") and line.endswith("*)"))):
+            break
+        lines.append(COMMENT_MARKS.sub("", line))
+    return truncated(" ".join(" ".join(reversed(lines)).split()), MAX_COMMENT) or None

@@ -1,0 +1,196 @@
+"""The entry points of `explain`: explanations of violations, of a FALSE formula, and of disabled actions."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Sequence
+from contextlib import contextmanager
+
+from ...model.problem import NamedExpr
+from ...model.properties import called_definition
+from ...model.semantics import ir
+from ...model.structs import replace
+from ...model.verifying import is_verifying
+from ..explanation import ActionStatus, Explanation, MappedVariable, Reason
+from ..interpreted.deadline import DeadlineExceeded, deadline
+from ..interpreted.failures import prepared_interpreter
+from ..interpreted.program import Program, State
+from ..result import CheckResult, Verdict, Violation
+from .actions import split, statuses
+from .evaluator import MAX_SECONDS, BudgetExhausted, Evaluator, Scope
+from .operands import observed
+from .predicates import explain
+from .quoting import comment_above
+
+MAX_EXPLAINED = 10
+"""The most violations of one check that are explained."""
+MAX_ACTIONS = 60
+MAX_CHOICES = 3
+"""The most choices of arguments that are listed for one action."""
+FEW_ACTIONS = 12
+"""If listing MAX_CHOICES for each action would give more entries than this, only the closest choice is listed."""
+DEADLOCK_HINT = (
+    "if the system is meant to stop here, add CHECK_DEADLOCK FALSE to the configuration, or use --no-deadlock"
+)
+LIMITS = (BudgetExhausted, DeadlineExceeded, RecursionError, MemoryError)
+
+
+def why_false(program: Program, expr: ir.Expr, state: State, successor: State | None = None) -> tuple[Reason, ...]:
+    """Explain why a formula is FALSE in a state, or on the step to `successor`.
+
+    Return nothing if the formula is TRUE, cannot be evaluated, or takes too long.
+    """
+    with _limited(_Progress()):
+        evaluator, scope = Evaluator(program), Scope(state, successor)
+        return tuple(explain(evaluator, expr, scope, False)) if evaluator.truth(expr, scope) is False else ()
+    return ()
+
+
+def why_disabled(program: Program, state: State, most: int | None = None) -> tuple[ActionStatus, ...]:
+    """Return the status of each action of Next in a state, with the guards that disable it.
+
+    `most` limits the disabled choices of arguments that are listed for each action. If time runs out, the actions that
+    have been examined are returned.
+    """
+    assert program.problem.next is not None
+    found: list[ActionStatus] = []
+    with _limited(_Progress()):
+        evaluator = Evaluator(program)
+        for status in statuses(evaluator, split(evaluator, program.problem.next, Scope(state)), most):
+            found.append(status)
+    return tuple(found)
+
+
+def with_explanations(program: Program, result: CheckResult) -> CheckResult:
+    """Add an explanation to each violation. Neither a failure nor an interrupt changes the verdict."""
+    violations, warnings = list(result.violations), result.warnings
+    try:
+        for index, violation in enumerate(violations[:MAX_EXPLAINED]):
+            violations[index] = replace(violation, explanation=explain_violation(program, violation))
+    except KeyboardInterrupt:
+        warnings += ("interrupted while explaining the violation",)
+    except Exception as error:
+        if is_verifying():
+            raise
+        warnings += (f"the violation could not be explained, which is a bug in Comitia: {error!r}",)
+    return replace(result, violations=tuple(violations), warnings=warnings)
+
+
+class _Progress:
+    """Records whether a block of work ran to its end."""
+
+    is_complete = True
+
+
+@contextmanager
+def _limited(progress: _Progress) -> Iterator[None]:
+    """Leave a `with` block early if it reaches a limit on time, evaluations, recursion or memory."""
+    try:
+        with prepared_interpreter(), deadline(MAX_SECONDS):
+            yield
+    except LIMITS:
+        progress.is_complete = False
+
+
+def explain_violation(program: Program, violation: Violation) -> Explanation:
+    """Explain a violation. Its counterexample must hold the variables of the model, not those of an ALIAS."""
+    states = [tuple(step.state.values()) for step in violation.counterexample.steps]
+    found, progress = Explanation(len(states) - 1), _Progress()
+    with _limited(progress):
+        for found in _stages(Evaluator(program), violation, states):  # noqa: B007
+            pass
+    return replace(found, is_complete=found.is_complete and progress.is_complete)
+
+
+def _stages(evaluator: Evaluator, violation: Violation, states: Sequence[State]) -> Iterator[Explanation]:
+    """Yield ever fuller explanations, so that the last one can be used if time runs out."""
+    problem, last = evaluator.problem, len(states) - 1
+    scope = Scope(states[last], history=states[:last])
+    if violation.verdict is Verdict.DEADLOCK:
+        assert problem.next is not None
+        yield from _with_actions(evaluator, Explanation(last, hints=(DEADLOCK_HINT,)), problem.next, scope)
+    elif violation.verdict is Verdict.INVARIANT:
+        yield from _false_predicate(evaluator, violation, problem.invariants, scope)
+    elif violation.verdict is Verdict.ACTION:
+        scope = Scope(states[last - 1], states[last], history=states[: last - 1])
+        yield from _false_predicate(evaluator, violation, problem.action_properties, scope)
+    elif violation.counterexample.loop is None and not violation.is_of_prefix:
+        yield from _false_predicate(evaluator, violation, problem.initial_properties, scope)
+
+
+def _false_predicate(
+    evaluator: Evaluator, violation: Violation, predicates: Sequence[NamedExpr], scope: Scope
+) -> Iterator[Explanation]:
+    """Explain a violated invariant, initial property or action property."""
+    named = [one.expr for one in predicates if one.name == violation.violated]
+    expr = next((one for one in named if evaluator.truth(one, scope) is False), None)
+    if expr is None:
+        # The formula has side effects. If it is the only one of its name, it is still known to be FALSE.
+        if len(named) != 1:
+            return
+        expr = named[0]
+    found = Explanation(len(scope.history))
+    if violation.verdict is not Verdict.INVARIANT:
+        found = replace(found, mapping=tuple(_mapping(evaluator, expr, scope)))
+    if found.mapping and isinstance(expr, ir.ActionSubscript) and _is_next_state_relation(expr.action):
+        found = replace(found, reasons=(Reason(expr.span, violation.violated or "", False),))
+        yield found
+        yield from _with_actions(evaluator, found, expr.action, scope)
+    else:
+        yield replace(found, reasons=tuple(_with_comment(evaluator, violation, explain(evaluator, expr, scope, False))))
+
+
+def _is_next_state_relation(action: ir.Expr) -> bool:
+    """Test whether the A of a property `[][A]_v` has the form of a Next, and not that of a rule about steps."""
+    if isinstance(action, ir.Junction):
+        return not action.is_and
+    return isinstance(action, ir.Call) or (isinstance(action, ir.Quantifier) and not action.is_forall)
+
+
+def _with_comment(evaluator: Evaluator, violation: Violation, reasons: list[Reason]) -> list[Reason]:
+    """Put the reasons under the definition of the violated property, unless they are already."""
+    definition = evaluator.problem.module.definitions.get(violation.violated or "")
+    if not isinstance(definition, ir.Definition) or definition.span is None:
+        return reasons
+    if len(reasons) == 1 and reasons[0].text == definition.name:
+        return [replace(reasons[0], span=definition.span)]
+    comment = comment_above(definition.span)
+    return [Reason(definition.span, definition.name, False, because=tuple(reasons), comment=comment)]
+
+
+def _with_actions(evaluator: Evaluator, found: Explanation, expr: ir.Expr, scope: Scope) -> Iterator[Explanation]:
+    actions = list(split(evaluator, expr, scope))
+    kinds = len({(action.name, action.span) for action in actions})
+    is_few = min(len(actions), kinds * MAX_CHOICES) <= FEW_ACTIONS
+    for status in statuses(evaluator, actions, MAX_CHOICES if is_few else 1):
+        if len(found.actions) == MAX_ACTIONS:
+            raise BudgetExhausted
+        # No action allows the step, although its guards may be unknown.
+        found = replace(found, actions=(*found.actions, replace(status, is_enabled=False)))
+        yield found
+
+
+def _mapping(evaluator: Evaluator, expr: ir.Expr, scope: Scope) -> Iterator[MappedVariable]:
+    """Yield the variables of instanced modules that a formula refers to, in order of declaration."""
+    references: dict[ir.Variable, ir.Expr] = {}
+    pending: list[ir.Node] = [expr]
+    seen: set[ir.Node] = set()
+    while pending:
+        node = pending.pop()
+        if node in seen:
+            continue
+        seen.add(node)
+        if isinstance(node, ir.VariableRef | ir.Call) and node.stands_for:
+            references.setdefault(node.stands_for[-1], node)
+            continue
+        pending += ir.children(node)
+        if isinstance(node, ir.Call) and (definition := called_definition(evaluator.problem, node)):
+            pending.append(definition.body)
+    scope = scope._replace(history=())
+    for variable in sorted(references, key=lambda one: (one.span.line, one.span.column) if one.span else (0, 0)):
+        name = variable.name
+        now = observed(evaluator, name, references[variable], scope)
+        then = scope.next and observed(evaluator, name, references[variable], Scope(scope.next))
+        if now and scope.next is None:
+            yield MappedVariable(name, None, now)
+        elif now and then:
+            yield MappedVariable(name, now, then)

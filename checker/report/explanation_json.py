@@ -1,0 +1,85 @@
+"""Converts explanations to JSON data. docs/checking.md describes the keys."""
+
+from __future__ import annotations
+
+from ...model.source import Span
+from ..explanation import ActionStatus, Binding, Departure, Explanation, FairnessNote, Reason
+
+
+def explanation_object(explanation: Explanation) -> dict[str, object]:
+    """Return an explanation as JSON data. States are indices into the trace, and values are in TLA+ notation."""
+    conjunct = explanation.conjunct
+    return {
+        "state": explanation.state,
+        "conjunct": conjunct and {"text": conjunct.text, "place": place_object(conjunct.span)},
+        "reasons": list(map(reason_object, explanation.reasons)),
+        "actions": list(map(action_object, explanation.actions)),
+        "mapping": [
+            {"name": one.name, "before": one.before and one.before.text, "after": one.after.text}
+            for one in explanation.mapping
+        ],
+        "fairness": list(map(_fairness_object, explanation.fairness)),
+        "departures": list(map(_departure_object, explanation.departures)),
+        "hints": list(explanation.hints),
+        "complete": explanation.is_complete,
+    }
+
+
+def place_object(span: Span) -> dict[str, object]:
+    return {
+        "file": span.source.name,
+        "line": span.line,
+        "column": span.column,
+        "end_line": span.end_line,
+        "end_column": span.end_column,
+    }
+
+
+def reason_object(reason: Reason) -> dict[str, object]:
+    return {
+        "text": reason.text,
+        "holds": reason.holds,
+        "place": place_object(reason.span),
+        "state": reason.state,
+        "bindings": list(map(_binding_object, reason.bindings)),
+        "values": list(map(_binding_object, reason.values)),
+        "note": reason.note,
+        "comment": reason.comment,
+        "because": list(map(reason_object, reason.because)),
+    }
+
+
+def action_object(status: ActionStatus) -> dict[str, object]:
+    return {
+        "name": status.name,
+        "place": place_object(status.span),
+        "bindings": list(map(_binding_object, status.bindings)),
+        "enabled": status.is_enabled,
+        "reasons": list(map(reason_object, status.reasons)),
+        "others": status.others,
+    }
+
+
+def _binding_object(binding: Binding) -> dict[str, object]:
+    return {"name": binding.name, "value": binding.text, "since": binding.since}
+
+
+def _fairness_object(note: FairnessNote) -> dict[str, object]:
+    return {
+        "kind": note.kind,
+        "name": note.name,
+        "place": note.span and place_object(note.span),
+        "text": note.text,
+        "reasons": list(map(reason_object, note.reasons)),
+    }
+
+
+def _departure_object(departure: Departure) -> dict[str, object]:
+    return {
+        "state": departure.state,
+        "action": departure.action,
+        "taken": departure.is_taken,
+        "bindings": list(map(_binding_object, departure.bindings)),
+        "reason": reason_object(departure.reason),
+        "comment": departure.comment,
+    }
