@@ -131,8 +131,8 @@ class CatalogModel(Struct, eq=True):
 class Target(Struct, eq=True):
     """A model to check. `name` is used in reports, and `model` is set if it is bundled with Comitia.
 
-    `library` lists the folders in which modules are looked for, after the module's own. If there are `settings`, the
-    configuration file need not exist.
+    `library` lists the folders in which modules are looked for, after the module's own. If the configuration file does
+    not exist, a default applies; see `settings.default_configuration`.
     """
 
     name: str
@@ -195,7 +195,7 @@ def find_target(
     """Find the model that a user names: a bundled model or protocol, or a .tla file.
 
     Without `config`, a file's configuration is the .cfg file of the same name, or else the one embedded in the file.
-    Raise InputError if the model or its configuration does not exist.
+    Raise InputError if the model or `config` does not exist.
     """
     path = Path(text)
     if config is not None and not is_file(config):
@@ -222,13 +222,6 @@ def find_target(
         config = path.with_suffix(".cfg")
         if not is_file(config) and holds_config(read_source(path)):
             config = path
-        if not is_file(config) and settings == NO_SETTINGS:
-            raise InputError(
-                f"{path} has no configuration",
-                expected=f"a file {config}",
-                got="no such file",
-                hint="name a configuration with --config FILE",
-            )
     elif not is_file(config):
         raise InputError(f"no such configuration file: {config}", hint=_near(str(config), "*.cfg"))
     return Target(path.stem, path, config, library=library, settings=settings)

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from ..model.build import build_problem
 from ..model.config import read_config
+from ..model.diagnostics import SemanticError, SpecError, UnknownName
 from ..model.files import is_file, read_source
 from ..model.gc_pause import gc_paused
 from ..model.modules.loader import load_module
@@ -12,19 +13,16 @@ from ..model.semantics.resolved import ResolvedModule
 from ..model.source import Source
 from .catalog import NO_SETTINGS, Target, find_target
 
+DEFAULT = "<default configuration>"
+
 
 def load_problem(target: Target) -> Problem:
     """Read the module and the configuration of a target. Raise SpecError if either is invalid."""
     with gc_paused():
-        module = load_module(target.module, target.library)
+        module = load_root_module(target)
         text = configuration(target, module)
-        config = read_config(text)
-        problem = build_problem(module, config)
-        problem.sources = [*module.sources, text]
-        if target.settings != NO_SETTINGS:
-            from .settings import add_checks
-
-            add_checks(problem, target.settings)
+        problem = build_problem(module, read_config(text)) if is_plain(target) else _adjusted(target, module, text)
+        problem.sources = [*module.sources, text, *problem.sources]
     if target.model is not None and target == find_target(target.model.name):
         problem.bundled = (target.model.name, target.model.generated)
     if not target.check_deadlock:
@@ -32,12 +30,56 @@ def load_problem(target: Target) -> Problem:
     return problem
 
 
+def is_plain(target: Target) -> bool:
+    """Test whether the configuration of a target is a file, without changes."""
+    return target.settings == NO_SETTINGS and is_file(target.config)
+
+
+def load_root_module(target: Target) -> ResolvedModule:
+    """Load the module of a target. If it uses a model value of the configuration as a name, say so in the error."""
+    try:
+        return load_module(target.module, target.library)
+    except SemanticError as error:
+        unknown = [one for one in (error, *error.others) if isinstance(one, UnknownName)]
+        model_values = _model_values(target) if unknown else ()
+        for one in unknown:
+            if one.name in model_values:
+                one.hint = (
+                    f"`{one.name}` is a model value of the configuration: declare `CONSTANT {one.name}` here, "
+                    f"and add `{one.name} = {one.name}` there"
+                )
+        raise
+
+
+def _model_values(target: Target) -> list[str]:
+    """List the model values of a target's configuration file; none if it cannot be read, which is reported later."""
+    try:
+        return read_config(read_source(target.config)).model_values
+    except SpecError:
+        return []
+
+
 def configuration(target: Target, module: ResolvedModule) -> Source:
     """Return the text of the model's configuration, with changes such as `--constant` applied."""
-    if target.settings == NO_SETTINGS:
+    if is_plain(target):
         return read_source(target.config)
-    from .settings import configured, default_configuration
+    from .settings import configured, default_configuration, require_default
 
-    exists = is_file(target.config)
-    text = read_source(target.config) if exists else default_configuration(str(target.config), module)
-    return configured(text, target.settings, module)
+    if is_file(target.config):
+        return configured(read_source(target.config), target.settings, module)
+    require_default(target, module)
+    return configured(default_configuration(str(target.config), module), target.settings, module)
+
+
+def _adjusted(target: Target, module: ResolvedModule, text: Source) -> Problem:
+    """Build the problem of a target that has settings, or no configuration file. `text` is its `configuration`."""
+    from .settings import add_checks, default_configuration, default_notice, with_true_places
+
+    settings, has_file = target.settings, is_file(target.config)
+    original = read_source(target.config) if has_file else default_configuration(DEFAULT, module)
+    config = with_true_places(text, original, settings, module)
+    problem = build_problem(module, config)
+    add_checks(problem, settings)
+    if not (has_file or settings.invariants or settings.properties):
+        problem.warnings.append(default_notice(target, config))
+    return problem

@@ -4,10 +4,12 @@ from __future__ import annotations
 
 import re
 from collections.abc import Iterator, Sequence
+from typing import TypeVar
 
 from ..model.build import define
-from ..model.config import ConfigName, Expression, ModelConfig, read_config
-from ..model.diagnostics import ConfigError, did_you_mean
+from ..model.config import Assignment, ConfigName, Expression, ModelConfig, Replacement, read_config, read_constants
+from ..model.config.statements import LIST_STATEMENTS, SINGLE_STATEMENTS
+from ..model.diagnostics import ConfigError, InputError, did_you_mean
 from ..model.problem import NamedExpr, Problem
 from ..model.properties import add_property
 from ..model.semantics import ir
@@ -15,10 +17,12 @@ from ..model.semantics.ir import Level
 from ..model.semantics.levels import LEVEL_NAMES, LEVELS_UP_TO
 from ..model.semantics.resolved import ResolvedModule
 from ..model.source import Source, Span
+from ..model.structs import replace
 from ..model.syntax.parser import parse_expression
-from .catalog import CONSTANT, Settings
+from .catalog import CONSTANT, NO_SETTINGS, Settings, Target
 
 NAME = re.compile(r"(?!(?:TRUE|FALSE)$)[A-Za-z0-9_!]*[A-Za-z][A-Za-z0-9_!]*")
+Part = TypeVar("Part", Assignment, Replacement, ConfigName)
 
 
 def configured(source: Source, settings: Settings, module: ResolvedModule) -> Source:
@@ -55,7 +59,7 @@ def _require_definitions(option: str, texts: Sequence[str], module: ResolvedModu
         if name not in module.definitions:
             hint = did_you_mean(name, module.definitions)
             raise ConfigError(
-                f"module {module.name} has no definition `{name}`", Source(option, name).place(0), hint=hint
+                f"module {module.name} has no definition `{name}`", _option_name(option, name).span, hint=hint
             )
 
 
@@ -92,10 +96,80 @@ def _given(config: ModelConfig) -> Iterator[tuple[str, Span]]:
 
 
 def default_configuration(name: str, module: ResolvedModule) -> Source:
-    """Return the configuration for a module that has no .cfg file: `Spec` if it is defined, or else `Init`
-    and `Next`.
+    """Return the configuration for a module that has no .cfg file: `Spec`, or else `Init` and `Next`.
+
+    It is empty if the module has no variables, so that only its assumptions are checked.
     """
+    if not module.variables:
+        return Source(name, "")
     return Source(name, "SPECIFICATION Spec\n" if "Spec" in module.definitions else "INIT Init\nNEXT Next\n")
+
+
+def require_default(target: Target, module: ResolvedModule) -> None:
+    """Raise InputError if a module cannot be checked without a configuration."""
+    missing = [name for name in module.constants if name not in _assignments(target.settings.constants, module)]
+    if module.variables and "Spec" not in module.definitions and not {"Init", "Next"} <= module.definitions.keys():
+        hint = "define `Spec`, or `Init` and `Next`, or name a configuration with --config FILE"
+    elif missing and target.settings == NO_SETTINGS:
+        hint = f"give {', '.join(missing)} a value with --constant, or name a configuration with --config FILE"
+    else:
+        return
+    raise InputError(
+        f"{target.module} has no configuration", expected=f"a file {target.config}", got="no such file", hint=hint
+    )
+
+
+def default_notice(target: Target, config: ModelConfig) -> str:
+    """Say what is checked of a module that has neither a configuration nor properties from the command line."""
+    if config.specification is None and config.init is None:
+        return f"there is no {target.config}: only the assumptions are checked"
+    used = "Spec" if config.specification else "Init and Next"
+    return f"there is no {target.config}: using {used}, and checking no invariant; name one with --invariant"
+
+
+def with_true_places(edited: Source, original: Source, settings: Settings, module: ResolvedModule) -> ModelConfig:
+    """Parse a configuration that `configured` has edited, so that each part points to where the user wrote it.
+
+    The edited text exists in no file, so a message must not quote it.
+    """
+    written = read_config(original)
+    options = [read_constants(Source("--constant", text)) for text in _assignments(settings.constants, module).values()]
+    config = read_config(edited)
+    assignments = [one for option in options for one in option.assignments]
+    replacements = [one for option in options for one in option.replacements]
+    invariants = [_option_name("--invariant", name) for name in settings.invariants]
+    properties = [_option_name("--property", name) for name in settings.properties]
+    placed = {
+        "assignments": _twins(config.assignments, written.assignments, assignments),
+        "replacements": _twins(config.replacements, written.replacements, replacements),
+        "invariants": _twins(config.invariants, written.invariants, invariants),
+        "properties": _twins(config.properties, written.properties, properties),
+        "warnings": [*written.warnings, *(warning for option in options for warning in option.warnings)],
+        "end": written.end,
+    }
+    for attribute in {*LIST_STATEMENTS.values()} - placed.keys():
+        placed[attribute] = _twins(getattr(config, attribute), getattr(written, attribute), [])
+    for attribute in SINGLE_STATEMENTS.values():
+        placed[attribute] = getattr(written, attribute) or getattr(config, attribute)
+    return replace(config, **placed)
+
+
+def _option_name(option: str, name: str) -> ConfigName:
+    return ConfigName(name, Span(Source(option, name), 1, 1, 1, len(name)))
+
+
+def _twins(parts: Sequence[Part], written: Sequence[Part], options: Sequence[Part]) -> list[Part]:
+    """Replace each part of an edited configuration by the same part of an option, or else of the original file."""
+
+    def key(part: Part) -> tuple[str, str | None]:
+        return part.name, getattr(part, "module", None)
+
+    overridden = set(map(key, options))
+    pools: dict[tuple[str, str | None], list[Part]] = {}
+    for part in (*options, *(one for one in written if key(one) not in overridden)):
+        pools.setdefault(key(part), []).append(part)
+    found = [(pools.get(key(part)) or [part]) for part in parts]
+    return [pool.pop(0) if len(pool) > 1 else pool[0] for pool in found]
 
 
 def add_checks(problem: Problem, settings: Settings) -> None:

@@ -13,7 +13,7 @@ from .config_warnings import config_warnings
 from .diagnostics import ConfigError, SemanticError, UnsupportedModelError, did_you_mean
 from .pluscal.algorithm import UNTRANSLATED, is_untranslated
 from .problem import NamedExpr, Possible, Problem
-from .properties import add_property, add_specification
+from .properties import add_property, add_specification, primed_init
 from .semantics import ir
 from .semantics.ir import Level
 from .semantics.levels import LEVEL_NAMES, LEVELS_UP_TO, Levels
@@ -140,9 +140,6 @@ def _misspelling_notes(problem: Problem, config: ModelConfig, name: str) -> list
     ]
 
 
-NO_PRIMES = "the initial predicate assigns variables without a prime: write `x := 0`, not `x' := 0` as in Quint"
-
-
 # --- names -----------------------------------------------------------------------------------------------------------
 
 
@@ -158,13 +155,14 @@ def _definition(problem: Problem, name: ConfigName, use: str, max_level: Level) 
             notes=[("it is defined here", definition.span)],
         )
     level = problem.levels.definition_level(definition)
+    if (use, level) == ("INIT", Level.ACTION) and (error := primed_init(problem, definition.body)) is not None:
+        raise error
     if level > max_level:
         raise ConfigError(
             f"`{name.name}` cannot be used as {use}",
             name.span,
             expected=LEVELS_UP_TO[max_level],
             got=LEVEL_NAMES[level],
-            hint=NO_PRIMES if (use, level) == ("INIT", Level.ACTION) else None,
             notes=[("it is defined here", definition.span)],
         )
     return definition

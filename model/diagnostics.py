@@ -35,6 +35,8 @@ class SpecError(Exception):
         self.got = got
         self.hint = hint
         self.notes: list[tuple[str, Span | None]] = list(notes)
+        self.others: list[SpecError] = []
+        """Further errors that were found in the same pass, and that do not depend on this one."""
 
     def located(self, span: Span | None) -> SpecError:
         """Set the location to `span` unless the error already has one, and return the error."""
@@ -65,6 +67,14 @@ class SemanticError(SpecError):
 
     kind = "semantic"
     exit_code = 150
+
+
+class UnknownName(SemanticError):
+    """A name that is not in scope."""
+
+    name = ""
+    cause = ""
+    """The name, or the module that is missing from EXTENDS. Errors with the same cause are reported once."""
 
 
 class UnsupportedError(SpecError):
@@ -147,9 +157,8 @@ def did_you_mean(name: str, known: Iterable[str]) -> str | None:
     return f"did you mean `{near[0]}`?" if near else None
 
 
+MAX_OTHERS = 19
 MAX_EXCERPT_LINES = 4
-
-
 MAX_EXCERPT_COLUMNS = 160
 LEAD_COLUMNS = 40
 """Columns of context shown before the error when a source line is too long to show in full."""
@@ -202,4 +211,9 @@ def render(error: SpecError) -> str:
         lines.append(f"  hint:     {error.hint}")
     for text, span in error.notes:
         lines.append(f"  note:     {text}" + (f" ({span.place})" if span else ""))
+    for other in error.others[:MAX_OTHERS]:
+        lines += ["", render(other)]
+    if error.others:
+        hidden = len(error.others) - MAX_OTHERS
+        lines += ["", f"{len(error.others) + 1} errors" + (f", of which {hidden} are not shown" if hidden > 0 else "")]
     return "\n".join(lines)

@@ -114,6 +114,7 @@ class _Specification(Struct, frozen=False):
                 f"`{self.name.name}` has an action as a conjunct",
                 expr.span,
                 expected="a state predicate, `[][A]_v`, or a temporal formula",
+                hint="Init gives values without a prime, and the next-state action stands in `[][Next]_vars`",
                 notes=[("it is the SPECIFICATION", self.name.span)],
             )
 
@@ -261,3 +262,22 @@ def _wrapped_step(square: ir.ActionSubscript, wrap: Wrap) -> ir.Expr:
     if set(free_names(square.subscript)) <= set(free_names(wrap(square.subscript))):
         return replace(square, action=wrap(square.action))
     return wrap(square)
+
+
+def primed_init(problem: Problem, init: ir.Node) -> ConfigError | None:
+    """Return the error for the first prime or UNCHANGED in an initial predicate, or None if there is none."""
+    seen: set[object] = set()
+    pending = [init]
+    while pending:
+        node = pending.pop()
+        if isinstance(node, ir.Prime | ir.Unchanged):
+            name = node.expr.variable.name if isinstance(node.expr, ir.VariableRef) else "x"
+            hint = f"Init gives values without a prime: write `{name} = …`"
+            return ConfigError("the initial predicate refers to a next state", node.span, hint=hint)
+        target = problem.resolve(node.target) if isinstance(node, ir.Call) else None
+        if isinstance(target, ir.Definition) and target not in seen:
+            seen.add(target)
+            pending.append(target.body)
+        if not isinstance(node, ir.Enabled):
+            pending += reversed(ir.children(node))
+    return None

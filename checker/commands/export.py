@@ -30,10 +30,10 @@ from ...model.source import Span
 from ...model.syntax.lexer import IDENTIFIER as IDENTIFIER_PATTERN
 from ...model.syntax.words import KEYWORDS
 from ...model.values import cardinality, is_set, model_value, show
-from ..catalog import NO_SETTINGS, Target, find_target
+from ..catalog import Target, find_target
 from ..interpreted.failures import constant_value
 from ..interpreted.program import Program
-from ..loading import configuration
+from ..loading import configuration, is_plain
 from ..settings import expressions
 from .module_copies import module_copies
 from .output import naming_errors, write_output
@@ -368,7 +368,7 @@ def files_for_tlc(target: Target, folder: Path) -> tuple[Path, Path]:
 
     If the target changes its configuration, as `--constant` does, the model is exported to `folder` first.
     """
-    if target.settings == NO_SETTINGS:
+    if is_plain(target):
         return target.module, target.config
     export = exported(target)
     write(export, folder, target.module)

@@ -67,11 +67,15 @@ def reproduced(failure: Exception, program: Program, checked: Program, again: Ca
 
 def _with_location(error: SpecError, program: Program) -> SpecError:
     """Add the source location and the innermost calls to an error."""
+    from .mistakes import add_advice
+
     calls = program.calls(error.__traceback__)
     error.notes += [(f"in the call `{span.brief()}`", span) for span in calls[:MAX_CALLS]]
     if len(calls) > MAX_CALLS:
         error.notes.append((f"{len(calls) - MAX_CALLS} outer calls are not shown", None))
-    return error.located(program.locate(error.__traceback__))
+    error.located(program.locate(error.__traceback__))
+    add_advice(error, program)
+    return error
 
 
 def constant_value(program: Program, expr: ir.Expr) -> Value:

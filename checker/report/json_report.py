@@ -102,4 +102,5 @@ def error_object(error: SpecError) -> dict[str, object]:
         "file": span.source.name if span else None,
         "line": span.line if span else None,
         "column": span.column if span else None,
+        **({"others": [error_object(other) for other in error.others]} if error.others else {}),
     }

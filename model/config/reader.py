@@ -44,6 +44,11 @@ def read_config(source: Source) -> ModelConfig:
     return _Reader(source).read()
 
 
+def read_constants(source: Source) -> ModelConfig:
+    """Parse a text as if it followed the keyword CONSTANT. Raises ConfigError if it is malformed."""
+    return _Reader(source).read(begins_with_constants=True)
+
+
 def holds_config(source: Source) -> bool:
     """Test whether a .tla file has an embedded configuration with the file's name."""
     return _name(source) in _sections(source)
@@ -82,7 +87,9 @@ class _Reader:
         self._single_keyword: str | None = None
         """The keyword of the statement that was just parsed, if that keyword takes exactly one name."""
 
-    def read(self) -> ModelConfig:
+    def read(self, *, begins_with_constants: bool = False) -> ModelConfig:
+        if begins_with_constants:
+            self._constants.read()
         while not self._cursor.at_end():
             self._statement()
         self._config.end = self._cursor.token.span

@@ -5,8 +5,9 @@ module are first resolved and checked in full, in source order, so a name cannot
 INSTANCE then processes its module again with the substitutions applied, and resolves those definitions on first use.
 Modules without constants and variables are resolved once and shared.
 
-Differences from SANY (tla2sany/semantic/Generator.java): resolution stops at the first error, proofs are ignored, a LET
-may contain an unnamed INSTANCE, and an operator passed as an argument may include its instance's arguments.
+Differences from SANY (tla2sany/semantic/Generator.java): an error in EXTENDS, INSTANCE or a declaration ends the
+resolution, proofs are ignored, a LET may contain an unnamed INSTANCE, and an operator passed as an argument may include
+its instance's arguments.
 """
 
 from __future__ import annotations

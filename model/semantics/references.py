@@ -7,10 +7,11 @@ the scope of the INSTANCE statement.
 
 from __future__ import annotations
 
-from ..diagnostics import SemanticError, did_you_mean
+from ..diagnostics import SemanticError, UnknownName, did_you_mean
 from ..source import Span
 from ..structs import Struct, replace
 from ..syntax import tree
+from ..syntax.symbols import FOREIGN_OPERATORS
 from . import ir
 from .operators import BUILT_IN_MODULES, Operator
 from .resolver import Resolver, substitution_resolver
@@ -215,19 +216,26 @@ def _no_lambda(node: tree.Lambda) -> ir.Expr:
 def unknown(r: Resolver, name: str, known: list[str], span: Span) -> SemanticError:
     """Build the error for an unknown name, with the most specific hint available."""
     hint = r.state.later_definition(name, span) or r.state.hidden_definition(name)
+    shown, home = "prefix `-`" if name == "-." else f"`{name}`", None
     if hint is None and r.is_checked:
         homes = [module for module, rows in BUILT_IN_MODULES.items() if any(row.name == name for row in rows)]
         home = homes[0] if homes else r.state.home_of(name)
         if home is not None:
-            hint = f"`{name}` is an operator of module {home}: add it to EXTENDS"
+            hint = f"{shown} is an operator of module {home}: add it to EXTENDS"
     if hint is None and name in ("WF", "SF"):
         hint = f"a fairness condition has a subscript: `{name}_vars(Action)`"
     if hint is None and name[:2] in ("0x", "0X"):
         hint = f"hexadecimal numbers are written `\\h{name[2:]}`"
     elif hint is None and name[0].isdigit():
         hint = "this is read as one name; put an operator such as `*` between a number and a name"
+    elif hint is None and name.upper() in ("TRUE", "FALSE", "BOOLEAN", "STRING"):
+        hint = f"write `{name.upper()}`"
     kind = "name" if name[0].isalnum() or name[0] == "_" else "operator"
-    return SemanticError(f"unknown {kind} `{name}`", span, hint=hint or did_you_mean(name, known))
+    message = "unknown prefix operator `-`" if name == "-." else f"unknown {kind} {shown}"
+    similar = [other for other in known if kind == "operator" or other == f"\\{name}" or not other.startswith("\\")]
+    error = UnknownName(message, span, hint=hint or FOREIGN_OPERATORS.get(name) or did_you_mean(name, similar))
+    error.name, error.cause = name, name if home is None else f"module {home}"
+    return error
 
 
 def _substituted(r: Resolver, symbol: Substituted, span: Span) -> Target:

@@ -73,8 +73,9 @@ def resolve(
     state = State(modules, home_of, companions)
     state.stand_ins = stand_ins or {}
     elaborator = Elaborator(state)
-    names = elaborate_module(elaborator, root, state.root, *outermost())
-    state.check_levels()
+    with state.collecting_errors():
+        names = elaborate_module(elaborator, root, state.root, *outermost())
+        state.check_levels()
 
     def define(name: str, body: tree.Expr, more: Mapping[str, Extra]) -> ir.Definition:
         added = {

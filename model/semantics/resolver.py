@@ -102,17 +102,24 @@ class Resolver:
         self.depth += 1
         if self.depth > MAX_DEPTH:
             raise too_deep(next(iter(nodes)).span)
-        rules = self.elaborator.rules
-        found = tuple([rules[type(node)](self, node, scope) for node in nodes])
+        rules, depth = self.elaborator.rules, self.depth
+        found: list[ir.Expr] = []
+        for node in nodes:
+            try:
+                found.append(rules[type(node)](self, node, scope))
+            except SemanticError as error:
+                self.state.report(error)
+                self.depth = depth
+                found.append(ir.Literal(node.span, False))  # a constant causes no level errors in its surroundings
         self.depth -= 1
-        return found
+        return tuple(found)
 
     def declare(self, scope: Scope, name: str, symbol: Symbol, span: Span) -> None:
         """Bind a parameter or bound variable in `scope`. It must not shadow another name."""
         if self.is_checked:
             previous = scope.taken(name)
             if previous is not None:
-                raise clash(name, previous, span)
+                self.state.report(clash(name, previous, span))
         scope.names[name] = symbol
 
     def parameters(self, params: Iterable[tree.Parameter | tree.Ident], scope: Scope) -> tuple[ir.Local, ...]:

@@ -2,9 +2,10 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Collection, Mapping
+from collections.abc import Callable, Collection, Iterator, Mapping
+from contextlib import contextmanager
 
-from ..diagnostics import SemanticError
+from ..diagnostics import SemanticError, SpecError, UnknownName
 from ..source import Span
 from ..syntax import tree
 from . import ir
@@ -60,12 +61,37 @@ class State:
         """The resolved definitions whose levels have not been checked yet."""
         self.constant_modules: dict[tree.Module, bool] = {}
         """Maps each instanced module checked so far to True if it has no variables and only constant definitions."""
+        self._errors: dict[object, SpecError] | None = None
+        """Inside `collecting_errors`: the first error with each cause."""
+
+    @contextmanager
+    def collecting_errors(self) -> Iterator[None]:
+        """Go on after the errors that are passed to `report`. At the end, raise the first with the others attached."""
+        errors = self._errors = {}
+        try:
+            yield
+        except SpecError as error:
+            self.report(error)
+        finally:
+            self._errors = None
+        if errors:
+            first, *first.others = errors.values()
+            raise first
+
+    def report(self, error: SpecError) -> None:
+        """Record an error after which resolution can go on. Outside `collecting_errors`, raise it."""
+        if self._errors is None:
+            raise error
+        self._errors.setdefault(error.cause if isinstance(error, UnknownName) else error.span, error)
 
     def check_levels(self) -> None:
         """Check the levels of all definitions resolved since the last call."""
         pending, self.pending = self.pending, []
         for definition in pending:
-            self.levels.check(definition)
+            try:
+                self.levels.check(definition)
+            except SemanticError as error:
+                self.report(error)
 
     def later_definition(self, name: str, span: Span) -> str | None:
         """Return a hint if `name` is used in its own definition, or is defined later in the same file."""

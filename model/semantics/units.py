@@ -270,7 +270,7 @@ def _definition(site: Site, unit: tree.OperatorDefinition | tree.FunctionDefinit
         _define_recursive(site, unit, params, previous)
         return
     if previous is not None and site.is_checked:
-        raise clash(name, previous, unit.name.span)
+        site.state.report(clash(name, previous, unit.name.span))
     symbol = _defined(site, name, params, unit.span, unit, unit.is_local)
     _resolve(site, symbol)
     site.scope.define(name, symbol)
@@ -329,12 +329,13 @@ def _statement(site: Site, unit: tree.Assumption | tree.Theorem) -> None:
         site.state.check_levels()
         level = site.state.levels.level_of(expr)
         if is_assumption and level > ir.Level.CONSTANT:
-            raise SemanticError(
+            error = SemanticError(
                 "an assumption must be a constant formula",
                 unit.body.span,
                 expected="a formula of constant level",
                 got=f"one of {level.name.lower()} level",
             )
+            site.state.report(error)
         # Like TLC, evaluate an ASSUME before the search, but not an AXIOM.
         is_checked = isinstance(unit, tree.Assumption) and not unit.is_axiom
         (site.names.assumptions if is_checked else site.names.theorems).append(

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 from collections.abc import Iterable
 
 from ..diagnostics import ParseError, did_you_mean
@@ -42,6 +43,7 @@ If the indicator token is among those expected, the message gives the descriptio
 listing the row's token types.
 """
 
+FOREIGN_COMMENT = re.compile(r"//|/\*|#\s|--\s")
 UNLISTED = kinds("LIST_BEGIN LIST_END LIST_ITEM NEGATIVE PREFIX SELECTOR")
 
 
@@ -62,7 +64,7 @@ def expectation(accepts: Iterable[str]) -> str | None:
 def explain(unexpected: object, accepts: frozenset[str], lexer: Lexer, layout: Layout) -> ParseError:
     """Build the ParseError for an unexpected token, where the grammar expected one of `accepts`."""
     place = Place(unexpected, accepts, lexer, layout)
-    special = unknown_operator(place)
+    special = unknown_operator(place) or foreign_comment(place)
     if special is not None:
         return special
     hint = next((hint for find in HINTS if (hint := find(place))), None)
@@ -94,6 +96,23 @@ def unknown_operator(place: Place) -> ParseError | None:
                 got=f"`{word}`",
                 hint=did_you_mean(word, near),
             )
+    return None
+
+
+def foreign_comment(place: Place) -> ParseError | None:
+    """Detect a comment in the style of another language, earlier in the line of the error or at the error itself."""
+    last = stray_token(place) or place.token
+    if last is None:
+        return None
+    line = [token for token in place.tokens[: place.index + 1] if token.span.line == last.span.line]
+    for index, token in enumerate(line):
+        rest = place.source.line(token.span.line)[token.span.column - 1 :]
+        if FOREIGN_COMMENT.match(rest) and (token.span.column == 1 or token.text not in ("#", "--")):
+            is_division = token.text == "//" and index > 0 and not is_a(last, "IDENT")
+            if not is_division:
+                mark = "/*" if token.text == "/" else token.text
+                hint = r"comments are `\* to the end of the line` and `(* … *)`"
+                return ParseError(f"`{mark}` does not begin a comment", token.span, hint=hint)
     return None
 
 

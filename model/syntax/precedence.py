@@ -13,7 +13,7 @@ from ..diagnostics import ParseError
 from ..source import Span
 from . import tree
 from .lexer import Token
-from .symbols import INFIX, PREFIX, Fixity
+from .symbols import FOREIGN_OPERATORS, INFIX, PREFIX, Fixity
 
 JUNCTIONS = ("/\\", "\\/")
 
@@ -135,8 +135,8 @@ def fold(items: list[Item]) -> Operand | tree.Expr:
     try:
         _feed(folder, items)
     except ParseError as error:
-        if any(isinstance(item, Token) and item.value == "|" for item in items):
-            error.hint = r"`|` is an operator; `{x \in S : P}` and `\E x \in S : P` have a `:`"
+        symbols = [item.value for item in items if isinstance(item, Token)]
+        error.hint = next((FOREIGN_OPERATORS[symbol] for symbol in symbols if symbol in FOREIGN_OPERATORS), error.hint)
         raise
     while folder.operators:
         folder.reduce()

@@ -144,3 +144,12 @@ SPELLINGS: dict[str, str] = {
 def canonical(symbol: str) -> str:
     """Return the canonical spelling of an operator symbol."""
     return SPELLINGS.get(symbol, symbol)
+
+
+FOREIGN_OPERATORS = {
+    "&&": r"conjunction is written `/\`",
+    "||": r"disjunction is written `\/`",
+    "//": r"a comment begins with `\*`; integer division is `\div`",
+    "|": r"`|` is an operator; `{x \in S : P}` and `\E x \in S : P` have a `:`",
+}
+"""Hints for symbols that TLA+ leaves to the user to define, and that have a meaning in other notations."""

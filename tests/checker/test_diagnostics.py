@@ -78,7 +78,7 @@ def check_readability(path: Path) -> None:
     lines = read_archive(path).files[EXPECTED].splitlines()
     assert len(lines) <= MAX_LINES and max(map(len, lines)) <= MAX_COLUMNS
     if "error: " in lines[1] and not lines[1].startswith("input error: "):
-        assert re.match(r"\w+\.(tla|cfg):\d+:\d+: \w+ error: ", lines[1]), "an error has a place"
+        assert re.match(r"(\w+\.(tla|cfg)|--\w+):\d+:\d+: \w+ error: ", lines[1]), "an error has a place"
         assert any(set(line.strip(" |")) == {"^"} for line in lines), "the place is marked"
     unquoted = {word.strip("`,.:;()") for line in lines[1:] if " | " not in line for word in line.split()}
     terminals = {name for row in lalr.parser().tables.actions for name in row if name.isupper() and "_" in name}

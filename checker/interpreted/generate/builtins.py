@@ -228,7 +228,10 @@ def _union(emitter: Emitter, args: Arguments, context: Context) -> Py:
     left, right = _operands(emitter, args, context)
     kind = "set" if right.kind == "set" else None
     if emitter.checked:
-        return Py(call("union", left.code, right.code), kind)
+        first, second = (emitter.program.name_of(arg.span) for arg in args)
+        return Py(
+            call("union", call("union_operand", left.code, first), call("union_operand", right.code, second)), kind
+        )
     return Py(_if_both(emitter, "frozenset", "|", "union({1}, {3})", left, right), kind)
 
 

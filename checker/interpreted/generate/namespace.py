@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from abc import abstractmethod
+from collections import deque
 from collections.abc import Callable, Iterator
 from typing import Any
 
@@ -90,6 +91,8 @@ class Namespace(AnalysedProblem):
         self.action_labels: dict[int, None] = {}
         """The indices in `labels` of the actions of Next, in order of appearance."""
         self.interned = InternTable()
+        self.non_set_operands: deque[tuple[Value, Span]] = deque(maxlen=2)
+        r"""In checked code: the latest operands of `\cup` that were not sets, with their places."""
         self._counter = 0
         self._names: dict[int, Name] = {}
         self.globals: dict[str, Any] = {
@@ -107,6 +110,7 @@ class Namespace(AnalysedProblem):
             "registers": self.registers,
             "incomplete": self._incomplete,
             "refuse": self._refuse,
+            "union_operand": self._union_operand,
             "missed": probe,
             "HITS": coverage.hits if coverage is not None else None,
             "INTERNED": self.interned,
@@ -169,6 +173,11 @@ class Namespace(AnalysedProblem):
     def refusal(self, span: Span | None, message: str, hint: str | None) -> Py:
         """Return an expression that raises UnsupportedError if it is ever evaluated."""
         return Py(call("refuse", self.name_of(UnsupportedError(message, span, hint=hint))))
+
+    def _union_operand(self, value: Value, span: Span) -> Value:
+        if not sets.is_set(value):
+            self.non_set_operands.append((value, span))
+        return value
 
     def _refuse(self, error: UnsupportedError) -> None:
         raise UnsupportedError(error.message, error.span, hint=error.hint)

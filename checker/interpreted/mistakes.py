@@ -1,0 +1,129 @@
+"""Recognises common mistakes behind evaluation errors, and gives the error a better hint or place.
+
+An error says what could not be evaluated. The mistake is often in the expression around it, which is looked up here.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+
+from ...model.diagnostics import SpecError
+from ...model.semantics import ir
+from ...model.source import Span
+from ...model.values.text import brief
+from ..analysis.reachable import nodes_of
+from .program import Program
+
+
+def add_advice(error: SpecError, program: Program) -> None:
+    """Improve the hint and the place of an error that `program` raised, if it is a known mistake."""
+    if error.span is None:
+        return
+    message = error.message
+    if "' is used before the action has given it a value" in message:
+        _partial_assignment(error, program, error.span)
+    elif " does not give a value to " in message:
+        _swallowed_conjunct(error, program, error.span)
+    elif message.startswith("cannot compare the ") and message.count(" the set ") == 1:
+        _equality_for_membership(error, program, error.span)
+    elif message.endswith(" is not a set"):
+        _union_with_element(error, program)
+
+
+def _contains(outer: Span, inner: Span) -> bool:
+    return (
+        outer.source is inner.source
+        and (outer.line, outer.column) <= (inner.line, inner.column)
+        and (inner.end_line, inner.end_column) <= (outer.end_line, outer.end_column)
+    )
+
+
+def _nodes(program: Program) -> Iterator[ir.Node]:
+    roots = [expr for expr, _ in program.problem.formulas()]
+    return (node for node in nodes_of(program, *roots) if isinstance(node, ir.Node))
+
+
+def _is_call(node: ir.Node, *names: str) -> bool:
+    return isinstance(node, ir.Builtin) and node.operator.name in names
+
+
+def _partial_assignment(error: SpecError, program: Program, span: Span) -> None:
+    """Recognise `f[i]' = e`, `f'[i] = e` and `UNCHANGED {x, y}`."""
+    for node in _nodes(program):
+        if not _contains(node.span, span):
+            continue
+        if isinstance(node, ir.Unchanged) and isinstance(node.expr, ir.SetEnumeration):
+            names = ", ".join(one.span.brief() for one in node.expr.elements)
+            error.hint = f"UNCHANGED takes a tuple, not a set: `UNCHANGED <<{names}>>`"
+        elif isinstance(node, ir.Builtin) and _is_call(node, "=") and _contains(node.args[0].span, span):
+            part, path = node.args[0], ""
+            while isinstance(part, ir.Prime | ir.FunctionApplication):
+                if isinstance(part, ir.FunctionApplication):
+                    path = _selector(part.arg) + path
+                part = part.expr if isinstance(part, ir.Prime) else part.function
+            if path and isinstance(part, ir.VariableRef):
+                name, value = part.span.brief(), node.args[1].span.brief(30)
+                error.hint = f"a variable gets its value as a whole: `{name}' = [{name} EXCEPT !{path} = {value}]`"
+
+
+def _selector(argument: ir.Expr) -> str:
+    """Return the argument of a function as EXCEPT writes it: `.field` or `[index]`."""
+    is_string = isinstance(argument, ir.Literal) and isinstance(argument.value, str)
+    if is_string and not argument.span.text.startswith('"'):
+        return f".{argument.value}"  # type: ignore[attr-defined]
+    return f"[{argument.span.brief(30)}]"
+
+
+def _swallowed_conjunct(error: SpecError, program: Program, span: Span) -> None:
+    """Recognise `x' = IF p THEN a ELSE b /\\ y' = c`, where the last branch takes in the next conjunct."""
+    missing = error.message.rpartition(" does not give a value to ")[2].split(", ")
+    for node in _nodes(program):
+        if not (_is_call(node, "=", "\\in") and _contains(span, node.span)):
+            continue
+        word, last = _last_part(ir.children(node)[-1])
+        if not (word and isinstance(last, ir.Junction) and last.is_and):
+            continue
+        for item in last.items[1:]:
+            assigned = ir.children(item)[:1] if isinstance(item, ir.Unchanged) or _is_call(item, "=", "\\in") else []
+            variables = [one.variable.name for one in nodes_of(program, *assigned) if isinstance(one, ir.VariableRef)]
+            if not set(variables).isdisjoint(missing):
+                error.span = item.span
+                error.hint = f"this conjunct is read as part of the {word} before it: put the {word} in parentheses"
+                return
+
+
+def _last_part(node: ir.Node) -> tuple[str, ir.Node]:
+    """Return the keyword and the last part of an expression that extends as far to the right as possible."""
+    match node:
+        case ir.If():
+            word, last = "IF", node.otherwise
+        case ir.Case():
+            word, last = "CASE", node.other or node.arms[-1][1]
+        case ir.Choose():
+            word, last = "CHOOSE", node.body
+        case ir.Let():
+            word, last = "LET", node.body
+        case _:
+            return "", node
+    return word, _last_part(last)[1]
+
+
+def _equality_for_membership(error: SpecError, program: Program, span: Span) -> None:
+    """Recognise `x = S` for `x \\in S`."""
+    if error.message.startswith("cannot compare the set "):
+        return
+    for node in _nodes(program):
+        if node.span == span and _is_call(node, "=", "/=", "#"):
+            left, right = (one.span.brief(40) for one in ir.children(node))
+            symbol = "\\in" if _is_call(node, "=") else "\\notin"
+            error.hint = f"to test membership, write `{left} {symbol} {right}`"
+
+
+def _union_with_element(error: SpecError, program: Program) -> None:
+    """Recognise `S \\cup e` for `S \\cup {e}`. A union is lazy, so it fails only where its elements are needed."""
+    operands = program.non_set_operands
+    if any(error.message == f"{brief(value)} is not a set" for value, _ in operands):
+        value, error.span = operands[-1]
+        error.message = f"{brief(value)} is not a set"
+        advice = f"to add one element, put it in braces: `{{{error.span.brief(40)}}}`"
+        error.hint = advice if error.hint is None else f"{advice}; {error.hint}"
