@@ -425,6 +425,56 @@ def keys(ctx: click.Context, prefix: str, limit: int) -> None:
         click.echo(key)
 
 
+def _coordinate(ctx: click.Context, talk: Callable[[Any], Coroutine[Any, Any, Result]]) -> Result:
+    """Call `talk` with a client that has the store's leases, locks and watches."""
+
+    async def talk_to_store(one: ServiceClient) -> Result:
+        from ..runtime import AsyncStore
+
+        return await talk(AsyncStore(one))
+
+    return ctx.obj(talk_to_store)
+
+
+@client.command()
+@click.argument("prefix", default="")
+@click.option("--after", type=click.IntRange(0, 2**62), metavar="REVISION", help="Resume after this revision.")
+@click.option("--count", type=click.IntRange(min=1), help="Stop after this many changes.")
+@click.pass_context
+def watch(ctx: click.Context, prefix: str, after: int | None, count: int | None) -> None:
+    """Print each change to a key that begins with PREFIX, as a line of JSON."""
+    import dataclasses
+    import itertools
+    import json
+
+    async def follow(store: Any) -> None:
+        changes = store.watch(prefix, after=after)
+        for _ in itertools.islice(itertools.count(), count):
+            click.echo(json.dumps(dataclasses.asdict(await anext(changes))))
+
+    _coordinate(ctx, follow)
+
+
+@client.command()
+@click.argument("name")
+@click.argument("program", nargs=-1, required=True)
+@click.option("--ttl", type=click.FloatRange(0.5, 10**8), default=10.0, show_default=True, metavar="SECONDS")
+@click.pass_context
+def lock(ctx: click.Context, name: str, program: tuple[str, ...], ttl: float) -> None:
+    """Run PROGRAM under the lock NAME, with the fencing token in COMITIA_TOKEN, and exit with its code."""
+    import subprocess
+
+    async def run(store: Any) -> int:
+        async with store.lock(name, ttl) as token:
+            try:
+                return await asyncio.to_thread(subprocess.call, program, env=os.environ | {"COMITIA_TOKEN": str(token)})
+            except OSError as error:
+                raise click.UsageError(f"{program[0]}: {error.strerror}") from error
+
+    code = _coordinate(ctx, run)
+    ctx.exit(code if code >= 0 else 128 - code)
+
+
 @client.command()
 @click.pass_context
 def status(ctx: click.Context) -> None:

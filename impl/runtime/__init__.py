@@ -1,6 +1,6 @@
 """Runs a protocol core as a replicated service, with TCP, a disk and clients.
 
-`Replica` runs one replica of a `StateMachine`. `Client` reaches the replicas from another program.
+`Replica` runs one replica of a `StateMachine`. `connect` and `Client` reach the replicas from another program.
 """
 
 from importlib.util import find_spec
@@ -11,11 +11,15 @@ if find_spec("msgspec") is None:
 from .client import Client
 from .clock import Context
 from .cluster import create_cluster, open_client, open_replica
+from .connecting import Store, connect, connect_async
 from .errors import (
     CommandFailed,
     Diverged,
+    HistoryGone,
+    LeaseExpired,
     MachineFailed,
     NotLeader,
+    NotUpgraded,
     OutcomeUnknown,
     ServiceError,
     StorageDamaged,
@@ -26,18 +30,26 @@ from .machine import Digestible, Keyed, Readable, StateMachine
 from .network.tls import Tls
 from .protocol import Raft, Replicated
 from .replica import Replica
+from .service import command, query
 from .storage.interface import Notebook, Recovered, Storage
+from .store import AsyncStore, Change, Outcome
 
 __all__ = [
+    "AsyncStore",
+    "Change",
     "Client",
     "CommandFailed",
     "Context",
     "Digestible",
     "Diverged",
+    "HistoryGone",
     "Keyed",
+    "LeaseExpired",
     "MachineFailed",
     "NotLeader",
+    "NotUpgraded",
     "Notebook",
+    "Outcome",
     "OutcomeUnknown",
     "Raft",
     "Readable",
@@ -50,8 +62,13 @@ __all__ = [
     "StorageDamaged",
     "StorageFailed",
     "StorageRefused",
+    "Store",
     "Tls",
+    "command",
+    "connect",
+    "connect_async",
     "create_cluster",
     "open_client",
     "open_replica",
+    "query",
 ]

@@ -142,7 +142,7 @@ def create_cluster(file: str | Path, protocol: str, nodes: dict[str, str]) -> No
 def open_replica(
     file: str | Path,
     name: str,
-    machine: StateMachine,
+    machine: StateMachine | Any,
     folder: str | Path | None = None,
     *,
     is_joining: bool = False,

@@ -52,6 +52,18 @@ class CommandFailed(ServiceError):
         return error
 
 
+class LeaseExpired(ServiceError):
+    """A lease has ended, or may have. Its keys are then deleted, and its locks released."""
+
+
+class HistoryGone(ServiceError):
+    """The store does not have the changes that a watch needs next."""
+
+
+class NotUpgraded(ServiceError):
+    """The call needs a feature that some member may not know yet. Nothing was changed."""
+
+
 class MachineFailed(ServiceError):
     """The state machine could not save or load its state, or ran out of memory. The stored data is intact."""
 

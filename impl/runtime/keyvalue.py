@@ -1,11 +1,15 @@
-"""The example service: a key-value store and its client."""
+"""The key-value store and its basic client. `coordination` and `store` add leases, locks, watches and transactions."""
 
 from __future__ import annotations
 
+from collections.abc import Container
 from enum import IntEnum
 from typing import Protocol
 
 import msgspec  # pyright: ignore[reportMissingImports]
+
+from .clock import Context
+from .coordination import Advance, Coordination, Saved, decode_request
 
 
 class Operation(IntEnum):
@@ -33,9 +37,20 @@ class Command(msgspec.Struct, frozen=True, array_like=True, gc=False):
     limit: int = 0
 
 
+class _Lookup(Command, frozen=True):
+    """A query. With `minds_leases`, the answer is `_MAY_BE_EXPIRED` if it depends on a lease."""
+
+    minds_leases: bool = False
+
+
 _PUT = Operation.PUT  # Python 3.11 is slow to look up a member of an enumeration.
 _NOTHING = msgspec.msgpack.encode(None)
+_MAY_BE_EXPIRED = msgspec.msgpack.encode(True)
+_STATE_FORMAT = 2
+_STATE_START = b"\x93" + bytes([_STATE_FORMAT])
+"""Format 1 is the map of values. Format 2 is an array of this number, the values and the state of `Coordination`."""
 _encode = msgspec.msgpack.Encoder().encode
+_decode_lookup = msgspec.msgpack.Decoder(_Lookup).decode
 _decode_command = msgspec.msgpack.Decoder(Command).decode
 _decode_state = msgspec.msgpack.Decoder(dict[str, bytes]).decode
 _decode_flag = msgspec.msgpack.Decoder(bool).decode
@@ -44,44 +59,81 @@ _decode_keys = msgspec.msgpack.Decoder(list[str]).decode
 
 
 class KeyValueStore:
-    """The store as a state machine."""
+    """The store as a state machine.
+
+    Until the first command of `coordination` comes with a context, its results, exceptions and saved state are exactly
+    those of release 2dbf04e.
+    """
 
     def __init__(self) -> None:
         self._values: dict[str, bytes] = {}
+        self._coordination: Coordination | None = None
 
-    def apply(self, command: bytes) -> bytes:
-        wanted = _decode_command(command)
+    def apply(self, command: bytes, context: Context | None = None) -> bytes:
+        try:
+            wanted = _decode_command(command)
+        except msgspec.ValidationError:
+            if context is None:
+                raise
+            request = decode_request(command)
+            self._coordination = self._coordination or Coordination(self._values, Saved())
+            self._coordination.begin(context.time)
+            return _encode(self._coordination.apply(request))
+        coordination = self._coordination
+        if coordination is not None:
+            coordination.begin(None if context is None else context.time)
         if wanted.operation is _PUT:
             self._values[wanted.key] = wanted.value
-            return _NOTHING
-        match wanted.operation:
-            case Operation.DELETE:
-                return _encode(self._values.pop(wanted.key, None) is not None)
-            case Operation.SWAP:
-                matches = self._values.get(wanted.key) == wanted.old
-                if matches:
-                    self._values[wanted.key] = wanted.value
-                return _encode(matches)
-        return self.read(command)
+            result = _NOTHING
+        elif wanted.operation is Operation.DELETE:
+            if self._values.pop(wanted.key, None) is None:
+                return _encode(False)
+            result = _encode(True)
+        elif wanted.operation is Operation.SWAP:
+            if self._values.get(wanted.key) != wanted.old:
+                return _encode(False)
+            self._values[wanted.key] = wanted.value
+            result = _encode(True)
+        else:
+            return self.read(command)
+        if coordination is not None:
+            coordination.record(wanted.key, self._values.get(wanted.key))
+        return result
 
     def read(self, query: bytes) -> bytes:
-        wanted = _decode_command(query)
+        if self._coordination is None:
+            return self._look_up(_decode_command(query), ())
+        try:
+            wanted = _decode_lookup(query)
+        except msgspec.ValidationError:
+            return _encode(self._coordination.read(decode_request(query)))
+        return self._look_up(wanted, self._coordination.owners if wanted.minds_leases else ())
+
+    def _look_up(self, wanted: Command, leased: Container[str]) -> bytes:
         match wanted.operation:
             case Operation.GET:
-                return _encode(self._values.get(wanted.key))
+                return _MAY_BE_EXPIRED if wanted.key in leased else _encode(self._values.get(wanted.key))
             case Operation.KEYS:
-                return _encode(sorted(key for key in self._values if key.startswith(wanted.key))[: wanted.limit])
+                keys = sorted(key for key in self._values if key.startswith(wanted.key))[: wanted.limit]
+                return _MAY_BE_EXPIRED if any(key in leased for key in keys) else _encode(keys)
         raise ValueError("a command that changes the store is no query")
 
     def keys_of(self, command: bytes) -> list[bytes] | None:
+        """Return the key of a basic command. Raises for those of `coordination`, so they interfere with all."""
         wanted = _decode_command(command)
         return None if wanted.operation is Operation.KEYS else [wanted.key.encode()]
 
     def save(self) -> bytes:
-        return _encode(self._values)
+        if self._coordination is None:
+            return _encode(self._values)
+        return _encode((_STATE_FORMAT, self._values, self._coordination.saved()))
 
     def load(self, state: bytes) -> None:
-        self._values = _decode_state(state)
+        if state[: len(_STATE_START)] == _STATE_START:
+            _, self._values, saved = msgspec.msgpack.decode(state, type=tuple[int, dict[str, bytes], Saved])
+            self._coordination = Coordination(self._values, saved)
+        else:
+            self._values, self._coordination = _decode_state(state), None
 
 
 class Submitter(Protocol):
@@ -99,11 +151,18 @@ class KeyValueClient:
 
     async def get(self, key: str) -> bytes | None:
         """Return the value of `key`, or None if it does not exist."""
-        return _decode_value(await self._service.read(_encode(Command(Operation.GET, key))))
+        return _decode_value(await self._look_up(Operation.GET, key))
 
     async def keys(self, prefix: str = "", limit: int = 1000) -> list[str]:
         """Return the keys that begin with `prefix`, in order."""
-        return _decode_keys(await self._service.read(_encode(Command(Operation.KEYS, prefix, limit=limit))))
+        return _decode_keys(await self._look_up(Operation.KEYS, prefix, limit))
+
+    async def _look_up(self, operation: Operation, key: str, limit: int = 0) -> bytes:
+        answer = await self._service.read(_encode(_Lookup(operation, key, limit=limit, minds_leases=True)))
+        if answer != _MAY_BE_EXPIRED:
+            return answer
+        await self._service.submit(_encode(Advance()))
+        return await self._service.read(_encode(Command(operation, key, limit=limit)))
 
     async def put(self, key: str, value: bytes) -> None:
         """Set `key` to `value`."""

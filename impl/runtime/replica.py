@@ -12,11 +12,11 @@ import asyncio
 import hashlib
 import random
 import time
-from collections.abc import Callable, Collection, Mapping
+from collections.abc import AsyncIterator, Callable, Collection, Mapping
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 from types import TracebackType
-from typing import TypeVar
+from typing import Any, TypeVar
 
 import msgspec  # pyright: ignore[reportMissingImports]
 
@@ -32,6 +32,7 @@ from .network.tls import Tls
 from .network.transport import Incoming, Receiver, Transport
 from .peers import Peers
 from .protocol import Consensus, Raft
+from .service import as_machine
 from .storage.disk import DiskStorage
 from .storage.interface import Notebook, Recovered, Storage
 from .storage.roster import MANUAL, Origin, Roster, listed
@@ -80,7 +81,7 @@ class Replica(Receiver):
         self,
         name: str,
         nodes: Mapping[str, str],
-        machine: StateMachine,
+        machine: StateMachine | Any,
         folder: str | Path | None = None,
         *,
         storage: Storage | None = None,
@@ -104,7 +105,9 @@ class Replica(Receiver):
         self.machine = machine
         self.log = Log(member=name)
         self._protocol: Consensus = protocol or Raft()
-        self._checked = CheckedMachine(machine, Limit("state bytes", self._protocol.traits.max_state_bytes, self.log))
+        self._checked = CheckedMachine(
+            as_machine(machine), Limit("state bytes", self._protocol.traits.max_state_bytes, self.log)
+        )
         self._result_limit = Limit("result bytes", MAX_RESULT_BYTES, self.log)
         self._administrators = None if administrators is None else frozenset(administrators)
         self._initial_state = initial_state
@@ -157,6 +160,16 @@ class Replica(Receiver):
     def leader(self) -> str | None:
         """The leader, as far as this started replica knows. It is always None if the protocol has no leader."""
         return self._member.leader if self._protocol.traits.has_leader else None
+
+    async def leaders(self) -> AsyncIterator[str | None]:
+        """Yield `leader` now and after each change, until the replica stops. A slow reader gets only the latest."""
+        last: str | None = ""
+        while self._running is not None and not self._running.done():
+            if self.leader == last:
+                await asyncio.sleep(self._tick_seconds)
+            else:
+                last = self.leader
+                yield last
 
     def status(self) -> dict[str, object]:
         """Return `role`, `leader`, `applied` and more of this started replica, as JSON values."""

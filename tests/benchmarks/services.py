@@ -2,10 +2,14 @@
 
     python -m tests.benchmarks.services --folder /dev/shm/stores --seconds 10 --repeats 5 --etcd /usr/bin/etcd
     python -m tests.benchmarks.services --folder /dev/shm/stores --protocols pbft,tendermint,hotstuff --alone
+    python -m tests.benchmarks.services --folder /dev/shm/stores --alone --clients 64 --shared --old OLD/bin/python
 
 Each store runs three members on this machine, or four for a Byzantine protocol. Data goes into `--folder`; use /dev/shm
 to measure without a disk. PySyncObj takes part if it is installed. It keeps its log in memory, so compare it on
 /dev/shm only. etcd is accessed through its JSON gateway. The stores take turns within each round.
+
+With `--old`, each protocol also runs as installed for that Python, both members and clients. CPU time is that of the
+members and the clients together, and needs Linux.
 """
 
 from __future__ import annotations
@@ -13,6 +17,7 @@ from __future__ import annotations
 import asyncio
 import base64
 import json
+import os
 import shutil
 import statistics
 import subprocess
@@ -29,7 +34,6 @@ import uvloop
 from comitia.impl.protocols import BYZANTINE
 from comitia.impl.runtime.cluster import PROTOCOLS, make_cluster, open_client
 from comitia.impl.runtime.keyvalue import KeyValueClient
-from comitia.impl.runtime.network.handshake import parse_address
 from comitia.impl.runtime.processes import CLUSTER_FILE, Processes, free_addresses
 from rich.box import SIMPLE_HEAD
 from rich.console import Console
@@ -50,10 +54,11 @@ class Comitia:
         cluster = make_cluster(folder, protocol, dict(zip(names, free_addresses(len(names)), strict=True)))
         self.processes = Processes(folder, cluster)
         self.processes.start()
+        self.running = list(self.processes.running.values())
 
-    async def connect(self) -> Put:
-        store = KeyValueClient(open_client(self.file, timeout=30))
-        await store.put("first", b"")
+    async def connect(self, parallel: int = 1) -> Put:
+        store = KeyValueClient(open_client(self.file, timeout=30, parallel=parallel))
+        await asyncio.gather(*(store.put("first", b"") for _ in range(parallel)))
         return store.put
 
     def stop(self) -> None:
@@ -77,7 +82,7 @@ class Programs:
     async def reach(self, address: str) -> tuple[asyncio.StreamReader, asyncio.StreamWriter]:
         for _ in range(300):
             try:
-                return await asyncio.open_connection(*parse_address(address))
+                return await asyncio.open_connection(*address.split(":"))
             except OSError:
                 await asyncio.sleep(0.1)
         raise TimeoutError(f"nobody listens at {address}, see {self.folder / 'log'}")
@@ -178,11 +183,32 @@ class Figures:
     writes_per_second: list[float] = field(default_factory=list)
     median_ms: list[float] = field(default_factory=list)
     slow_ms: list[float] = field(default_factory=list)
+    cpu_microseconds: list[float] = field(default_factory=list)
 
 
-async def measure(store, clients: int, seconds: float, figures: Figures) -> None:
+def cpu_seconds(store) -> float:
+    """Return the CPU time of this process and the store's members so far, or NaN if the system has no /proc."""
+    if not Path("/proc/self/stat").exists():
+        return float("nan")
+    stats = [Path(f"/proc/{one.pid}/stat").read_text().rpartition(")")[2].split() for one in store.running]
+    return time.process_time() + sum(int(one[11]) + int(one[12]) for one in stats) / os.sysconf("SC_CLK_TCK")
+
+
+def measure_old(python: str, options: list[str], folder: Path, figures: Figures) -> None:
+    """Run one round of this benchmark with the Comitia that is installed for `python`."""
+    folder.mkdir(parents=True, exist_ok=True)
+    out = folder / "old.json"
+    line = [python, "-P", __file__, "--folder", str(folder), "--alone", "--repeats", "1", "--json", str(out)]
+    subprocess.run([*line, *options], check=True, stdout=subprocess.DEVNULL)
+    (found,) = json.loads(out.read_text()).values()
+    out.unlink()
+    for name, values in found.items():
+        getattr(figures, name).extend(values)
+
+
+async def measure(store, clients: int, seconds: float, shared: bool, figures: Figures) -> None:
     """Run one round in which each client sends its next write when the previous one is acknowledged."""
-    puts = [await store.connect() for _ in range(clients)]
+    puts = [await store.connect(clients)] * clients if shared else [await store.connect() for _ in range(clients)]
     begin = time.perf_counter() + WARM_UP_SECONDS
     latencies: list[float] = []
 
@@ -194,7 +220,11 @@ async def measure(store, clients: int, seconds: float, figures: Figures) -> None
             if start >= begin:
                 latencies.append(time.perf_counter() - start)
 
-    await asyncio.gather(*(load(number, put) for number, put in enumerate(puts)))
+    loading = asyncio.gather(*(load(number, put) for number, put in enumerate(puts)))
+    await asyncio.sleep(WARM_UP_SECONDS)
+    cpu_before = cpu_seconds(store)
+    await loading
+    figures.cpu_microseconds.append(1e6 * (cpu_seconds(store) - cpu_before) / len(latencies))
     cuts = statistics.quantiles(latencies, n=100)
     figures.writes_per_second.append(len(latencies) / seconds)
     figures.median_ms.append(1000 * cuts[49])
@@ -208,6 +238,8 @@ async def measure(store, clients: int, seconds: float, figures: Figures) -> None
 @click.option("--repeats", type=int, default=5, show_default=True)
 @click.option("--protocols", default="raft", show_default=True, help="Comitia protocols, separated by commas.")
 @click.option("--alone", is_flag=True, help="Leave out the other stores.")
+@click.option("--shared", is_flag=True, help="Send all writes through one client, in place of one client for each.")
+@click.option("--old", metavar="PYTHON", help="Also measure the Comitia that is installed for this Python.")
 @click.option("--etcd", help="The path of etcd, to include it in the comparison.")
 @click.option("--json", "out", type=click.Path(path_type=Path), help="Write all figures there.")
 def main(
@@ -217,15 +249,21 @@ def main(
     repeats: int,
     protocols: str,
     alone: bool,
+    shared: bool,
+    old: str | None,
     etcd: str | None,
     out: Path | None,
 ) -> None:
     """Run the benchmark, and print the medians over all rounds."""
-    stores: dict[str, Callable] = {}
+    if shared and (not alone or etcd is not None):
+        raise click.UsageError("--shared needs --alone, and no --etcd")
+    stores: dict[str, Callable | str] = {}
     for protocol in protocols.split(","):
         if protocol not in PROTOCOLS:
             raise click.UsageError(f"--protocols: no protocol is called {protocol!r}")
         stores["Comitia" if protocol == "raft" else f"Comitia, {protocol}"] = partial(Comitia, protocol)
+        if old is not None:
+            stores[f"old, {protocol}"] = protocol
     if find_spec("pysyncobj") is not None and not alone:
         stores[PySyncObj.name] = PySyncObj
     if etcd is not None:
@@ -236,19 +274,23 @@ def main(
     for _ in range(repeats):
         for number in numbers:
             for name, make in stores.items():
+                if isinstance(make, str):
+                    options = [f"--protocols={make}", f"--clients={number}", f"--seconds={seconds}"]
+                    measure_old(str(old), options + ["--shared"] * shared, folder, figures[name, number])
+                    continue
                 store = make(folder / "store")
                 try:
-                    uvloop.run(measure(store, number, seconds, figures[name, number]))
+                    uvloop.run(measure(store, number, seconds, shared, figures[name, number]))
                 finally:
                     store.stop()
                     shutil.rmtree(folder / "store")
     table = Table("store", box=SIMPLE_HEAD)
-    for heading in ("clients", "writes/s", "median ms", "99th percentile ms"):
+    for heading in ("clients", "writes/s", "median ms", "99 % ms", "CPU µs/write"):
         table.add_column(heading, justify="right")
     for (name, number), one in figures.items():
-        medians = map(statistics.median, (one.writes_per_second, one.median_ms, one.slow_ms))
-        rate, median, slow = medians
-        table.add_row(name, str(number), f"{rate:,.0f}", f"{median:.2f}", f"{slow:.2f}")
+        medians = map(statistics.median, vars(one).values())
+        rate, median, slow, cpu = medians
+        table.add_row(name, str(number), f"{rate:,.0f}", f"{median:.2f}", f"{slow:.2f}", f"{cpu:,.0f}")
     Console().print(table)
     if out is not None:
         out.write_text(

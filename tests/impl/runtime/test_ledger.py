@@ -73,7 +73,7 @@ def test_a_request_is_executed_once_however_often_it_is_decided():
     # All that is there after a restart.
     again = ledger()
     again.restore(one.save(), [batch, batch, NOTHING, ledger(request("ben", 2)).propose(1)])
-    assert (again.height, again._machine.total, again.replies) == (4, 3, [])
+    assert (again.height, again.executor._machine.total, again.replies) == (4, 3, [])
 
 
 def test_a_request_is_proposed_again_when_its_place_is_taken():

@@ -1,0 +1,193 @@
+"""Programs use leases, locks, watches, transactions, service classes and bundles, on every protocol."""
+
+from __future__ import annotations
+
+import asyncio
+import re
+from concurrent.futures import ThreadPoolExecutor
+from dataclasses import dataclass, field
+from pathlib import Path
+
+import msgspec
+import pytest
+from comitia.impl.pbft.messages import Request
+from comitia.impl.runtime import (
+    CommandFailed,
+    Context,
+    HistoryGone,
+    LeaseExpired,
+    NotUpgraded,
+    ServiceError,
+    command,
+    connect,
+    connect_async,
+    coordination,
+    query,
+)
+from comitia.impl.runtime import store as store_module
+from comitia.impl.runtime.cluster import PROTOCOLS
+from comitia.impl.runtime.keyvalue import KeyValueStore
+from comitia.impl.runtime.members.operations import (
+    BUNDLE,
+    FAILED,
+    NO_SUCH_OPERATION,
+    Bundle,
+    Executor,
+    Reading,
+    service_config,
+    signed_reading,
+)
+from comitia.impl.runtime.service import Service
+from comitia.impl.signing import Authentication, Scheme, SymmetricKeyring
+
+from .deployment import deployed
+from .harness import Counter, run
+
+encode = msgspec.msgpack.encode
+
+
+@dataclass
+class Diary:
+    tags: set[str] = field(default_factory=set)
+
+    @command
+    def note(self, tag: str, context: Context) -> tuple[int, float]:
+        if not tag:
+            raise ValueError("a tag cannot be empty")
+        self.tags.add(tag)
+        return context.index, context.time
+
+    @query
+    def text(self, size: int) -> str:
+        return "x" * size
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("protocol", PROTOCOLS)
+def test_the_store_across_a_failover(tmp_path, protocol):
+    async def main():
+        async with (
+            deployed(tmp_path, protocol, machine=KeyValueStore) as cluster,
+            connect_async(cluster.file, timeout=50) as store,
+        ):
+            await store.put("before", "x")
+            changes = await store.watch("k")
+            async with store.lock("deploy", ttl=60) as first:
+                with pytest.raises(TimeoutError):
+                    async with store.lock("deploy", timeout=0):
+                        pytest.fail("two holders")
+                assert await store.transaction(put={"k2": "a", "k1": "b" * 65_000}, fence=("deploy", first))
+                await cluster.stop(await anext(store.leaders()) or "n1")
+            async with store.lock("deploy", ttl=60) as second:
+                assert second > first and not await store.transaction(delete=["k2"], fence=("deploy", first))
+            lease = await store.grant(4)
+            await store.put("k3", "c", lease=lease)
+            await store.delete("k2")
+            seen = [await anext(changes) for _ in range(5)]
+            assert [(one.key, one.value) for one in seen[:3]] == [("k2", "a"), ("k1", "b" * 65_000), ("k3", "c")]
+            assert {(one.key, one.value) for one in seen[3:]} == {("k2", None), ("k3", None)}
+            with pytest.raises(LeaseExpired):
+                await store.renew(lease)
+            with pytest.raises(HistoryGone):
+                await anext(store.watch(after=seen[-1].revision + 1))
+
+    run(main)
+
+
+@pytest.mark.slow(quick=1)
+@pytest.mark.parametrize("protocol", PROTOCOLS)
+def test_a_class_as_a_service(tmp_path, protocol):
+    def program(file):
+        with connect(file, Diary, timeout=50) as diary, ThreadPoolExecutor(8) as threads:
+            places = sorted(threads.map(diary.note, map(str, range(24))))
+            assert [index for index, _ in places] == list(range(1, 25))
+            assert places[0][1] > 1e9 and places == sorted(places, key=lambda place: place[1])
+            assert list(threads.map(diary.text, [60_000] * 4)) == ["x" * 60_000] * 4
+            with pytest.raises(CommandFailed, match="ValueError: a tag cannot be empty"):
+                diary.note("")
+            with pytest.raises(TypeError, match=r"note\(tag\): Expected `str`"):
+                diary.note(1)
+        with pytest.raises(ServiceError, match="closed"):
+            diary.text(1)
+
+    async def main():
+        async with deployed(tmp_path, protocol, machine=Diary) as cluster:
+            await asyncio.to_thread(program, cluster.file)
+
+    run(main)
+
+
+def test_the_examples_in_the_manual(tmp_path, monkeypatch):
+    manual = (Path(__file__).parents[3] / "docs" / "services.md").read_text(encoding="utf-8")
+    blocks = re.findall(r"^```python\n(.*?)^```$", manual, re.DOTALL | re.MULTILINE)
+    store, bank, client = [block for block in blocks if "connect" in block]
+    names = {"__name__": __name__}
+    exec(compile(bank, "services.md", "exec", dont_inherit=True), names)
+
+    async def main(folder, machine, program):
+        async with deployed(folder, "raft", machine=machine):
+            monkeypatch.chdir(folder)
+            await asyncio.to_thread(exec, program, names)
+
+    run(lambda: main(tmp_path / "store", KeyValueStore, store))
+    run(lambda: main(tmp_path / "bank", names["Bank"], client))
+
+
+@pytest.mark.parametrize("protocol", ["raft", "tendermint"])
+def test_new_commands_wait_for_every_member(tmp_path, protocol, monkeypatch):
+    monkeypatch.setattr(store_module, "UPGRADE_SECONDS", 0)
+
+    async def main():
+        async with (
+            deployed(tmp_path, protocol, size=4, machine=KeyValueStore, started=("n1", "n2", "n3")) as cluster,
+            connect_async(cluster.file, timeout=50) as store,
+        ):
+            await store.put("a", "b")
+            with pytest.raises(NotUpgraded):
+                await store.grant(5)
+            assert cluster.replicas["n1"].status()["not_upgraded"] == ["n4"]
+
+    run(main)
+
+
+def test_a_forged_time_is_ignored():
+    config = service_config(("n1", "n2", "n3", "n4"), ("ada",))
+    secrets = {name: name.encode() for name in (*config.replicas, *config.clients)}
+
+    def keys(name):
+        return Authentication(SymmetricKeyring(name, secrets), Scheme.SIGNATURES, "test")
+
+    executor = Executor(Counter(), config, keys("n1"))
+
+    def send(*readings):
+        signed = [Reading(at, name, keys(by).keyring.sign(signed_reading("test", at))) for at, name, by in readings]
+        return executor.execute(Request(1, "ada", BUNDLE + encode(Bundle(signed, [b"\x001"]))))
+
+    forged = (9, "n1", "n1"), (8, "n1", "n1"), (9, "n2", "n1"), (9, "ada", "ada")
+    assert send(*forged) == FAILED + NO_SUCH_OPERATION and executor.save() == b"0"
+    send((10**18, "n1", "n1"), (7, "n2", "n2"), (6, "n3", "n3"))
+    send((5, "n2", "n2"), (5, "n3", "n3"))
+    restored = Executor(Counter(), config, keys("n2"))
+    restored.load(executor.save())
+    assert restored.clock.microseconds == 7 and restored.save().endswith(b"2")
+
+
+def test_leases_and_history_survive_a_snapshot(monkeypatch):
+    monkeypatch.setattr(coordination, "MAX_HISTORY_CHANGES", 1)
+    first, second = KeyValueStore(), KeyValueStore()
+    lease = msgspec.msgpack.decode(first.apply(encode(coordination.Grant(5)), Context(1, 100)))
+    first.apply(encode(coordination.Transaction({}, {"a": b"1"}, [], [], None, lease)), Context(2, 101))
+    second.load(first.save())
+    for store in (first, second):
+        assert store.apply(encode(coordination.Advance()), Context(3, 105)) == encode(2)
+        assert store.read(encode(coordination.Changes("", 0))) == encode(None)
+    assert first.save() == second.save()
+
+
+def test_saved_state_has_sorted_sets_and_omits_nothing():
+    diary = Diary(set("zyxabc"))
+    service = Service(diary)
+    assert service.save() == encode({"tags": sorted("zyxabc")})
+    vars(diary)["extra"] = 1
+    with pytest.raises(TypeError, match="extra needs an annotation"):
+        service.save()
