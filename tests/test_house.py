@@ -101,6 +101,7 @@ ENTRY_POINTS = (
     "checker/commands/types",
     "checker/symbolic/commands",
     "impl/commands/simulation",
+    "impl/commands/operations",
     "impl/commands/services",
 )
 """Modules that are imported by name: the console script, its commands, and the plugins for pytest and setuptools."""

@@ -7,8 +7,8 @@ import gc
 import os
 import signal
 import sys
-from collections.abc import Callable, Coroutine, Iterator, Sequence
-from contextlib import contextmanager, suppress
+from collections.abc import Callable, Coroutine, Sequence
+from contextlib import suppress
 from pathlib import Path
 from typing import TYPE_CHECKING, Any, TypeVar
 
@@ -16,79 +16,18 @@ import click
 
 from ..protocols import BYZANTINE, REGISTERED, find_protocol
 from ..trace import write_lines
+from .common import ANSWER_IS_NO, DEFAULT_FOLDER, cluster_option, make_tls, reporting_errors, run, tls_options
 
 if TYPE_CHECKING:
-    from ..runtime import Replica, Tls
+    from ..runtime import Replica
     from ..runtime.processes import Processes
     from ..runtime.protocol import ServiceClient
 
-DEFAULT_FOLDER = Path("comitia-cluster")
 DEFAULT_NODES = {"raft": 3, **dict.fromkeys(BYZANTINE, 4), **dict.fromkeys(REGISTERED, 3)}
-ANSWER_IS_NO = 1
-NO_LEADER = 3
-OUTCOME_UNKNOWN = 4
-FAILED = 255
+
+WATCH_SECONDS = 0.1
 
 Result = TypeVar("Result")
-
-
-@contextmanager
-def _told() -> Iterator[None]:
-    """Turn service errors and a missing extra into a message and an exit code."""
-    try:
-        from ..runtime import NotLeader, OutcomeUnknown, ServiceError
-    except ImportError as error:
-        raise click.UsageError(str(error)) from error
-    codes = {NotLeader: NO_LEADER, OutcomeUnknown: OUTCOME_UNKNOWN}
-    try:
-        yield
-    except ServiceError as error:
-        click.echo(f"Error: {error}", err=True)
-        raise click.exceptions.Exit(codes.get(type(error), FAILED)) from error
-
-
-def _run(main: Coroutine[Any, Any, Result]) -> Result:
-    """Run `main` with uvloop where it is installed."""
-    try:
-        from uvloop import run  # pyright: ignore[reportMissingImports]
-    except ImportError:
-        run = asyncio.run
-    return run(main)
-
-
-def _cluster_option(command: click.decorators.FC) -> click.decorators.FC:
-    return click.option(
-        "--cluster",
-        "file",
-        type=click.Path(path_type=Path, dir_okay=False),
-        default=DEFAULT_FOLDER / "cluster.json",
-        show_default=True,
-        envvar="COMITIA_CLUSTER",
-        show_envvar=True,
-        help="The cluster file.",
-    )(command)
-
-
-def _tls_options(command: click.decorators.FC) -> click.decorators.FC:
-    texts = {
-        "authority": "Use TLS, with this certificate authority.",
-        "key": "The key of the certificate.",
-        "certificate": "This side's certificate; a member's has its name.",
-    }
-    for name, text in texts.items():
-        kind = click.Path(path_type=Path, dir_okay=False, exists=True)
-        command = click.option(f"--{name}", type=kind, metavar="FILE", help=text)(command)
-    return command
-
-
-def _tls(certificate: Path | None, key: Path | None, authority: Path | None) -> Tls | None:
-    from ..runtime import Tls
-
-    if certificate is None and key is None and authority is None:
-        return None
-    if certificate is None or key is None or authority is None:
-        raise click.UsageError("TLS needs --certificate, --key and --authority")
-    return Tls(certificate, key, authority)
 
 
 # One member ----------------------------------------------------------------------------------------------------------
@@ -96,7 +35,7 @@ def _tls(certificate: Path | None, key: Path | None, authority: Path | None) -> 
 
 @click.command()
 @click.argument("name")
-@_cluster_option
+@cluster_option
 @click.option("--folder", type=click.Path(path_type=Path, file_okay=False), help="Its data.  [default: beside FILE]")
 @click.option("--metrics", metavar="HOST:PORT", help="Serve Prometheus metrics there.")
 @click.option("--log", "log_kind", type=click.Choice(["text", "json"]), default="text", show_default=True)
@@ -111,7 +50,7 @@ def _tls(certificate: Path | None, key: Path | None, authority: Path | None) -> 
 )
 @click.option("--joining", is_flag=True, help="Wait until the running cluster adds this member.")
 @click.option("--stop-with-input", is_flag=True, help="Stop when the standard input ends.")
-@_tls_options
+@tls_options
 def node(
     name: str,
     file: Path,
@@ -127,8 +66,11 @@ def node(
     key: Path | None,
     authority: Path | None,
 ) -> None:
-    """Run the member NAME of a cluster with the key-value store."""
-    with _told():
+    """Run the member NAME of a cluster with the key-value store.
+
+    On SIGTERM, a leader lets another member take over before it stops.
+    """
+    with reporting_errors():
         from ..runtime.cluster import open_replica
         from ..runtime.keyvalue import KeyValueStore
         from ..runtime.logs import write_logs
@@ -136,20 +78,22 @@ def node(
         write_logs(log_kind, log_level)
         _prefer_throughput()
 
-        async def serve() -> None:
+        async def serve() -> bool:
             replica = open_replica(
                 file,
                 name,
                 KeyValueStore(),
                 folder,
-                tls=_tls(certificate, key, authority),
+                tls=make_tls(certificate, key, authority),
                 is_joining=joining,
                 trace=trace,
                 compact_bytes=int(log_megabytes * 2**20),
             )
-            await _serve(replica, metrics, stop_with_input)
+            return await _serve(replica, file, metrics, stop_with_input)
 
-        _run(serve())
+        if run(serve()):
+            # A new process also releases the port of the metrics.
+            os.execv(sys.executable, [sys.executable, *sys.orig_argv[1:]])
 
 
 def _prefer_throughput() -> None:
@@ -162,8 +106,8 @@ def _prefer_throughput() -> None:
             os.sched_setscheduler(0, os.SCHED_BATCH, os.sched_param(0))
 
 
-async def _serve(replica: Replica, metrics: str | None, stop_with_input: bool) -> None:
-    """Run the replica until it fails or this process is told to stop."""
+async def _serve(replica: Replica, file: Path, metrics: str | None, stop_with_input: bool) -> bool:
+    """Run the replica until it fails or this process is told to stop. Return True if it must start again."""
     from ..runtime.metrics import serve_metrics
 
     loop = asyncio.get_running_loop()
@@ -171,17 +115,44 @@ async def _serve(replica: Replica, metrics: str | None, stop_with_input: bool) -
     for number in (signal.SIGINT, signal.SIGTERM):
         loop.add_signal_handler(number, stopped.set)
     if stop_with_input:
-        loop.add_reader(sys.stdin.fileno(), stopped.set)
+
+        def input_ended() -> None:
+            loop.remove_reader(sys.stdin.fileno())
+            stopped.set()
+
+        loop.add_reader(sys.stdin.fileno(), input_ended)
     async with replica:
         if metrics is not None:
             serve_metrics(metrics, replica)
         running = asyncio.ensure_future(replica.run())
-        stopping = asyncio.ensure_future(stopped.wait())
-        await asyncio.wait([running, stopping], return_when=asyncio.FIRST_COMPLETED)
-        stopping.cancel()
+        waits = [asyncio.ensure_future(wait) for wait in (stopped.wait(), _await_successor(replica, file))]
+        await asyncio.wait([running, *waits], return_when=asyncio.FIRST_COMPLETED)
+        for wait in waits:
+            wait.cancel()
         if running.done():
             running.result()
+        if stopped.is_set():
+            await replica.hand_over()
     await running
+    return not stopped.is_set()
+
+
+async def _await_successor(replica: Replica, file: Path) -> None:
+    """Wait until the replica is sealed, and its cluster file describes a successor that it can start in."""
+    from ..runtime import ServiceError
+    from ..runtime.cluster import read_cluster
+    from ..runtime.storage.backups import read_backup
+
+    while True:
+        await asyncio.sleep(WATCH_SECONDS)
+        if replica.is_sealed:
+            # The operator may be copying the files just now.
+            with suppress(ServiceError):
+                found = read_cluster(file)
+                if replica.cluster in found.replaces:
+                    read_backup(file.parent / found.backup)
+                    replica.log.info("starting again in the new cluster", extra={"cluster": found.cluster})
+                    return
 
 
 # A cluster on this machine -------------------------------------------------------------------------------------------
@@ -211,13 +182,13 @@ def cluster(protocol: str, nodes: int | None, folder: Path, trace: Path | None) 
     """Run a cluster of PROTOCOL with the key-value store on this machine, until Ctrl-C."""
     if trace is not None:
         _require_writable(trace)
-    with _told():
+    with reporting_errors():
         from ..runtime.processes import Processes
 
         processes = Processes(folder, _prepare(protocol, nodes, folder), is_traced=trace is not None)
         try:
             processes.start()
-            _run(_introduce(processes))
+            run(_introduce(processes))
             _watch(processes)
         except KeyboardInterrupt:
             click.echo("\nStopping.", err=True)
@@ -233,7 +204,7 @@ def cluster(protocol: str, nodes: int | None, folder: Path, trace: Path | None) 
 def merge(traces: tuple[Path, ...], out: Path) -> None:
     """Merge the TRACES of all members of a cluster into one, for `comitia validate`."""
     _require_writable(out)
-    with _told():
+    with reporting_errors():
         _merge(traces, out)
 
 
@@ -319,9 +290,9 @@ def _watch(processes: Processes) -> None:
 
 
 @click.group()
-@_cluster_option
+@cluster_option
 @click.option("--timeout", type=click.FloatRange(min=0), default=10.0, show_default=True, metavar="SECONDS")
-@_tls_options
+@tls_options
 @click.pass_context
 def client(
     ctx: click.Context,
@@ -337,17 +308,17 @@ def client(
     """
 
     def call(talk: Callable[[ServiceClient], Coroutine[Any, Any, Result]]) -> Result:
-        with _told():
+        with reporting_errors():
             from ..runtime.cluster import open_client
 
             async def main() -> Result:
-                one = open_client(file, tls=_tls(certificate, key, authority), timeout=timeout)
+                one = open_client(file, tls=make_tls(certificate, key, authority), timeout=timeout)
                 try:
                     return await talk(one)
                 finally:
                     await one.close()
 
-            return _run(main())
+            return run(main())
 
     ctx.obj = call
 
@@ -504,10 +475,10 @@ def export(ctx: click.Context, out: Path) -> None:
     if out.exists():
         raise click.FileError(str(out), hint="it exists already")
     state = ctx.obj(lambda one: one.export())
-    from ..runtime.storage.files import replace
+    from ..runtime.storage.files import create
 
     try:
-        os.close(replace(out, [state]))
+        create(out, [state])
     except OSError as error:
         raise click.FileError(str(out), hint=error.strerror) from error
 

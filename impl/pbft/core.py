@@ -76,6 +76,7 @@ class PbftCore(NormalCase):
         super().__init__(replica_id, config, authentication, durable or DurableState())
         # The values last persisted, which `_effects` compares with the current ones.
         self._persisted = self._durable_fields()
+        self._abandoned_view = -1
         self._vote_again()
         self._is_recovering = self.executed < self._last_checkpoint or any(slot.is_committed for slot in self.log)
 
@@ -90,13 +91,17 @@ class PbftCore(NormalCase):
             self._execute_next()
             return self._effects()
         self._elapsed_ticks = self._elapsed_ticks + 1 if self._is_timer_running() else 0
-        if self._elapsed_ticks >= self.timeout_ticks:
+        if self._elapsed_ticks >= self.timeout_ticks or self._abandoned_view == self.view:
             # "If the timer of backup i expires in view v, the backup starts a view change to move the system to view
             # v + 1" (section 4.4).
             self._start_view_change(self.view + 1)
         elif self._ticks % self.config.status_ticks == 0:
             self._send_status()
         return self._effects()
+
+    def abandon_view(self) -> None:
+        """Let the timer of the current view expire at the next tick, because its primary is known to be stopping."""
+        self._abandoned_view = self.view
 
     def step(self, message: object) -> Effects:
         """Handle a received message. An invalid message never raises an exception; it sets `Effects.refused`."""

@@ -8,6 +8,9 @@ from importlib.util import find_spec
 if find_spec("msgspec") is None:
     raise ImportError("services need more packages: pip install 'comitia[service]'")
 
+from .admin.recovery import recover, survey
+from .admin.replacement import cancel_replacement, replace_member
+from .admin.restoring import back_up, restore
 from .client import Client
 from .clock import Context
 from .cluster import create_cluster, open_client, open_replica
@@ -64,6 +67,8 @@ __all__ = [
     "StorageRefused",
     "Store",
     "Tls",
+    "back_up",
+    "cancel_replacement",
     "command",
     "connect",
     "connect_async",
@@ -71,4 +76,8 @@ __all__ = [
     "open_client",
     "open_replica",
     "query",
+    "recover",
+    "replace_member",
+    "restore",
+    "survey",
 ]

@@ -20,6 +20,7 @@ from .bundler import Bundler, Call
 from .client import TIMEOUT_SECONDS, Caller, enters_new_loop, require_size
 from .clock import NOT_UPGRADED
 from .errors import CommandFailed, NotLeader, OutcomeUnknown, ServiceError, reason_of
+from .exports import announce_marker, download
 from .keys import Credentials
 from .limits import Limit
 from .logs import Log
@@ -113,9 +114,7 @@ class _Replica(Caller):
 
     async def ask(self, kind: Kind, body: bytes, deadline: float) -> bytes:
         """Return the answer to a request of version 3. Raises OSError or ServiceError."""
-        if self.version == OLD_VERSION:
-            raise ServiceError(f"{self.dest} runs an older version")
-        status, answer = await self.call(kind, body, deadline, deadline)
+        status, answer = await self.request(kind, body, deadline)
         if status is not Status.DONE:
             raise ServiceError(f"{self.dest} is not serving")
         return answer
@@ -193,37 +192,32 @@ class ByzantineClient:
 
     async def status(self, name: str, timeout: float | None = None) -> dict[str, Any]:
         """Return the status that the replica `name` claims. Raises ServiceError if it does not answer."""
-        link = self._connect().get(name)
-        if link is None:
-            raise ServiceError(f"{name!r} is none of the nodes {', '.join(self.nodes)}")
         deadline = time.monotonic() + (self.timeout if timeout is None else timeout)
-        try:
-            async with asyncio.timeout(deadline - time.monotonic()):
-                await link.ready.wait()
-                assert link.connection is not None
-                status, body = await link.connection.call(Kind.STATUS, b"", deadline, deadline)
-        except OSError as error:
-            raise ServiceError(
-                f"{name} does not answer: {reason_of(error) if link.connection else link.reason}"
-            ) from error
+        status, body = await self.ask(name, Kind.STATUS, b"", deadline)
         if status is not Status.DONE:
             raise ServiceError(f"{name} has stopped")
         return msgspec.json.decode(body)
 
     async def export(self, timeout: float | None = None) -> bytes:
-        """Return the saved state that a quorum of replicas has. No other client may send commands meanwhile."""
+        """Return a state that f + 1 replicas vouch for, with every command that was acknowledged before this call."""
         deadline = time.monotonic() + (self.timeout if timeout is None else timeout)
-        # The replicas that answer this request have executed all earlier ones.
-        await self._request(b"", deadline - time.monotonic())
-        problems: list[str] = []
-        while time.monotonic() < deadline:
-            states, problems = await self._ask_all(lambda one: one.export(deadline), self._has_quorum, deadline)
-            for state, count in Counter(states).items():
-                if count >= self._config.quorum:
-                    return state
-            await asyncio.sleep(TICK_SECONDS)
-        reasons = ", ".join(problems) or "stop all other clients"
-        raise ServiceError(f"no {self._config.quorum} members have exported the same state ({reasons})")
+        marker, names = await announce_marker(self.ask, self.nodes, self._config.witness, deadline)
+        await self._request(marker, deadline - time.monotonic())
+        return await download(self.ask, names, self._config.witness, deadline)
+
+    async def ask(self, name: str, kind: Kind, body: bytes, deadline: float) -> tuple[Status, bytes]:
+        """Send one request of the wire protocol to the replica `name`; see `Ask`."""
+        link = self._connect().get(name)
+        if link is None:
+            raise ServiceError(f"{name!r} is none of the nodes {', '.join(self.nodes)}")
+        try:
+            async with asyncio.timeout(deadline - time.monotonic()):
+                while link.connection is None:
+                    await link.ready.wait()
+                return await link.connection.request(kind, body, deadline)
+        except OSError as error:
+            reason = reason_of(error) if link.connection else link.reason
+            raise ServiceError(f"{name} does not answer: {reason}") from error
 
     async def transfer(self, successor: str, timeout: float | None = None) -> None:
         """Raise ServiceError, because the protocol chooses the leader."""

@@ -16,11 +16,12 @@ from typing import Any, TypeAlias
 import msgspec  # pyright: ignore[reportMissingImports]
 
 from .errors import CommandFailed, NotLeader, OutcomeUnknown, ServiceError, reason_of
+from .exports import BARRIER, download
 from .limits import Limit
 from .logs import Log
 from .members.sessions import MAX_COMMAND_BYTES, MAX_UNANSWERED, NEW_SESSION, envelope
 from .network.handshake import OLD_VERSION, REQUEST_BYTES, Dialled, Identity, dial, parse_address
-from .network.requests import EXPORT_PART_BYTES, STATUSES, Answer, ChangeRequest, Kind, Status, pack_head, unpack
+from .network.requests import STATUSES, Answer, ChangeRequest, Kind, Status, pack_head, unpack
 from .network.tls import Tls
 
 TIMEOUT_SECONDS = 10.0
@@ -68,17 +69,11 @@ class Caller(Dialled):
             self._wake_at(limit)
         return reply
 
-    async def export(self, deadline: float) -> bytes:
-        """Return the saved state of the member's state machine. Raises OSError or ServiceError."""
-        if self.version == OLD_VERSION:
-            raise ServiceError(f"{self.dest} runs a version that cannot export its state")
-        parts: list[bytes] = []
-        while not parts or len(parts[-1]) == EXPORT_PART_BYTES:
-            status, part = await self.call(Kind.EXPORT, b"%d" % (len(parts) * EXPORT_PART_BYTES), deadline, deadline)
-            if status is not _DONE:
-                raise ServiceError(f"{self.dest}: {part.decode(errors='replace') or 'it has stopped'}")
-            parts.append(part)
-        return b"".join(parts)
+    async def request(self, kind: Kind, body: bytes, deadline: float) -> Reply:
+        """Send a request, and return its answer. Raises OSError, or ServiceError if the member is too old for it."""
+        if self.version == OLD_VERSION and kind > Kind.MESSAGE:
+            raise ServiceError(f"{self.dest} runs an earlier version of Comitia; upgrade it first")
+        return await self.call(kind, body, deadline, deadline)
 
     def _expire(self) -> None:
         """Fail the calls that have timed out, and set the timer for the next one."""
@@ -270,12 +265,15 @@ class Client:
     async def export(self, timeout: float | None = None) -> bytes:
         """Return the saved state of the state machine, with every command that was acknowledged before this call."""
         deadline = self._deadline(timeout)
-        # The member that answers this command has applied all earlier ones.
-        await self._deliver(_SUBMIT, NEW_SESSION, deadline, changes=False)
-        name = self.leader
-        assert name is not None
+        await self._deliver(_SUBMIT, BARRIER, deadline, changes=False)
+        assert self.leader is not None
+        return await download(self.ask, [self.leader], 1, deadline)
+
+    async def ask(self, name: str, kind: Kind, body: bytes, deadline: float) -> Reply:
+        """Send one request of the wire protocol to the member `name`; see `Ask`."""
+        self._enter_loop()
         try:
-            return await (await self._caller(name, deadline)).export(deadline)
+            return await (await self._caller(name, deadline)).request(kind, body, deadline)
         except (OSError, ValueError) as error:
             raise ServiceError(f"{name} does not answer: {reason_of(error)}") from error
 

@@ -21,6 +21,7 @@ from .network.handshake import parse_address
 from .network.tls import Tls
 from .protocol import Consensus, Raft, Replicated, ServiceClient
 from .replica import Replica
+from .storage.backups import read_backup
 from .storage.files import make_folder, replace
 
 if TYPE_CHECKING:
@@ -39,7 +40,8 @@ class Cluster:
 
     Byzantine protocols also need the names of all clients, and all public keys in hexadecimal. `administrators` and
     `initial_state` are the options of `Replica`; the state is a path relative to the cluster file.
-    `commuting` is the option of `Replicated`.
+    `commuting` is the option of `Replicated`. `backup` is like `initial_state`, but names a backup file. `replaces` has
+    the clusters whose place this one has taken, oldest first.
     """
 
     cluster: str
@@ -50,29 +52,40 @@ class Cluster:
     commuting: bool = False
     administrators: tuple[str, ...] | None = None
     initial_state: str = ""
+    backup: str = ""
+    replaces: tuple[str, ...] = ()
 
 
 def read_cluster(path: Path) -> Cluster:
     """Read a cluster file, in UTF-8, UTF-16 or UTF-32. Raises ServiceError."""
     try:
-        data = msgspec.convert(json.loads(path.read_bytes(), object_pairs_hook=_without_repeats), dict[str, Any])
-        unknown = data.keys() - Cluster.__dataclass_fields__.keys()
-        if unknown:
-            raise ValueError(f"unknown field {min(unknown)!r}")
-        found = msgspec.convert(data, Cluster)
-        if found.protocol not in PROTOCOLS:
-            raise ValueError(f"no protocol is called {found.protocol!r}")
-        _check_nodes(found.nodes)
-        if found.commuting and not _can_commute(found.protocol):
-            raise ValueError(f"{found.protocol} orders all commands, so `commuting` cannot be true")
-        keys = _public_keys(found)
-        for owner in (*found.nodes, *found.clients) if found.protocol in BYZANTINE else ():
-            if len(keys.get(owner, b"")) != PUBLIC_KEY_BYTES:
-                raise ValueError(f"public_keys has no key of {PUBLIC_KEY_BYTES} bytes for {owner!r}")
+        return parse_cluster(json.loads(path.read_bytes(), object_pairs_hook=_without_repeats))
     except OSError as error:
         raise ServiceError(f"{path}: {reason_of(error)}") from error
     except (ValueError, RecursionError) as error:
         raise ServiceError(f"{path}: {error}") from error
+
+
+def parse_cluster(content: object) -> Cluster:
+    """Return the cluster that the JSON value `content` describes. Raises ValueError."""
+    data = msgspec.convert(content, dict[str, Any])
+    unknown = data.keys() - Cluster.__dataclass_fields__.keys()
+    if unknown:
+        raise ValueError(f"unknown field {min(unknown)!r}")
+    found = msgspec.convert(data, Cluster)
+    if found.protocol not in PROTOCOLS:
+        raise ValueError(f"no protocol is called {found.protocol!r}")
+    check_nodes(found.nodes)
+    if found.backup and found.initial_state:
+        raise ValueError("a cluster begins with a `backup` or an `initial_state`, not with both")
+    if found.cluster in found.replaces:
+        raise ValueError("a cluster cannot replace itself")
+    if found.commuting and not _can_commute(found.protocol):
+        raise ValueError(f"{found.protocol} orders all commands, so `commuting` cannot be true")
+    keys = public_keys_of(found)
+    for owner in (*found.nodes, *found.clients) if found.protocol in BYZANTINE else ():
+        if len(keys.get(owner, b"")) != PUBLIC_KEY_BYTES:
+            raise ValueError(f"public_keys has no key of {PUBLIC_KEY_BYTES} bytes for {owner!r}")
     return found
 
 
@@ -85,7 +98,7 @@ def _without_repeats(pairs: list[tuple[str, Any]]) -> dict[str, Any]:
     return found
 
 
-def _check_nodes(nodes: Mapping[str, str]) -> None:
+def check_nodes(nodes: Mapping[str, str]) -> None:
     """Raise ValueError unless there are nodes, each with a name and an address of its own."""
     if not nodes:
         raise ValueError("a cluster needs at least one node")
@@ -132,7 +145,7 @@ def create_cluster(file: str | Path, protocol: str, nodes: dict[str, str]) -> No
     if file.exists():
         raise ServiceError(f"{file}: there is a cluster already")
     try:
-        _check_nodes(nodes)
+        check_nodes(nodes)
         make_folder(file.parent)
         write_cluster(file, make_cluster(file.parent, protocol, nodes))
     except (OSError, ValueError) as error:
@@ -157,7 +170,7 @@ def open_replica(
     cluster = read_cluster(file)
     if name not in cluster.nodes:
         raise ServiceError(f"{file}: {name!r} is none of the nodes {', '.join(cluster.nodes)}")
-    if cluster.administrators is not None:
+    if cluster.administrators is not None and options.get("administrators", True) is not None:
         if options.get("tls") is None:
             raise ServiceError(f"{file}: administrators are named by their certificates, so they need TLS")
         options.setdefault("administrators", cluster.administrators)
@@ -167,6 +180,9 @@ def open_replica(
             options.setdefault("initial_state", state.read_bytes())
         except OSError as error:
             raise ServiceError(f"{state}: {reason_of(error)}") from error
+    if cluster.backup:
+        options.setdefault("initial_state", read_backup(file.parent / cluster.backup).state)
+    options.setdefault("replaces", cluster.replaces)
     protocol: Consensus
     if cluster.protocol == "raft":
         protocol = Raft(is_joining=is_joining, trace=trace)
@@ -194,7 +210,7 @@ def open_client(
     from .byzantine import make_client
     from .keys import borrow_credentials
 
-    own = borrow_credentials(file.parent / KEYS_FOLDER, cluster.clients, _public_keys(cluster), parallel)
+    own = borrow_credentials(file.parent / KEYS_FOLDER, cluster.clients, public_keys_of(cluster), parallel)
     return make_client(cluster.protocol, cluster.nodes, cluster.clients, own, cluster.cluster, tls, timeout)
 
 
@@ -202,7 +218,7 @@ def _byzantine(file: Path, cluster: Cluster, name: str, trace: Path | None) -> C
     from .byzantine import Byzantine
     from .keys import borrow_credentials, read_credentials
 
-    folder, keys = file.parent / KEYS_FOLDER, _public_keys(cluster)
+    folder, keys = file.parent / KEYS_FOLDER, public_keys_of(cluster)
     credentials = read_credentials(folder, name, keys)
     own: Sequence[Credentials] = ()
     with suppress(ServiceError):  # Without a client's key the replica runs, but cannot submit.
@@ -214,5 +230,6 @@ def _can_commute(protocol: str) -> bool:
     return protocol in REGISTERED and find_protocol(protocol).takes_keys
 
 
-def _public_keys(cluster: Cluster) -> dict[str, bytes]:
+def public_keys_of(cluster: Cluster) -> dict[str, bytes]:
+    """Return the cluster's public keys, by owner. Raises ValueError."""
     return {owner: bytes.fromhex(key) for owner, key in cluster.public_keys.items()}

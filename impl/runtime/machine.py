@@ -63,11 +63,13 @@ class Digestible(Protocol):
 class CheckedMachine:
     """Wraps `machine`, so that failures of `save`, `load` and `state_digest` raise MachineFailed.
 
-    `limit` warns of large states. `saved_bytes` is the size of the last saved state.
+    `limit` warns of large states. `saved_bytes` is the size of the last saved state. `marker_reached` is called with
+    each marker operation of a Byzantine protocol; see `exports`.
     """
 
     def __init__(self, machine: StateMachine, limit: Limit) -> None:
         self.saved_bytes = 0
+        self.marker_reached: Callable[[bytes], None] = lambda marker: None
         self._machine = machine
         self._limit = limit
         # Optional methods must be real attributes, because `isinstance` does not consult `__getattr__` in Python 3.12.

@@ -15,6 +15,7 @@ With a Byzantine protocol reports are signed, and a member believes only what f 
 from __future__ import annotations
 
 from collections.abc import Callable, Collection
+from contextlib import suppress
 from typing import NamedTuple
 
 import msgspec  # pyright: ignore[reportMissingImports]
@@ -26,6 +27,8 @@ from .errors import Diverged, ServiceError, StorageFailed, StorageRefused
 from .logs import Log
 from .members.member import Member
 from .members.results import Checksums, Mismatch
+from .seal import Seal
+from .storage.interface import REPLACED, STOPPED
 from .storage.lineage import Lineage, Sighting
 from .storage.roster import MANUAL, Origin, Roster, listed
 
@@ -41,6 +44,7 @@ class _Report(msgspec.Struct, frozen=True):
     is_copy: bool
     is_upgraded: bool = False
     microseconds: int = 0
+    successors: tuple[str, ...] = ()
 
 
 class _Sealed(NamedTuple):
@@ -57,7 +61,7 @@ class Peers:
     """Writes the reports of the member `name`, and judges those of the others.
 
     `nodes` are the names in its node list. `repair` tells an operator how to replace it. `stop` is called with the
-    error that must stop it.
+    error that must stop it. While its `seal` is set, it expects its cluster to be replaced.
     """
 
     def __init__(
@@ -68,8 +72,10 @@ class Peers:
         roster: Roster,
         repair: str,
         stop: Callable[[ServiceError], None],
+        seal: Seal,
     ) -> None:
         self.mismatch: Mismatch | None = None
+        self._seal = seal
         self._name = name
         self._nodes = frozenset(nodes)
         self._member = member
@@ -81,6 +87,7 @@ class Peers:
         self._tolerated = tolerated_byzantine_faults(len(nodes)) if self._signer else 0
         self._accusers: set[str] = set()
         self._confirmers: set[str] = set()
+        self._superseders: set[str] = set()
         self._members_of: dict[str, frozenset[str]] = {}
         self._reported: Lineage | None = None
         self._has_news = False
@@ -145,7 +152,7 @@ class Peers:
         if fresh or self._has_news:
             self._has_news = False
             self._compare()
-        if not fresh and lineage == self._reported and not self.must_report:
+        if not fresh and lineage == self._reported and not (self.must_report or self._member.successors):
             return None
         self._reported, self._has_reported_upgrade = lineage, self._roster.is_upgraded
         return self._report(fresh)
@@ -180,11 +187,20 @@ class Peers:
                 self._member.local_clock.hear(sender, report.microseconds, self._member.voters)
             self._member.results.hear(sender, report.results)
             self._has_news = True
+            if report.successors and sender == self._member.leader:
+                self._member.leader_resigned(report.successors)
+
+    def superseded(self, peer: str, reason: str) -> None:
+        """Stop for good once enough members say that another cluster has replaced this one."""
+        self._superseders.add(peer)
+        if len(self._superseders) > self._tolerated and not self._seal.is_set:
+            with suppress(StorageFailed):  # The member stops anyway, and is told again at its next start.
+                self._stop_for_good(StorageRefused(reason), REPLACED)
 
     def _report(self, results: Checksums) -> bytes:
         roster = self._roster
         known = roster.origin, roster.lineage, roster.sightings, self._member.members, results, roster.is_copy
-        report = _encode(_Report(*known, is_upgraded=roster.is_upgraded, microseconds=wall_clock()))
+        report = _encode(_Report(*known, roster.is_upgraded, wall_clock(), self._member.successors))
         signature = self._signer.keyring.sign(self._signed_part(report)) if self._signer else b""
         return _encode(_Sealed(report, signature))
 
@@ -245,6 +261,6 @@ class Peers:
             reason += f"Correct the state machine, delete the file `stopped` in its folder and start it; {MANUAL}"
         self._stop_for_good(Diverged(reason))
 
-    def _stop_for_good(self, error: ServiceError) -> None:
+    def _stop_for_good(self, error: ServiceError, note: str = STOPPED) -> None:
         self._stop(error)
-        self._roster.forbid_start(str(error))
+        self._roster.forbid_start(str(error), note)

@@ -10,6 +10,7 @@ from __future__ import annotations
 
 import asyncio
 import hashlib
+import math
 import random
 import time
 from collections.abc import AsyncIterator, Callable, Collection, Mapping
@@ -20,18 +21,20 @@ from typing import Any, TypeVar
 
 import msgspec  # pyright: ignore[reportMissingImports]
 
-from .errors import MachineFailed, ServiceError, StorageDamaged, StorageRefused
+from .errors import MachineFailed, ServiceError, StorageDamaged, StorageFailed, StorageRefused
+from .exports import BARRIER, EXPORT_KINDS, Exports
 from .limits import Limit
 from .logs import Log
 from .machine import CheckedMachine, StateMachine
 from .members.member import Letter, Member
 from .metrics import Counters
 from .network.handshake import Identity
-from .network.requests import EXPORT_PART_BYTES, KINDS, MAX_RESULT_BYTES, Answer, Kind, Status, pack_head, unpack
+from .network.requests import KINDS, MAX_RESULT_BYTES, Answer, Kind, Status, pack_head, unpack
 from .network.tls import Tls
 from .network.transport import Incoming, Receiver, Transport
 from .peers import Peers
 from .protocol import Consensus, Raft
+from .seal import Seal
 from .service import as_machine
 from .storage.disk import DiskStorage
 from .storage.interface import Notebook, Recovered, Storage
@@ -48,13 +51,14 @@ MAX_WAITING = 10_000
 COMPACT_BYTES = 64 * 2**20
 SMALLEST_TOLERANT_CLUSTER = 3
 REPORT_SECONDS = 0.2
+HAND_OVER_SECONDS = 3.0
 SIGHTINGS_SECONDS = 2.0
 """The interval at which the progress of other members is stored."""
 # Leases need a clock that keeps running while the machine is suspended.
 _CLOCK = getattr(time, "CLOCK_BOOTTIME", time.CLOCK_MONOTONIC)
 # Python 3.11 is slow to look up enumeration members, and every request needs these.
-_STATUS, _EXPORT = Kind.STATUS, Kind.EXPORT
-_ADMINISTRATIVE = frozenset({Kind.TRANSFER, Kind.CHANGE, Kind.EXPORT})
+_STATUS, _SUBMIT = Kind.STATUS, Kind.SUBMIT
+_ADMINISTRATIVE = frozenset({Kind.TRANSFER, Kind.CHANGE, Kind.SEAL, *EXPORT_KINDS})
 
 Result = TypeVar("Result")
 
@@ -71,7 +75,8 @@ class Replica(Receiver):
 
     With `administrators`, only members and clients with one of these names in their certificate may transfer
     leadership, change the membership or export the state. `initial_state` is a saved state that the cluster begins
-    with; every replica needs it at every start.
+    with; every replica needs it at every start. The cluster may have taken the place of others, which it `replaces`: it
+    then stops their members when they connect, and moves their data in `folder` to a subfolder.
 
     Starting raises ServiceError if the storage or the address cannot be used. The replica stops if its disk fails, its
     folder turns out to be outdated or it diverges, and `run` raises the reason. Its calls then go to the others.
@@ -93,6 +98,7 @@ class Replica(Receiver):
         compact_bytes: int = COMPACT_BYTES,
         administrators: Collection[str] | None = None,
         initial_state: bytes | None = None,
+        replaces: Collection[str] = (),
     ) -> None:
         if name not in nodes:
             raise ValueError(f"{name!r} is none of the nodes {', '.join(nodes)}")
@@ -102,22 +108,25 @@ class Replica(Receiver):
             raise ValueError("administrators are named by their certificates, so they need TLS")
         self.name = name
         self.nodes = dict(nodes)
+        self.cluster = cluster
         self.machine = machine
         self.log = Log(member=name)
         self._protocol: Consensus = protocol or Raft()
         self._checked = CheckedMachine(
             as_machine(machine), Limit("state bytes", self._protocol.traits.max_state_bytes, self.log)
         )
+        self._exports = Exports(self._checked)
+        self._seal = Seal()
         self._result_limit = Limit("result bytes", MAX_RESULT_BYTES, self.log)
         self._administrators = None if administrators is None else frozenset(administrators)
         self._initial_state = initial_state
         identity = {"cluster": cluster, "member": name, "protocol": self._protocol.name}
-        self._storage: Storage = storage or DiskStorage(folder or "", identity)
+        self._storage: Storage = storage or DiskStorage(folder or "", identity, replaces=replaces)
         self._listen_at = listen or nodes[name]
         self._tick_seconds = tick_seconds
         self._compact_bytes = compact_bytes
-        self._identity = Identity(cluster, name, "member", tls, nodes[name])
-        self._client = self._protocol.make_client(nodes, cluster, tls, (name, self._request))
+        self._identity = Identity(cluster, name, "member", tls, nodes[name], frozenset(replaces))
+        self._client = self._protocol.make_client(nodes, cluster, tls, (name, self._request_here))
         self._writer = ThreadPoolExecutor(1, f"{name}-disk")
         self._is_awake = asyncio.Event()
         # All waits for the next tick share one timer.
@@ -171,6 +180,11 @@ class Replica(Receiver):
                 last = self.leader
                 yield last
 
+    @property
+    def is_sealed(self) -> bool:
+        """True if this replica serves no clients, because `replace_member` is moving its cluster to a successor."""
+        return self._seal.is_set
+
     def status(self) -> dict[str, object]:
         """Return `role`, `leader`, `applied` and more of this started replica, as JSON values."""
         status = {"name": self.name, **self._member.status()}
@@ -180,7 +194,27 @@ class Replica(Receiver):
             status["waits_for"] = self._peers.awaited
         if self._peers.not_upgraded:
             status["not_upgraded"] = self._peers.not_upgraded
+        if self._seal.is_set:
+            status["sealed"] = True
         return status
+
+    async def hand_over(self, timeout: float = HAND_OVER_SECONDS) -> bool:
+        """Prepare this started replica to be closed: finish its clients' commands, and let another member lead.
+
+        Return False if that has not succeeded within `timeout` seconds. Call `close` afterwards in either case.
+        """
+        deadline = time.monotonic() + timeout
+        while self._is_serving:
+            peers = [name for name, link in self._transport.links.items() if link.connection is not None]
+            if self._member.hand_over(peers, self._transport.reporting):
+                return True
+            if time.monotonic() >= deadline:
+                self.log.warning("no other member has taken over in time")
+                break
+            self._reported_at = -math.inf
+            self._is_awake.set()
+            await asyncio.sleep(self._tick_seconds)
+        return False
 
     async def run(self) -> None:
         """Wait until the replica is closed. Raises the error that stopped it."""
@@ -228,22 +262,26 @@ class Replica(Receiver):
             self._running.exception()  # It has been logged; `run` raises it.
         await self._client.close()
 
+    async def salvage(self) -> tuple[tuple[int, int], bytes]:
+        """Apply every stored command, instead of starting, and return the position and the state; see `recover`."""
+        try:
+            self._make_member(await self._in_writer(self._storage.recover), self.nodes)
+            return self._member.salvage(), self._checked.save()
+        finally:
+            self._storage.close()
+            self._writer.shutdown()
+            await self._client.close()
+
     # Starting --------------------------------------------------------------------------------------------------------
 
     @property
     def _repair(self) -> str:
         """The steps that replace this member's folder."""
         if len(self.nodes) < SMALLEST_TOLERANT_CLUSTER:
-            return f"restore all folders from a backup, since so small a cluster tolerates no loss; {MANUAL}"
+            return f"run `comitia restore` or `comitia recover`, since so small a cluster tolerates no loss; {MANUAL}"
         if self._protocol.traits.has_fixed_members:
-            return (
-                f"leave {self.name} stopped, save the state with `comitia client export FILE`, and start a new cluster"
-                f' with "initial_state": "FILE"; {MANUAL}'
-            )
-        return (
-            f"run `comitia client remove {self.name}`, delete its folder, start it with --joining, and run"
-            f" `comitia client add {self.name} {self.nodes[self.name]}`; {MANUAL}"
-        )
+            return f"leave {self.name} stopped and run `comitia replace {self.name}`; {MANUAL}"
+        return f"empty its folder, start it with --joining and run `comitia replace {self.name}`; {MANUAL}"
 
     def _restore(self, recovered: Recovered) -> None:
         """Rebuild the member from its stored data. Raises ServiceError if the data does not fit the settings."""
@@ -263,15 +301,12 @@ class Replica(Receiver):
                 f"{self.name} began with the members {listed(founders)}, not {listed(self.nodes)}, and the members of"
                 f" a {self._protocol.name} cluster are fixed. Restore the node list; {MANUAL}"
             )
-        if state is not None:
-            self._checked.load(state)
+        self._make_member(recovered, founders)
         if is_new:
             self._try_save(self._checked.save)
-        self._member: Member = self._protocol.make_member(
-            self.name, self.nodes, self._identity.cluster, self._checked, recovered, founders
-        )
         self._check_node_list()
-        self._peers = Peers(self.name, self.nodes, self._member, roster, self._repair, self._stop)
+        self._peers = Peers(self.name, self.nodes, self._member, roster, self._repair, self._stop, self._seal)
+        self._seal.restore(notebook, self._member.signer)
         roster.begin_run()
         logged_bytes = sum(map(len, recovered.records))
         self._stored_bytes = self._bytes_after_checkpoint(len(recovered.checkpoint or b"")) + logged_bytes
@@ -280,6 +315,21 @@ class Replica(Receiver):
             self.log.warning(
                 "the folder is a copy, so the member waits for others to confirm it", extra={"advice": advice}
             )
+
+    def _make_member(self, recovered: Recovered, founders: Mapping[str, str]) -> None:
+        if self._initial_state is not None:
+            self._checked.load(self._initial_state)
+            self._initial_state = None
+        try:
+            self._member: Member = self._protocol.make_member(
+                self.name, self.nodes, self._identity.cluster, self._checked, recovered, founders
+            )
+        except ValueError as error:
+            if recovered == Recovered():
+                raise
+            raise StorageRefused(
+                f"this version cannot read the data of {self.name}, which a later one may have written: {error}"
+            ) from error
 
     def _check_node_list(self) -> None:
         """Refuse a node list whose strangers could elect a leader of their own. Warn of any other difference."""
@@ -299,7 +349,7 @@ class Replica(Receiver):
     # Inputs ----------------------------------------------------------------------------------------------------------
 
     def message_received(self, sender: str, frame: bytes) -> None:
-        if self._is_serving:
+        if self._is_serving and not (self._seal.is_set and self._seal.excludes(sender)):
             self._member.message_received(sender, frame)
             self._has_input()
 
@@ -312,33 +362,49 @@ class Replica(Receiver):
                     f"the request was executed, but a result has at most {MAX_RESULT_BYTES} bytes, not {len(result)}"
                 )
                 status, result = Status.REFUSED, reason.encode()
+            if self._seal.is_set and self._seal.withholds(connection.sender, kind, status):
+                if kind is Kind.MESSAGE:
+                    return
+                status, result = Status.UNDECIDED, b""
             connection.send(pack_head(number, status), result)
 
-        if kind in _ADMINISTRATIVE and not self._may_administer(connection.certified):
-            answer(Status.REFUSED, b"this needs the certificate of an administrator or a member")
-        elif kind is _EXPORT and self._is_serving:
-            self._export(connection, int(body), answer)
+        if kind in _ADMINISTRATIVE or body == BARRIER:
+            self._administer(connection, kind, body, answer)
         else:
             self._request(connection.sender, kind, body, answer)
 
-    def _may_administer(self, names: frozenset[str]) -> bool:
-        return self._administrators is None or bool(names & (self._administrators | self._member.members))
+    def _administer(self, connection: Incoming, kind: Kind, body: bytes, answer: Answer) -> None:
+        named = self._administrators
+        if named is not None and not connection.certified & (named | self._member.members):
+            answer(Status.REFUSED, b"this needs the certificate of an administrator or a member")
+        elif not self._is_serving:
+            answer(Status.NOT_LEADER, b"")
+        elif kind is Kind.SEAL:
+            try:
+                self._seal.request_received(connection, body, answer, bool(connection.certified & (named or set())))
+            except StorageFailed as error:
+                self._stop(error)
+        elif kind is _SUBMIT:
+            self._request(connection.sender, kind, body, self._exports.capturing(connection, answer))
+        elif kind in EXPORT_KINDS:
+            self._exports.request_received(connection, kind, body, answer)
+        else:
+            self._request(connection.sender, kind, body, answer)
 
-    def _export(self, connection: Incoming, offset: int, answer: Answer) -> None:
-        """Answer with one part of the saved state. The request for the first part saves it."""
-        try:
-            state = connection.export if offset else self._checked.save()
-        except MachineFailed as error:
-            answer(Status.REFUSED, str(error).encode())
-            return
-        part = state[offset : offset + EXPORT_PART_BYTES]
-        connection.export = state if len(part) == EXPORT_PART_BYTES else b""
-        answer(Status.DONE, part)
+    def _request_here(self, client: str, kind: Kind, body: bytes, answer: Answer) -> None:
+        """Handle a request of this replica's own program."""
+
+        def answer_unless_sealed(status: Status, result: bytes) -> None:
+            if self._seal.withholds(client, kind, status):
+                status, result = Status.UNDECIDED, b""
+            answer(status, result)
+
+        self._request(client, kind, body, answer_unless_sealed)
 
     def _request(self, client: str, kind: Kind, body: bytes, answer: Answer) -> None:
         if kind is _STATUS and self._running is not None and not self._running.done():
             answer(Status.DONE, msgspec.json.encode(self.status()))
-        elif self._is_serving:
+        elif self._is_serving and not (self._seal.is_set and self._seal.withholds(client, kind, Status.DONE)):
             self._member.request_received(client, kind, body, answer)
             self._has_input()
         elif kind is not Kind.MESSAGE:
@@ -475,7 +541,7 @@ class Replica(Receiver):
         if not letters:
             return
         for dest, parts in letters:
-            if self._transport.send(dest, *parts):
+            if not (self._seal.is_set and self._seal.excludes(dest)) and self._transport.send(dest, *parts):
                 self.counters.sent += 1
             else:
                 self.counters.dropped += 1

@@ -168,6 +168,9 @@ class AgreementMember(ByzantineMember):
     def make_checkpoint(self) -> bytes | None:
         return self._codec.encode(Stored(FORMAT, (self._records, self.core.durable_state(), self.ledger.save())))
 
+    def salvage(self) -> tuple[int, int]:
+        return 0, self.ledger.height
+
     def status(self) -> dict[str, object]:
         return {
             "protocol": self._protocol.name,

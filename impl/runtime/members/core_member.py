@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import random
 from collections import deque
-from collections.abc import Mapping
+from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 from pathlib import Path
 from typing import Any, NamedTuple, cast
@@ -12,6 +12,7 @@ from typing import Any, NamedTuple, cast
 import msgspec  # pyright: ignore[reportMissingImports]
 
 from ...protocols import ReplicationProtocol
+from ...quorum import majority
 from ...replication import Compaction, Effects, Input, Proposal, Read, Receipt, Tick
 from ...trace import Event, Value
 from ..clock import NOT_UPGRADED
@@ -22,6 +23,7 @@ from ..storage.interface import Recovered
 from ..traces.trace_file import TraceFile
 from .commuting import CommutingSessions
 from .member import Member, Round
+from .salvage import undecided_commands
 from .sessions import STATUS_OF, Sessions, check_envelope, read_machine
 
 MAX_STATE_BYTES = 2**31
@@ -31,6 +33,10 @@ MAX_INPUTS_A_ROUND = 4096
 MAX_TICKS_AFTER_PAUSE = 2
 TIMEOUT_TICKS = 10, 20
 """The range of the cores' random timeouts."""
+LOYALTY_TICKS = 5
+"""After this many ticks without a heartbeat, a follower supports a candidate. No timeout is as short."""
+SUCCESSOR_TICKS = 3
+"""The time that each successor of a resigning leader has, before the next one stands for election."""
 PROPOSED = "Proposed"
 """In a member's trace: a command that a client has asked for, `v`, and its `keys` if commands commute."""
 COMMUTING_TAG = 128
@@ -92,6 +98,10 @@ class CoreMember(Member):
         self._effects = Effects()
         self._has_applied = self._is_replayed = False
         self._compaction: Compaction | None = None
+        self._is_leaving = False
+        # The leader that has resigned, and the ticks until this member stands for election.
+        self._resigned: str | None = None
+        self._turn_ticks = 0
 
     def _restore(self, recovered: Recovered) -> Any:
         """Return the core's durable state, or None at the first start."""
@@ -114,7 +124,7 @@ class CoreMember(Member):
         self._inputs.append(Receipt(message))
 
     def request_received(self, client: str, kind: Kind, body: bytes, answer: Answer) -> None:
-        if self.core.leader != self.core.node_id:
+        if self.core.leader != self.core.node_id or self._is_leaving:
             answer(Status.NOT_LEADER, self._place_of_leader())
         elif kind is Kind.LEADER_STATUS:
             answer(Status.DONE, msgspec.json.encode(self.status()))
@@ -166,8 +176,7 @@ class CoreMember(Member):
         compaction, self._compaction = self._compaction, None
         if compaction is not None:
             inputs.append(compaction)
-        # After a pause of this process, read the queued messages before any timeout can expire.
-        inputs += [Tick()] * min(ticks, MAX_TICKS_AFTER_PAUSE)
+        inputs += [Tick()] * self._core_ticks(ticks)
         inputs += [self._inputs.popleft() for _ in range(min(len(self._inputs), MAX_INPUTS_A_ROUND))]
         self._taken.update(cast(_Request, one.context) for one in inputs if isinstance(one, Proposal | Read))
         effects = self._effects = self.core.handle(inputs)
@@ -182,6 +191,20 @@ class CoreMember(Member):
             events = [self._proposed_event(one.command) for one in inputs if isinstance(one, Proposal)]
             self._trace.write([*events, *self._tracer.take()], self._records)
         return done
+
+    def _core_ticks(self, ticks: int) -> int:
+        """Return the ticks for the core. A hand-over only alters its clock, on which safety does not depend."""
+        if self.successors and self.core.leader == self.core.node_id:
+            return 0
+        if self._resigned is not None:
+            self._turn_ticks -= ticks
+            if self.core.leader != self._resigned or self._turn_ticks < -SUCCESSOR_TICKS:
+                self._resigned = None
+            elif self._turn_ticks <= 0:
+                # A timeout cannot expire twice in so few ticks.
+                return TIMEOUT_TICKS[0] - 1
+        # After a pause of this process, read the queued messages before any timeout can expire.
+        return min(ticks, MAX_TICKS_AFTER_PAUSE)
 
     def _proposed_event(self, command: bytes) -> Event:
         args: dict[str, Value] = {"v": command.decode("latin-1")}
@@ -233,6 +256,39 @@ class CoreMember(Member):
 
     def checkpoint_written(self) -> None:
         """Do nothing: this member writes no checkpoint in the background."""
+
+    # Operations ------------------------------------------------------------------------------------------------------
+
+    def hand_over(self, peers: Sequence[str], reporting: Sequence[str]) -> bool:
+        quorum, name = majority(len(self.voters)), self.core.node_id
+        self._is_leaving = True
+        if len(peers) < quorum:
+            return True
+        if self._taken or any(isinstance(one, Proposal | Read) for one in self._inputs):
+            return False
+        if self.successors:
+            return self.core.leader not in (None, name)
+        if not self._protocol.has_leader or self.core.leader != name or len(reporting) < quorum:
+            return True
+        self.successors = tuple(reporting)
+        return False
+
+    def leader_resigned(self, successors: Sequence[str]) -> None:
+        name = self.core.node_id
+        if self._resigned is None and name in successors:
+            self._resigned = self.core.leader
+            # The first successor waits too, so that the others have heard of the resignation.
+            self._turn_ticks = 1 + SUCCESSOR_TICKS * successors.index(name)
+            self._inputs += [Tick()] * LOYALTY_TICKS
+
+    def salvage(self) -> tuple[int, int]:
+        while self.has_work:
+            self.handle(0)
+            self.saved()
+        position, commands = undecided_commands(self.core, self._commuting is not None)
+        self._effects = Effects(apply=tuple(commands))
+        self.saved()
+        return position
 
     # Status ----------------------------------------------------------------------------------------------------------
 

@@ -7,7 +7,7 @@ core and returns what to send and store, and `apply` updates the state machine a
 from __future__ import annotations
 
 from abc import ABC, abstractmethod
-from collections.abc import Mapping
+from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
 from typing import TypeAlias
 
@@ -48,6 +48,8 @@ class Member(ABC):
     voters: frozenset[str]
     signer: Authentication | None = None
     """The member's keys, if other members may be faulty."""
+    successors: tuple[str, ...] = ()
+    """The members that this leader asks to take over, in order. Its reports carry them to `leader_resigned`."""
 
     @abstractmethod
     def message_received(self, sender: str, frame: bytes) -> None:
@@ -95,6 +97,24 @@ class Member(ABC):
     @abstractmethod
     def checkpoint_written(self) -> None:
         """Note that the last checkpoint is written, so that a later `handle` can put it into effect."""
+
+    def hand_over(self, peers: Sequence[str], reporting: Sequence[str]) -> bool:
+        """Take the next step towards a stop that does not disrupt the cluster. Return True if none is left.
+
+        Called once a tick. `peers` are the connected members, of which those in `reporting` understand reports.
+        """
+        return True
+
+    def leader_resigned(self, successors: Sequence[str]) -> None:  # noqa: B027
+        """Help to choose the next leader without a timeout. Protocols that never set `successors` do nothing."""
+
+    @abstractmethod
+    def salvage(self) -> tuple[int, int]:
+        """Apply all stored commands, even those not known to be decided. The member must not run afterwards.
+
+        Return the latest term, ballot or view in the log, and the last position. Of two members, the one with the
+        greater value is more recent.
+        """
 
     @abstractmethod
     def status(self) -> dict[str, object]:

@@ -28,10 +28,12 @@ from ...signing import MAX_NUMBER, Authentication
 from ..clock import AgreedClock, LocalClock, Need
 from ..limits import Limit
 from ..logs import Log
-from ..machine import Readable, StateMachine
+from ..machine import CheckedMachine, Readable, StateMachine
 from .sessions import Verdict, apply_command, read_machine, split_failure
 
 COMMAND, QUERY, BUNDLE = b"\x00", b"\x01", b"\x02"
+MARKER = b"\x7f"
+"""The kind of an operation that only marks a position in the log, at which members capture their state."""
 APPLIED, FAILED = bytes([Verdict.APPLIED]), bytes([Verdict.FAILED])
 MAX_BUNDLE_OPERATIONS = 256
 READING_MICROSECONDS = 50_000
@@ -150,6 +152,8 @@ class Executor:
         elif kind == QUERY and self._is_readable:
             applied = read_machine(self._machine, argument)
         else:
+            if kind == MARKER and isinstance(self._machine, CheckedMachine):
+                self._machine.marker_reached(operation)
             return FAILED + NO_SUCH_OPERATION
         if applied.verdict:
             name, texts[position] = split_failure(applied.result)

@@ -2,12 +2,14 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping
+from collections.abc import Mapping, Sequence
+from dataclasses import replace
 from pathlib import Path
 
 from ...pbft import Config, DurableState, Effects, Execution, Outcome, PbftCore, Persist
 from ...pbft.inputs import Executed, Input, Receipt, Tick, give
 from ...pbft.messages import ClientRecord, Message
+from ..errors import StorageRefused
 from ..keys import Credentials
 from ..machine import StateMachine
 from ..network.pbft_codec import PBFT_CODEC
@@ -117,6 +119,30 @@ class PbftMember(ByzantineMember):
 
     def make_checkpoint(self) -> bytes | None:
         return PBFT_CODEC.encode((CHECKPOINT_FORMAT, self._records, self._durable))
+
+    # Operations ------------------------------------------------------------------------------------------------------
+
+    def hand_over(self, peers: Sequence[str], reporting: Sequence[str]) -> bool:
+        # Unless a quorum leaves the view, those that do are stranded until the next view change.
+        if len(reporting) < self.core.config.quorum:
+            return True
+        if self.core.is_active and self.core.is_primary:
+            self.successors = tuple(reporting)
+            return False
+        return self.core.is_active or not self.successors
+
+    def leader_resigned(self, successors: Sequence[str]) -> None:
+        self.core.abandon_view()
+
+    def salvage(self) -> tuple[int, int]:
+        # A restarted core executes the prepared batches up to its last checkpoint, so move that beyond all of them.
+        core = self.core
+        durable = replace(self._durable, last_checkpoint=core.low + core.config.window)
+        core = self.core = PbftCore(core.replica_id, core.config, core.authentication, durable)
+        if core.executed < core.low:
+            raise StorageRefused(f"{core.replica_id} was still fetching its state")
+        self._tick(Round())
+        return 0, core.executed
 
     # Status ----------------------------------------------------------------------------------------------------------
 

@@ -139,7 +139,7 @@ class RaftMember(Member):
             self._tracer = Tracer(self.core, is_restart=not self._trace.is_new)
         self._nodes = {**founders, **nodes}
         self._changes = Changes(self.core, self._nodes)
-        self._is_replayed = False
+        self._is_replayed = self._is_handing_over = False
         self._inputs: deque[tuple[Input, Answer | None]] = deque()
         # The queued commands, which the core gets as one input, and the callback for each.
         self._commands: list[bytes] = []
@@ -385,6 +385,24 @@ class RaftMember(Member):
         core = self.core
         entries = core.log.slice(snapshot.index + 1, core.log.last_index)
         return _encode(_Checkpoint(core.current_term, core.voted_for, entries, snapshot, self._records))
+
+    # Operations ------------------------------------------------------------------------------------------------------
+
+    def hand_over(self, peers: Sequence[str], reporting: Sequence[str]) -> bool:
+        core = self.core
+        running = sorted(self.voters.intersection(peers))
+        if not core.membership.is_quorum(running):
+            return True
+        if core.role is _LEADER and core.transferring_to is None:
+            self._is_handing_over = True
+            self._inputs.append((Transfer(max(running, key=lambda peer: core.match_index.get(peer, 0))), None))
+        # The successor may need this member's vote, and clients need the successor's name.
+        return not self._is_handing_over or core.leader not in (None, core.node_id)
+
+    def salvage(self) -> tuple[int, int]:
+        log = self.core.log
+        self._apply_entries(log.snapshot_index + 1, log.slice(log.snapshot_index + 1, log.last_index))
+        return log.term_at(log.last_index), log.last_index
 
     # Status ----------------------------------------------------------------------------------------------------------
 

@@ -48,7 +48,7 @@ _CONTROL = b"\xc1"
 _KEEPALIVE, REPORT = _CONTROL + b"k", _CONTROL + b"r"
 _PROGRESS = struct.Struct(">Q?")
 """The body of a keepalive: the bytes received so far, and a flag that is set while a large frame is arriving."""
-_OTHER_VERSION = "it speaks"
+_OTHER_VERSION, _REPLACED = "it speaks", "its cluster has been replaced"
 
 
 class Hello(NamedTuple):
@@ -77,15 +77,20 @@ class _OldVersion(Refused):
     """The other side does not speak the version that was offered."""
 
 
+class Superseded(Refused):
+    """The other side belongs to a cluster that has replaced this side's."""
+
+
 @dataclass(frozen=True, slots=True)
 class Identity:
-    """The local side of connections. Only a member has an `address`."""
+    """The local side of connections. Only a member has an `address`, and clusters that its own `replaces`."""
 
     cluster: str
     name: str
     role: Role
     tls: Tls | None = None
     address: str = ""
+    replaces: frozenset[str] = frozenset()
 
 
 _encode = msgspec.msgpack.Encoder().encode
@@ -203,7 +208,8 @@ class Dialled(Greeted):
     def greeting_received(self, frame: bytes) -> None:
         refusal = _decode_welcome(frame).refusal
         if refusal:
-            kind = _OldVersion if refusal.startswith(_OTHER_VERSION) else Refused
+            kind = Superseded if refusal.startswith(_REPLACED) else Refused
+            kind = _OldVersion if refusal.startswith(_OTHER_VERSION) else kind
             self.close(kind(f"{self.dest} refuses the connection: {refusal}"))
         else:
             self.finish_handshake()
@@ -255,6 +261,8 @@ class Accepted(Greeted):
         own = self.identity
         if hello.magic != MAGIC or hello.version not in (OLD_VERSION, VERSION):
             return f"{_OTHER_VERSION} {hello.magic} {hello.version}, not {MAGIC} {OLD_VERSION} or {VERSION}"
+        if hello.cluster in own.replaces:
+            return f"{_REPLACED} by {own.cluster!r}; use the new cluster file"
         if hello.cluster != own.cluster:
             return f"it is of the cluster {hello.cluster!r}, not of {own.cluster!r}"
         if hello.dest != own.name:

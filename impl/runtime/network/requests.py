@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import struct
-from collections.abc import Callable, Mapping
+from collections.abc import Awaitable, Callable, Mapping
 from enum import IntEnum
 from typing import NamedTuple, TypeAlias, TypeVar
 
@@ -41,13 +41,19 @@ class Kind(IntEnum):
     MESSAGE = 6
     """A signed request of a Byzantine protocol. The replies have the number 0."""
     EXPORT = 7
-    """An offset in decimal. Any member answers with that part of its saved state. Since version 3."""
+    """An offset in decimal, for that part of the captured state; without it, the state is released. Since version 3."""
     LAST_REPLY = 8
     """The name of a signing client. The answer is the last signed reply to it, or empty. Since version 3."""
     CLOCK = 9
     """No body. A Byzantine member answers with an `operations.ClockAnswer`. Since version 3."""
     FAILURES = 10
     """The name of a signing client. The answer has the exceptions' texts from its last request. Since version 3."""
+    CAPTURE = 16
+    """A marker operation. The member captures its state when it executes that. Since version 3."""
+    DIGEST = 17
+    """No body. The answer is the SHA-256 of the captured state, or BUSY while there is none. Since version 3."""
+    SEAL = 18
+    """A `SealRequest`, or no body to get a challenge; see `seal`. Since version 3."""
 
 
 class Status(IntEnum):
@@ -72,6 +78,8 @@ class Status(IntEnum):
 
 
 Answer: TypeAlias = Callable[[Status, bytes], None]
+Ask: TypeAlias = Callable[[str, Kind, bytes, float], Awaitable[tuple[Status, bytes]]]
+"""Sends a request to the named member, and returns its answer before a deadline. Raises ServiceError."""
 Code = TypeVar("Code", Kind, Status)
 
 KINDS = {kind.value: kind for kind in Kind}

@@ -18,7 +18,17 @@ from ..errors import ServiceError, reason_of
 from ..limits import Limit
 from ..logs import Log
 from .connection import Connection
-from .handshake import HANDSHAKE_SECONDS, OLD_VERSION, REPORT, Accepted, Dialled, Hello, Identity, parse_address
+from .handshake import (
+    HANDSHAKE_SECONDS,
+    OLD_VERSION,
+    REPORT,
+    Accepted,
+    Dialled,
+    Hello,
+    Identity,
+    Superseded,
+    parse_address,
+)
 from .link import Link
 
 OVERLOAD = "overload"
@@ -58,13 +68,22 @@ class Gatekeeper(Protocol):
         """Handle a report. Raises ValueError if the connection must end."""
         ...
 
+    def superseded(self, peer: str, reason: str) -> None:
+        """Note that `peer` now belongs to a cluster that has replaced this one."""
+        ...
+
 
 class Incoming(Accepted):
-    """A connection from a member or a client. `export` is the state that a client is downloading."""
+    """A connection from a member or a client.
+
+    `export` is the state that was captured for a client, or the reason why that failed, and `marker` the operation at
+    which to capture it; see `exports`. For `challenge`, see `seal`.
+    """
 
     def __init__(self, transport: Transport) -> None:
         super().__init__(transport.identity, transport.frame_limit)
-        self.export = b""
+        self.export: bytes | str | None = None
+        self.marker = self.challenge = b""
         self._owner = transport
         self._awaits_report = False
         self._open_files = 0
@@ -146,6 +165,11 @@ class Outgoing(Dialled):
     def message_received(self, frame: bytes) -> None:
         raise ValueError("a member answers on a connection of its own")
 
+    def closed(self, error: Exception | None) -> None:
+        super().closed(error)
+        if isinstance(error, Superseded):
+            self._owner.gatekeeper.superseded(self.dest, str(error))
+
 
 class Transport:
     """All connections of one member. `frame_limit` is the largest message or request, in bytes."""
@@ -201,11 +225,15 @@ class Transport:
         link = self.links.get(dest) or self._link_back(dest)
         return link is not None and link.send(parts)
 
+    @property
+    def reporting(self) -> list[str]:
+        """The connected members that understand reports."""
+        return [dest for dest, link in self.links.items() if link.connection and link.connection.version != OLD_VERSION]
+
     def send_report(self, report: bytes) -> None:
         """Send a report to every connected member that understands it."""
-        for link in self.links.values():
-            if link.connection is not None and link.connection.version != OLD_VERSION:
-                link.send((REPORT, report))
+        for dest in self.reporting:
+            self.links[dest].send((REPORT, report))
 
     def drop_old_members(self) -> None:
         """End the connections to members that speak wire protocol 2."""

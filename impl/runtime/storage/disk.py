@@ -1,10 +1,12 @@
 """A storage in a folder: numbered log segments, and a checkpoint that replaces the older ones.
 
-    identity.json   the cluster and member that own the folder
+    identity.json   the cluster and member that own the folder, and the folder's format
     lock            locked while a process uses the folder
     log-N           segment N; records are appended to the newest
     last-segment    the number of the newest segment, so that its loss is noticed
     checkpoint-N    replaces all segments before N
+    replaced        the reason why the folder must not run again: another cluster has taken the place of its own
+    old-CLUSTER/    the folder as it was in a cluster that has been replaced
 
 Notes are files with their own names. Every file except the newest segment is written as a draft, synced and renamed.
 Each start rewrites the newest segment: after a failed fsync the page cache may hold data that the disk does not, and
@@ -14,15 +16,16 @@ recovered data must be durable before anything depends on it.
 from __future__ import annotations
 
 import fcntl
+import itertools
 import json
 import os
-from collections.abc import Callable, Mapping, Sequence
+from collections.abc import Callable, Collection, Mapping, Sequence
 from pathlib import Path
 from typing import ParamSpec, TypeVar
 
 from ..errors import StorageDamaged, StorageFailed, StorageRefused, reason_of
-from .files import DRAFT_SUFFIX, make_folder, replace, sync, use_draft, write_all, write_draft
-from .interface import Recovered
+from .files import DRAFT_SUFFIX, make_folder, replace, sync, sync_folder, use_draft, write_all, write_draft
+from .interface import NOTES, REPLACED, Recovered
 from .segments import (
     SEGMENT_HEADER_BYTES,
     SegmentHeader,
@@ -32,10 +35,16 @@ from .segments import (
     read_segment,
 )
 
-FORMAT = 1
+FORMAT = 2
+"""Format 2 has the files of format 1, but their content may be unreadable to the release that wrote format 1.
+
+That release accepts only an identical identity, and prints any other. So a folder gets format 2 before its first write.
+"""
+_FORMAT_FIELDS = {"format": FORMAT, "note": "a later version of Comitia has used this folder and cannot be downgraded"}
 SEGMENT_BYTES = 16 * 2**20
 _LOG, _CHECKPOINT = "log-", "checkpoint-"
 _IDENTITY, _LOCK, _LAST_SEGMENT = "identity.json", "lock", "last-segment"
+_ARCHIVE = "old-"
 _NUMBER_DIGITS = 16
 
 Arguments = ParamSpec("Arguments")
@@ -46,15 +55,23 @@ class DiskStorage:
     """The storage in `folder`, which is created if necessary.
 
     `identity` names the owner, such as cluster and member; a folder with another owner is refused. A new segment begins
-    when the current one has `segment_bytes`.
+    when the current one has `segment_bytes`. If the folder belongs to one of the clusters that this one `replaces`, its
+    files move to a subfolder, and the storage begins empty.
     """
 
     def __init__(
-        self, folder: str | Path, identity: Mapping[str, str] | None = None, *, segment_bytes: int = SEGMENT_BYTES
+        self,
+        folder: str | Path,
+        identity: Mapping[str, str] | None = None,
+        *,
+        segment_bytes: int = SEGMENT_BYTES,
+        replaces: Collection[str] = (),
     ) -> None:
         self.folder = Path(folder)
         self._identity = dict(identity or {})
         self._segment_bytes = segment_bytes
+        self._replaces = replaces
+        self._format = FORMAT
         self._failure: OSError | None = None
         self._lock: int | None = None
         self._descriptor: int | None = None
@@ -70,10 +87,9 @@ class DiskStorage:
         assert self._lock is None, "a storage is recovered once"
         try:
             make_folder(self.folder)
-            self._lock = self._take_lock()
+            self._lock = _take_lock(self.folder)
             self._claim()
-            status = (self.folder / _IDENTITY).stat()
-            self.location = f"{status.st_ino} {status.st_ctime_ns}"
+            self._locate()
             return self._recover()
         except OSError as error:
             self.close()
@@ -83,9 +99,11 @@ class DiskStorage:
             raise
 
     def append(self, records: Sequence[bytes]) -> None:
+        self._upgrade()
         self._guarded(self._append, records)
 
     def mark(self) -> int:
+        self._upgrade()
         if self._size > SEGMENT_HEADER_BYTES:
             self._guarded(self._begin_segment)
         return self._header.number
@@ -122,6 +140,7 @@ class DiskStorage:
             raise StorageRefused(f"{self.path_of_note(name)}: {reason_of(error)}") from error
 
     def write_note(self, name: str, content: bytes) -> None:
+        self._upgrade()
         self._guarded(lambda: os.close(replace(self.path_of_note(name), [content])))
 
     def path_of_note(self, name: str) -> Path:
@@ -129,38 +148,56 @@ class DiskStorage:
 
     # Start -----------------------------------------------------------------------------------------------------------
 
-    def _take_lock(self) -> int:
-        descriptor = os.open(self.folder / _LOCK, os.O_RDWR | os.O_CREAT, 0o600)
-        try:
-            fcntl.flock(descriptor, fcntl.LOCK_EX | fcntl.LOCK_NB)
-        except BlockingIOError:
-            os.close(descriptor)
-            raise StorageRefused(f"{self.folder}: another process uses this folder") from None
-        return descriptor
-
     def _claim(self) -> None:
         """Write the identity to a new folder, or check that of an existing one.
 
         The first segment is written before the identity, so a folder with an identity and no log has lost its log.
         """
-        path = self.folder / _IDENTITY
-        wanted = {"format": FORMAT, **self._identity}
-        if not path.exists():
-            first = self._path(_LOG, 1)
-            others = {*self._numbered(_LOG).values(), *self._numbered(_CHECKPOINT).values()} - {first}
-            if others or (first.exists() and first.stat().st_size > SEGMENT_HEADER_BYTES):
-                raise StorageDamaged(path, 0, "the file is missing")
-            os.close(replace(first, [SegmentHeader.draw(1, 0).to_bytes()]))
-            os.close(replace(path, [json.dumps(wanted, indent=1).encode() + b"\n"]))
-            return
-        try:
-            found = json.loads(path.read_bytes())
-        except ValueError as error:
-            raise StorageDamaged(path, 0, f"not JSON: {error}") from error
-        if found != wanted:
-            raise StorageRefused(
-                f"{self.folder}: this is the folder of {_described(found)}, not of {_described(wanted)}"
-            )
+        path, owner = self.folder / _IDENTITY, read_owner(self.folder)
+        if owner is not None:
+            self._format, found = owner
+            if found == self._identity:
+                return
+            if found.get("cluster") not in self._replaces or found.get("member") != self._identity.get("member"):
+                raise StorageRefused(
+                    f"{self.folder}: this is the folder of {_described(found)}, not of {_described(self._identity)}"
+                )
+            _fence(self.folder, found, self._identity["cluster"])
+            self._archive(found["cluster"])
+        first = self._path(_LOG, 1)
+        others = {*self._numbered(_LOG).values(), *self._numbered(_CHECKPOINT).values()} - {first}
+        if others or (first.exists() and first.stat().st_size > SEGMENT_HEADER_BYTES):
+            raise StorageDamaged(path, 0, "the file is missing")
+        os.close(replace(first, [SegmentHeader.draw(1, 0).to_bytes()]))
+        _write_identity(self.folder, self._identity)
+        self._format = FORMAT
+
+    def _archive(self, cluster: str) -> None:
+        """Move the storage's files to a subfolder, because the folder itself may be a mount point.
+
+        The identity moves last, so that the next start completes an interrupted move.
+        """
+        name = _ARCHIVE + file_name(cluster)
+        places = (self.folder / (f"{name}.{number}" if number else name) for number in itertools.count())
+        archive = next(place for place in places if not (place / _IDENTITY).exists())
+        make_folder(archive)
+        own = [path for path in self.folder.iterdir() if _is_storage_file(path.name)]
+        for paths in (own, [self.folder / _IDENTITY]):
+            for path in paths:
+                path.rename(archive / path.name)
+            sync_folder(archive)
+            sync_folder(self.folder)
+
+    def _locate(self) -> None:
+        status = (self.folder / _IDENTITY).stat()
+        self.location = f"{status.st_ino} {status.st_ctime_ns}"
+
+    def _upgrade(self) -> None:
+        """Give the folder the current format. A start that fails before its first write leaves the old one."""
+        if self._format != FORMAT:
+            self._guarded(_write_identity, self.folder, self._identity)
+            self._guarded(self._locate)
+            self._format = FORMAT
 
     def _recover(self) -> Recovered:
         for draft in self.folder.glob("*" + DRAFT_SUFFIX):
@@ -266,7 +303,68 @@ class DiskStorage:
         return found
 
 
-def _described(identity: object) -> str:
-    if not isinstance(identity, dict):
-        return repr(identity)
+def read_owner(folder: Path) -> tuple[int, dict[str, str]] | None:
+    """Return the format and the identity of a folder, or None if it has none. Raises ServiceError."""
+    path = folder / _IDENTITY
+    try:
+        found = json.loads(path.read_bytes())
+    except FileNotFoundError:
+        return None
+    except OSError as error:
+        raise StorageRefused(f"{path}: {reason_of(error)}") from error
+    except (ValueError, RecursionError) as error:
+        raise StorageDamaged(path, 0, f"not JSON: {error}") from error
+    if not isinstance(found, dict) or not isinstance(number := found.get("format"), int):
+        raise StorageDamaged(path, 0, "it names no format")
+    if number > FORMAT:
+        raise StorageRefused(
+            f"{folder}: a later version of Comitia has used this folder, which cannot be downgraded: it has format"
+            f" {number}, and this version reads up to {FORMAT}"
+        )
+    return number, {name: value for name, value in found.items() if name not in _FORMAT_FIELDS}
+
+
+def fence(folder: Path, successor: str) -> None:
+    """Keep a folder from running again, because the cluster `successor` replaces its own. Raises ServiceError."""
+    owner = read_owner(folder)
+    assert owner is not None
+    try:
+        with os.fdopen(_take_lock(folder)):
+            _fence(folder, owner[1], successor)
+    except OSError as error:
+        raise StorageRefused(f"{error.filename or folder}: {reason_of(error)}") from error
+
+
+def file_name(text: str) -> str:
+    """Return `text` with only those characters that are safe in a file name."""
+    return "".join(one if one.isalnum() or one in "-_" else "_" for one in text[:50])
+
+
+def _fence(folder: Path, identity: Mapping[str, str], successor: str) -> None:
+    # The release that wrote format 1 would ignore the note.
+    _write_identity(folder, identity)
+    reason = f"the cluster {successor!r} has replaced this one; start the member with the new cluster file\n"
+    os.close(replace(folder / REPLACED, [reason.encode()]))
+
+
+def _write_identity(folder: Path, identity: Mapping[str, str]) -> None:
+    os.close(replace(folder / _IDENTITY, [json.dumps({**_FORMAT_FIELDS, **identity}, indent=1).encode() + b"\n"]))
+
+
+def _take_lock(folder: Path) -> int:
+    descriptor = os.open(folder / _LOCK, os.O_RDWR | os.O_CREAT, 0o600)
+    try:
+        fcntl.flock(descriptor, fcntl.LOCK_EX | fcntl.LOCK_NB)
+    except BlockingIOError:
+        os.close(descriptor)
+        raise StorageRefused(f"{folder}: another process uses this folder") from None
+    return descriptor
+
+
+def _is_storage_file(name: str) -> bool:
+    """Return True for the data and notes of a storage. The user's own files, such as keys, may be in the folder too."""
+    return name.startswith((_LOG, _CHECKPOINT, "state-")) or name in (_LAST_SEGMENT, *NOTES)
+
+
+def _described(identity: Mapping[str, str]) -> str:
     return ", ".join(f"{name} {value}" for name, value in identity.items())

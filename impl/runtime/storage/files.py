@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import fcntl
 import os
+import secrets
 import sys
 from collections.abc import Iterable
 from pathlib import Path
@@ -57,6 +58,19 @@ def replace(path: Path, parts: Iterable[bytes]) -> int:
         os.close(descriptor)
         raise
     return descriptor
+
+
+def create(path: Path, parts: Iterable[bytes]) -> None:
+    """Write a new file durably. Raises FileExistsError if the name is taken, and leaves no file after an OSError."""
+    unique = path.with_name(f"comitia-{secrets.token_hex(8)}")
+    try:
+        os.close(write_draft(unique, parts))
+        # The name is claimed with an empty file, because not every file system has hard links.
+        path.touch(0o600, exist_ok=False)
+        _draft_of(unique).replace(path)
+    finally:
+        _draft_of(unique).unlink(missing_ok=True)
+    sync_folder(path.parent)
 
 
 def write_draft(path: Path, parts: Iterable[bytes]) -> int:

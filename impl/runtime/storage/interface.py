@@ -12,6 +12,10 @@ from dataclasses import dataclass
 from pathlib import Path
 from typing import Protocol, runtime_checkable
 
+NOTES = "member.json", "location", "stopped", "replaced", "sealed", "upgraded"
+"""The names of all notes; see `Notebook`."""
+MEMBER, LOCATION, STOPPED, REPLACED, SEALED, UPGRADED = NOTES
+
 
 @dataclass(frozen=True, slots=True)
 class Recovered:

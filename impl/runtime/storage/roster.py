@@ -4,8 +4,9 @@
     location      identifies the folder's files, so that a copy is noticed
     upgraded      exists once every member has run a version that has these notes
     stopped       the reason why the member must not start again
+    replaced      the same, if the reason is that another cluster has taken the place of this one
 
-Releases without these notes ignore them. A folder that lacks them takes the settings of its next start.
+A folder that lacks these notes takes the settings of its next start.
 """
 
 from __future__ import annotations
@@ -15,12 +16,11 @@ from collections.abc import Collection
 import msgspec  # pyright: ignore[reportMissingImports]
 
 from ..errors import StorageDamaged, StorageRefused
-from .interface import Notebook
+from .interface import LOCATION, MEMBER, REPLACED, STOPPED, UPGRADED, Notebook
 from .lineage import Lineage, Sighting
 
 FORMAT = 1
 MANUAL = "see docs/operations.md"
-_MEMBER, _LOCATION, _STOPPED, _UPGRADED = "member.json", "location", "stopped", "upgraded"
 
 
 class Origin(msgspec.Struct, frozen=True):
@@ -63,25 +63,27 @@ class Roster:
         self.origin = origin
         self.sightings: dict[str, Sighting] = {}
         self.is_copy = False
-        self.is_upgraded = notebook is not None and notebook.read_note(_UPGRADED) is not None
+        # No earlier release can be a member of a cluster that has an initial state.
+        self.is_upgraded = bool(origin.state) or (notebook is not None and notebook.read_note(UPGRADED) is not None)
         self._notebook = notebook
         self._lineage: Lineage | None = None
         self._is_changed = False
         if notebook is None:
             return
-        reason = notebook.read_note(_STOPPED)
-        if reason is not None:
-            raise StorageRefused(f"{notebook.path_of_note(_STOPPED)}: {reason.decode(errors='replace').strip()}")
+        for name in (REPLACED, STOPPED):
+            reason = notebook.read_note(name)
+            if reason is not None:
+                raise StorageRefused(f"{notebook.path_of_note(name)}: {reason.decode(errors='replace').strip()}")
         note = _read(notebook)
         if note is None:
             self._lineage = Lineage.begin(notebook.writes)
             return
         if notebook.recovered_writes < note.lineage.runs[-1].writes:
-            where = notebook.path_of_note(_MEMBER)
+            where = notebook.path_of_note(MEMBER)
             raise StorageDamaged(where, 0, "the log is older than this file, so the folder is incomplete")
         self.origin, self.sightings = origin if is_new else note.origin, note.sightings
         self._lineage = note.lineage.restarted(notebook.recovered_writes)
-        self.is_copy = notebook.read_note(_LOCATION) not in (None, notebook.location.encode())
+        self.is_copy = notebook.read_note(LOCATION) not in (None, notebook.location.encode())
 
     @property
     def lineage(self) -> Lineage | None:
@@ -91,7 +93,7 @@ class Roster:
     @property
     def location_note(self) -> str:
         """The path of the note that marks the folder as a copy."""
-        return _LOCATION if self._notebook is None else str(self._notebook.path_of_note(_LOCATION))
+        return LOCATION if self._notebook is None else str(self._notebook.path_of_note(LOCATION))
 
     def begin_run(self) -> None:
         """Store the new run. This must precede the first report."""
@@ -103,8 +105,8 @@ class Roster:
         """Stop treating the folder as a copy."""
         self.is_copy = False
         notebook = self._notebook
-        if notebook is not None and notebook.read_note(_LOCATION) != notebook.location.encode():
-            notebook.write_note(_LOCATION, notebook.location.encode())
+        if notebook is not None and notebook.read_note(LOCATION) != notebook.location.encode():
+            notebook.write_note(LOCATION, notebook.location.encode())
 
     def sight(self, peer: str, lineage: Lineage, *, is_member: bool) -> None:
         """Remember how far a peer has come. A new run is stored at once, and mere progress by the next `save`."""
@@ -132,13 +134,13 @@ class Roster:
     def finish_upgrade(self) -> None:
         """Record that every member has run this version, so that the log may get entries that 2dbf04e misreads."""
         if self._notebook is not None:
-            self._notebook.write_note(_UPGRADED, b"every member has run wire protocol 3\n")
+            self._notebook.write_note(UPGRADED, b"every member has run wire protocol 3\n")
         self.is_upgraded = True
 
-    def forbid_start(self, reason: str) -> None:
+    def forbid_start(self, reason: str, note: str = STOPPED) -> None:
         """Refuse every later start with `reason`, so that a supervisor's restart does not hide it."""
         if self._notebook is not None:
-            self._notebook.write_note(_STOPPED, reason.encode() + b"\n")
+            self._notebook.write_note(note, reason.encode() + b"\n")
 
     def save(self) -> None:
         """Store the peers' progress, if there is any."""
@@ -149,7 +151,7 @@ class Roster:
         self._is_changed = False
         if self._notebook is not None and (lineage := self.lineage) is not None:
             note = _Note(FORMAT, self.origin, lineage, self.sightings)
-            self._notebook.write_note(_MEMBER, msgspec.json.encode(note) + b"\n")
+            self._notebook.write_note(MEMBER, msgspec.json.encode(note) + b"\n")
 
 
 def listed(names: Collection[str]) -> str:
@@ -158,7 +160,7 @@ def listed(names: Collection[str]) -> str:
 
 
 def _read(notebook: Notebook) -> _Note | None:
-    content, path = notebook.read_note(_MEMBER), notebook.path_of_note(_MEMBER)
+    content, path = notebook.read_note(MEMBER), notebook.path_of_note(MEMBER)
     if content is None:
         return None
     try:

@@ -34,7 +34,11 @@ class TraceFile:
     def __init__(self, path: Path, head: Mapping[str, object], *, records: int = 0, may_begin: bool = True) -> None:
         try:
             self._descriptor = os.open(path, os.O_RDWR | os.O_CREAT | os.O_APPEND, 0o644)
-            length = _length_that_happened(path.read_bytes(), records)
+            content = path.read_bytes()
+            length = _length_that_happened(content, records)
+            if may_begin and _length_that_happened(content, records + 1) < content.rfind(b"\n") + 1:
+                os.close(self._descriptor)
+                raise ServiceError(f"{path}: this is the trace of an earlier folder; move it away")
             os.ftruncate(self._descriptor, length)
         except OSError as error:
             raise ServiceError(f"{path}: {reason_of(error)}") from error

@@ -29,7 +29,7 @@ class Deployment:
         self.names = [f"n{number + 1}" for number in range(size or 3 + (protocol in BYZANTINE))]
         self.nodes = dict(zip(self.names, free_addresses(len(self.names)), strict=True))
         self.replicas = {}
-        with mock.patch.object(cluster_module, "SIGNING_CLIENTS", 6):
+        with mock.patch.object(cluster_module, "SIGNING_CLIENTS", 9):
             create_cluster(self.file, protocol, self.nodes)
         self.client = open_client(self.file, timeout=PATIENCE_SECONDS)
 

@@ -25,7 +25,7 @@ def test_a_wiped_member_is_refused_and_a_new_cluster_takes_the_state(tmp_path, p
             await old.stop("n2")
             old.wipe("n2")
             await old.start("n2")
-            await old.stops("n2", StorageRefused, "the folder of n2 has been emptied or replaced.*`comitia client")
+            await old.stops("n2", StorageRefused, "the folder of n2 has been emptied or replaced.*`comitia replace n2`")
             with pytest.raises(StorageRefused, match="stopped: the folder of n2"):
                 await old.start("n2")
             assert await old.client.submit(b"1") == b"8"
@@ -119,7 +119,7 @@ def test_a_log_that_is_older_than_its_folder_is_refused(tmp_path):
             await cluster.start()
             await cluster.stop()
             log.write_bytes(content)
-            with pytest.raises(StorageDamaged, match=r"the folder is incomplete\. To repair, restore all"):
+            with pytest.raises(StorageDamaged, match=r"the folder is incomplete\. To repair, run `comitia restore`"):
                 await cluster.start()
 
     run(main)

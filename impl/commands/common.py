@@ -1,0 +1,84 @@
+"""The options, exit codes and error handling that the commands for services share."""
+
+from __future__ import annotations
+
+import asyncio
+from collections.abc import Coroutine, Iterator
+from contextlib import contextmanager
+from pathlib import Path
+from typing import TYPE_CHECKING, Any, TypeVar
+
+import click
+
+if TYPE_CHECKING:
+    from ..runtime import Tls
+
+DEFAULT_FOLDER = Path("comitia-cluster")
+ANSWER_IS_NO = 1
+NO_LEADER = 3
+OUTCOME_UNKNOWN = 4
+FAILED = 255
+
+Result = TypeVar("Result")
+
+
+@contextmanager
+def reporting_errors() -> Iterator[None]:
+    """Turn service errors and a missing extra into a message and an exit code."""
+    try:
+        from ..runtime import NotLeader, OutcomeUnknown, ServiceError
+    except ImportError as error:
+        raise click.UsageError(str(error)) from error
+    codes = {NotLeader: NO_LEADER, OutcomeUnknown: OUTCOME_UNKNOWN}
+    try:
+        yield
+    except ServiceError as error:
+        click.echo(f"Error: {error}", err=True)
+        raise click.exceptions.Exit(codes.get(type(error), FAILED)) from error
+
+
+def run(main: Coroutine[Any, Any, Result]) -> Result:
+    """Run `main` with uvloop where it is installed."""
+    try:
+        from uvloop import run as run_loop  # pyright: ignore[reportMissingImports]
+    except ImportError:
+        run_loop = asyncio.run
+    return run_loop(main)
+
+
+def cluster_option(command: click.decorators.FC) -> click.decorators.FC:
+    """Add the option --cluster."""
+    return click.option(
+        "--cluster",
+        "file",
+        type=click.Path(path_type=Path, dir_okay=False),
+        default=DEFAULT_FOLDER / "cluster.json",
+        show_default=True,
+        envvar="COMITIA_CLUSTER",
+        show_envvar=True,
+        help="The cluster file.",
+    )(command)
+
+
+def tls_options(command: click.decorators.FC) -> click.decorators.FC:
+    """Add the options for `make_tls`."""
+    texts = {
+        "authority": "Use TLS, with this certificate authority.",
+        "key": "The key of the certificate.",
+        "certificate": "This side's certificate; a member's has its name.",
+    }
+    for name, text in texts.items():
+        kind = click.Path(path_type=Path, dir_okay=False, exists=True)
+        command = click.option(f"--{name}", type=kind, metavar="FILE", help=text)(command)
+    return command
+
+
+def make_tls(certificate: Path | None, key: Path | None, authority: Path | None) -> Tls | None:
+    """Return the TLS settings of the command line, if there are any."""
+    from ..runtime import Tls
+
+    if certificate is None and key is None and authority is None:
+        return None
+    if certificate is None or key is None or authority is None:
+        raise click.UsageError("TLS needs --certificate, --key and --authority")
+    return Tls(certificate, key, authority)

@@ -1,0 +1,1 @@
+"""The operations of administrators on a whole cluster: backup, restore, recovery and replacement of a member."""

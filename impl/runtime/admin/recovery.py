@@ -1,0 +1,109 @@
+"""Recovery from a lost majority: a successor begins with the state of the most recent surviving folder."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Sequence
+from dataclasses import dataclass, field
+from pathlib import Path
+
+from ..cluster import Cluster, open_replica, read_cluster
+from ..errors import MachineFailed, ServiceError, StorageDamaged, StorageRefused
+from ..machine import StateMachine
+from ..storage.disk import read_owner
+from ..storage.interface import STOPPED
+from ..storage.roster import listed
+from .succession import folders_beside, install, make_backup, require_stopped, successor_of
+
+
+@dataclass(frozen=True, slots=True)
+class Survivor:
+    """The folder of the member `name`. Its log ends at `position`, or is unusable. `problem` says what is wrong."""
+
+    name: str
+    folder: Path
+    position: tuple[int, int] | None
+    problem: str = ""
+
+    def __str__(self) -> str:
+        if self.position is None:
+            return f"{self.name} in {self.folder}: unusable ({self.problem})"
+        term, last = self.position
+        found = f"{self.name} in {self.folder}: its log ends at position {last}{f' of term {term}' * bool(term)}"
+        return f"{found}; it had stopped itself ({self.problem})" if self.problem else found
+
+
+@dataclass(frozen=True, slots=True)
+class Survey:
+    """The `survivors` of the `cluster` in `file`, and the `state` of the `chosen` one.
+
+    Its text says what may be lost.
+    """
+
+    file: Path
+    cluster: Cluster
+    survivors: tuple[Survivor, ...]
+    chosen: Survivor
+    state: bytes = field(repr=False)
+
+    def __str__(self) -> str:
+        name, (_, last) = self.chosen.name, self.chosen.position or (0, 0)
+        missing = self.cluster.nodes.keys() - {one.name for one in self.survivors if one.position is not None}
+        lines = [*map(str, self.survivors)]
+        if missing:
+            lines.append(f"No data of {listed(missing)}.")
+        lines += [
+            f"The new cluster begins with the state of {name} at position {last}.",
+            f"May be lost: every write that had not reached {name}, even if it was acknowledged. If {name} was down or"
+            " cut off, that is every write since then.",
+            f"May take effect: writes that had reached {name} but were never acknowledged.",
+        ]
+        return "\n".join(lines)
+
+
+async def survey(
+    file: str | Path, make_machine: Callable[[], StateMachine], folders: Sequence[str | Path] = ()
+) -> Survey:
+    """Replay the surviving `folders` of the stopped cluster in `file`, and choose the most recent. No data changes.
+
+    The default is the folders beside the file. A member that had stopped itself, as after it diverged, is chosen only
+    if there is no other. Raises ServiceError if a member is running, a folder is another cluster's, or none is usable.
+    """
+    file = Path(file)
+    cluster = read_cluster(file)
+    await require_stopped(cluster)
+    survivors: list[Survivor] = []
+    best: tuple[tuple[bool, tuple[int, int]], Survivor, bytes] | None = None
+    for folder in [Path(one) for one in folders] or folders_beside(file, cluster):
+        _, owner = read_owner(folder) or (0, {})
+        if owner.get("cluster") != cluster.cluster or owner.get("member") not in cluster.nodes:
+            raise ServiceError(f"{folder}: this is not the folder of a member that {file} lists")
+        name = owner["member"]
+        replica = open_replica(file, name, make_machine(), folder, administrators=None)
+        try:
+            position, state = await replica.salvage()
+        except (StorageDamaged, StorageRefused, MachineFailed) as error:
+            survivors.append(Survivor(name, folder, None, str(error)))
+            continue
+        note = folder / STOPPED
+        problem = note.read_text("utf-8", "replace").split(". ")[0].strip() if note.exists() else ""
+        survivors.append(Survivor(name, folder, position, problem))
+        if best is None or (not problem, position) > best[0]:
+            best = (not problem, position), survivors[-1], state
+    if best is None:
+        reasons = "; ".join(map(str, survivors)) or f"none is beside {file}"
+        raise ServiceError(f"no folder has survived ({reasons}); name one, or restore a backup")
+    return Survey(file, cluster, tuple(survivors), best[1], best[2])
+
+
+async def recover(found: Survey) -> Cluster:
+    """Accept the loss that a `survey` describes: replace its cluster by a new one, and return that.
+
+    The surviving folders keep their data, and cannot run in the old cluster again. Raises ServiceError.
+    """
+    if read_cluster(found.file) != found.cluster:
+        raise ServiceError(f"{found.file} has changed since the survey")
+    await require_stopped(found.cluster)
+    successor = successor_of(found.cluster)
+    folders = {*(one.folder for one in found.survivors), *folders_beside(found.file, found.cluster)}
+    install(found.file, successor, make_backup(found.cluster, found.state), sorted(folders))
+    return successor

@@ -1,0 +1,167 @@
+"""Replaces a member by an empty one of the same name, without the loss of an acknowledged write.
+
+Raft removes the member and adds it again, and keeps serving. The other protocols have fixed members, and an empty one
+must not vote in place of its predecessor. So their cluster is sealed (see `seal`), and a successor takes its state.
+"""
+
+from __future__ import annotations
+
+import asyncio
+import time
+from collections.abc import Iterable
+from dataclasses import replace
+from pathlib import Path
+
+import msgspec  # pyright: ignore[reportMissingImports]
+
+from ...protocols import BYZANTINE
+from ...quorum import majority, tolerated_byzantine_faults
+from ..client import Client
+from ..cluster import KEYS_FOLDER, Cluster, check_nodes, open_client, public_keys_of, read_cluster, write_cluster
+from ..errors import ServiceError, reason_of
+from ..exports import ask_each, ask_one
+from ..network.requests import Kind
+from ..network.tls import Tls
+from ..protocol import ServiceClient
+from ..seal import SealRequest
+from ..storage.disk import file_name
+from .restoring import TIMEOUT_SECONDS
+from .succession import install, keep, make_backup, successor_of
+
+ANSWER_SECONDS = 5.0
+
+
+async def replace_member(
+    file: str | Path, name: str, address: str | None = None, *, tls: Tls | None = None, timeout: float = TIMEOUT_SECONDS
+) -> Cluster:
+    """Replace the member `name` of the running cluster in `file` by a new one, at `address` or the same address.
+
+    With Raft, the new member must be running, with an empty folder and `is_joining`. With the other protocols the
+    cluster stops serving and `file` gets its successor, with which all members and clients must start again.
+
+    Return the cluster that `file` now describes. Raises ServiceError.
+    """
+    file = Path(file)
+    old = read_cluster(file)
+    if name not in old.nodes:
+        raise ServiceError(f"{file}: {name!r} is none of the nodes {', '.join(old.nodes)}")
+    moved = replace(old, nodes={**old.nodes, name: address or old.nodes[name]})
+    try:
+        check_nodes(moved.nodes)
+    except ValueError as error:
+        raise ServiceError(str(error)) from error
+    client = open_client(file, tls=tls, timeout=timeout)
+    try:
+        if old.protocol == "raft":
+            return await _rejoin(file, client, moved, name, tls)
+        return await _succeed(file, client, moved, name, min(timeout, ANSWER_SECONDS))
+    finally:
+        await client.close()
+
+
+async def cancel_replacement(file: str | Path, *, tls: Tls | None = None, timeout: float = ANSWER_SECONDS) -> list[str]:
+    """Remove the seals of an interrupted `replace_member`, and return the members that did not answer.
+
+    Call it only if no successor has been written. Raises ServiceError if no member is reached, or one refuses.
+    """
+    file = Path(file)
+    cluster = read_cluster(file)
+    client = open_client(file, tls=tls, timeout=timeout)
+    try:
+        running, problems = await ask_each(client.ask, cluster.nodes, Kind.SEAL, b"", time.monotonic() + timeout, 1)
+        refusals = await _send(file, cluster, client, running, SealRequest((), is_forced=True), timeout)
+        if refusals or not running:
+            raise ServiceError("; ".join(refusals or problems.values()))
+        return list(problems)
+    finally:
+        await client.close()
+
+
+async def _rejoin(file: Path, client: ServiceClient, cluster: Cluster, name: str, tls: Tls | None) -> Cluster:
+    address = cluster.nodes[name]
+    advice = f"start {name} at {address} with an empty folder and --joining first"
+    async with Client({name: address}, cluster=cluster.cluster, tls=tls, timeout=ANSWER_SECONDS) as newcomer:
+        try:
+            status = await newcomer.status(name)
+        except ServiceError as error:
+            raise ServiceError(f"{error}; {advice}") from error
+    if name in status["voters"]:
+        raise ServiceError(f"{name} has the data of a voter; {advice}")
+    # A learner is the new member, left by an interrupted call.
+    if name not in status["learners"]:
+        leader = await client.status(await client.find_leader())
+        if name in leader["voters"] + leader["learners"]:
+            await client.remove_member(name)
+    await client.add_member(name, address)
+    try:
+        if cluster != read_cluster(file):
+            write_cluster(file, cluster)
+    except OSError as error:
+        raise ServiceError(f"{name} is replaced, but {file} lacks its new address: {reason_of(error)}") from error
+    return cluster
+
+
+async def _succeed(file: Path, client: ServiceClient, cluster: Cluster, name: str, patience: float) -> Cluster:
+    size = len(cluster.nodes)
+    quorum = size - tolerated_byzantine_faults(size) if cluster.protocol in BYZANTINE else majority(size)
+    others = [other for other in cluster.nodes if other != name]
+    running, problems = await ask_each(client.ask, others, Kind.SEAL, b"", time.monotonic() + patience, quorum)
+    if len(running) < quorum:
+        reasons = "; ".join(problems.values()) or f"the cluster has only {size}"
+        raise ServiceError(
+            f"{quorum} members other than {name} must be running ({reasons}). If they are lost, see `comitia recover`"
+        )
+    members, successor = tuple(sorted(running)), successor_of(cluster)
+    try:
+        refusals = await _send(file, cluster, client, members, SealRequest(members), patience)
+        if refusals:
+            raise ServiceError("; ".join(refusals))
+        backup = make_backup(cluster, await client.export())
+        if cluster.protocol in BYZANTINE:
+            successor = _with_new_key(file, successor, name)
+        install(file, successor, backup)
+    except BaseException as error:
+        if read_cluster(file).cluster != cluster.cluster:
+            raise
+        left = await _send(file, cluster, client, members, SealRequest(()), patience)
+        if not isinstance(error, ServiceError):
+            raise
+        outcome = "If `comitia client status` shows a member as sealed, run `comitia replace --cancel`"
+        raise ServiceError(f"{name} is not replaced: {error}. {outcome if left else 'The cluster goes on'}") from error
+    return successor
+
+
+async def _send(
+    file: Path, cluster: Cluster, client: ServiceClient, names: Iterable[str], request: SealRequest, patience: float
+) -> list[str]:
+    """Send `request` to these members, signed with the key of each if it is here. Return the errors."""
+    deadline, keys = time.monotonic() + patience, file.parent / KEYS_FOLDER
+
+    async def send(name: str) -> str:
+        try:
+            challenge, signed = await ask_one(client.ask, name, Kind.SEAL, b"", deadline), request
+            if cluster.protocol in BYZANTINE and (keys / name).exists():
+                from ..keys import read_credentials
+
+                signer = read_credentials(keys, name, public_keys_of(cluster)).authentication(cluster.cluster)
+                signed = request._replace(signature=signer.keyring.sign(request.signed_part(challenge)))
+            await ask_one(client.ask, name, Kind.SEAL, msgspec.msgpack.encode(signed), deadline)
+        except ServiceError as error:
+            return str(error)
+        return ""
+
+    return [error for error in await asyncio.gather(*map(send, names)) if error]
+
+
+def _with_new_key(file: Path, successor: Cluster, name: str) -> Cluster:
+    """Give the member `name` a new key, because the old one may be lost or stolen. A copy of the old one is kept."""
+    from ..keys import make_keys
+
+    keys = file.parent / KEYS_FOLDER
+    try:
+        if (keys / name).exists():
+            keep(keys / name, keys / f"{name}.{file_name(successor.replaces[-1])}")
+        public = make_keys(keys, [name])[name]
+    except OSError as error:
+        raise ServiceError(f"{keys / name}: {reason_of(error)}") from error
+    return replace(successor, public_keys={**successor.public_keys, name: public.hex()})

@@ -1,0 +1,97 @@
+"""Online backup, and restore into a new cluster."""
+
+from __future__ import annotations
+
+import asyncio
+from collections.abc import Mapping
+from dataclasses import replace
+from pathlib import Path
+
+from ..cluster import (
+    KEYS_FOLDER,
+    Cluster,
+    check_nodes,
+    make_cluster,
+    open_client,
+    parse_cluster,
+    read_cluster,
+    write_cluster,
+)
+from ..errors import ServiceError, reason_of
+from ..network.tls import Tls
+from ..storage.backups import Backup, read_backup, write_backup
+from ..storage.files import make_folder
+from .succession import folders_beside, install, make_backup, renamed, require_stopped, successor_of
+
+TIMEOUT_SECONDS = 60.0
+
+
+async def back_up(
+    file: str | Path, out: str | Path, *, tls: Tls | None = None, timeout: float = TIMEOUT_SECONDS
+) -> Backup:
+    """Write the state of the running cluster in `file` to the new file `out`, while the cluster keeps serving.
+
+    The backup has every command that was acknowledged before this call. Raises ServiceError, also if `out` exists.
+    """
+    file, out = Path(file), Path(out)
+    cluster = read_cluster(file)
+    if out.exists():
+        raise ServiceError(f"{out}: it exists already, and a backup overwrites nothing")
+    if not out.parent.is_dir():
+        raise ServiceError(f"{out.parent}: there is no such folder")
+    client = open_client(file, tls=tls, timeout=timeout)
+    try:
+        backup = make_backup(cluster, await client.export())
+    finally:
+        await client.close()
+    await asyncio.to_thread(write_backup, out, backup)
+    return backup
+
+
+async def restore(
+    backup: str | Path, file: str | Path, *, in_place: bool = False, nodes: Mapping[str, str] | None = None
+) -> Cluster:
+    """Write the cluster file `file` for a new cluster that begins with `backup`, and return that cluster.
+
+    By default `file` must not exist. The new cluster is independent of the old one, with its own keys, and has the old
+    one's members unless `nodes` are given.
+
+    With `in_place`, the new cluster replaces the one in `file`, whose members must be stopped. Writes after the backup
+    are lost to the service, but the old folders are kept.
+
+    Raises ServiceError.
+    """
+    source, file = Path(backup), Path(file)
+    saved = read_backup(source)
+    if not in_place:
+        return _restore_elsewhere(saved, file, nodes)
+    if nodes is not None:
+        raise ValueError("a cluster that is restored in place has the nodes of its file")
+    old, origin = read_cluster(file), saved.cluster.get("cluster")
+    if origin not in (old.cluster, *old.replaces):
+        raise ServiceError(f"{source} is a backup of the cluster {origin!r}, not of {old.cluster!r} in {file}")
+    await require_stopped(old)
+    successor = successor_of(old)
+    install(file, successor, saved, folders_beside(file, old))
+    return successor
+
+
+def _restore_elsewhere(saved: Backup, file: Path, nodes: Mapping[str, str] | None) -> Cluster:
+    if file.exists():
+        raise ServiceError(f"{file}: there is a cluster already; name a new file, or replace it with --in-place")
+    try:
+        cluster = renamed(parse_cluster(saved.cluster))
+        cluster = replace(cluster, nodes=dict(cluster.nodes if nodes is None else nodes))
+        check_nodes(cluster.nodes)
+        for name in (*cluster.nodes, *[KEYS_FOLDER] * bool(cluster.public_keys)):
+            place = file.parent / name
+            if place.is_dir() and any(place.iterdir()):
+                raise ServiceError(f"{place}: the new cluster needs this folder; put its file somewhere else")
+        make_folder(file.parent)
+        keyed = make_cluster(file.parent, cluster.protocol, cluster.nodes)
+        cluster = replace(cluster, clients=keyed.clients, public_keys=keyed.public_keys)
+        write_backup(file.parent / cluster.backup, saved)
+        write_cluster(file, cluster)
+    except (OSError, ValueError) as error:
+        raise ServiceError(f"{file}: {reason_of(error)}") from error
+    return cluster

@@ -1,0 +1,104 @@
+"""Founds a successor: a cluster with a new name that takes the place of another, in its cluster file and folders.
+
+The cluster's name is part of every handshake and every signature, so the two clusters cannot mix.
+"""
+
+from __future__ import annotations
+
+import asyncio
+import re
+import secrets
+import time
+from collections.abc import Iterable
+from dataclasses import asdict, replace
+from datetime import UTC, datetime
+from pathlib import Path
+
+from ..cluster import Cluster, write_cluster
+from ..errors import ServiceError, StorageDamaged, reason_of
+from ..network.handshake import parse_address
+from ..storage.backups import Backup, write_backup
+from ..storage.disk import fence, file_name, read_owner
+from ..storage.files import create
+
+PROBE_SECONDS = 2.0
+
+
+def make_backup(cluster: Cluster, state: bytes) -> Backup:
+    """Return a backup of `cluster` that is taken now."""
+    return Backup(datetime.fromtimestamp(time.time(), UTC).isoformat(timespec="seconds"), asdict(cluster), state)
+
+
+def renamed(cluster: Cluster) -> Cluster:
+    """Return `cluster` with a new name and no past. It begins with a backup that is named after it."""
+    name = f"{re.sub(r'-[0-9a-f]{8}$', '', cluster.cluster)}-{secrets.token_hex(4)}"
+    return replace(
+        cluster, cluster=name, initial_state="", backup=f"{file_name(name[:-9])}{name[-9:]}.backup", replaces=()
+    )
+
+
+def successor_of(cluster: Cluster) -> Cluster:
+    """Return a cluster with the same settings that replaces `cluster`."""
+    return replace(renamed(cluster), replaces=(*cluster.replaces, cluster.cluster))
+
+
+def install(file: Path, successor: Cluster, backup: Backup, folders: Iterable[Path] = ()) -> None:
+    """Put `successor` into `file`, and fence the `folders` of stopped members. Raises ServiceError.
+
+    The old file is kept as `<old name>.json`. The new one is written last, so an interrupted call can be repeated.
+    """
+    write_backup(file.parent / successor.backup, backup)
+    try:
+        keep(file, file.with_name(f"{file_name(successor.replaces[-1])}.json"))
+        for folder in folders:
+            fence(folder, successor.cluster)
+        write_cluster(file, successor)
+    except OSError as error:
+        raise ServiceError(f"{error.filename or file}: {reason_of(error)}") from error
+
+
+def keep(path: Path, copy: Path) -> None:
+    """Copy a file to `copy`, or to that name with a number if another file has it. Raises OSError."""
+    content, place, number = path.read_bytes(), copy, 0
+    while place.exists():
+        if place != path and place.read_bytes() == content:
+            return
+        number += 1
+        place = copy.with_name(f"{copy.name}.{number}")
+    create(place, [content])
+
+
+def folders_beside(file: Path, cluster: Cluster) -> list[Path]:
+    """Return the folders in their default places that belong to `cluster`. A damaged identity cannot start anyway."""
+    found: list[Path] = []
+    for name in cluster.nodes:
+        try:
+            owner = read_owner(file.parent / name)
+        except StorageDamaged:
+            continue
+        if owner is not None and owner[1].get("cluster") == cluster.cluster:
+            found.append(file.parent / name)
+    return found
+
+
+async def require_stopped(cluster: Cluster) -> None:
+    """Raise ServiceError if a member accepts connections, because it could still acknowledge writes."""
+    is_running = await asyncio.gather(*map(is_listening, cluster.nodes.values()))
+    running = [
+        f"{name} at {address}"
+        for (name, address), is_up in zip(cluster.nodes.items(), is_running, strict=True)
+        if is_up
+    ]
+    if running:
+        raise ServiceError(f"stop all members first; still running: {', '.join(running)}")
+
+
+async def is_listening(address: str) -> bool:
+    """Return True if a connection to `address` is accepted."""
+    try:
+        async with asyncio.timeout(PROBE_SECONDS):
+            transport, _ = await asyncio.get_running_loop().create_connection(asyncio.Protocol, *parse_address(address))
+    except OSError:
+        return False
+    transport.close()
+    return True

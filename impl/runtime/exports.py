@@ -1,0 +1,180 @@
+"""Copies the state of a running service to a client, as it is at one position of the log.
+
+The client puts a command into the log that interferes with all others and changes nothing. A member captures its state
+when it applies that command, and keeps it with the client's connection. The client then asks for digests, and downloads
+the state in parts from one member.
+
+With the protocols that tolerate crashes the command is BARRIER, and the member that answers it captures. With the
+Byzantine ones it is a random marker, which the client announces to all members first. They capture at the same
+position, so f + 1 equal digests include that of a correct member, however busy the service is.
+"""
+
+from __future__ import annotations
+
+import asyncio
+import hashlib
+import secrets
+import time
+from collections.abc import Collection, Iterable
+from weakref import WeakSet
+
+from .errors import MachineFailed, ServiceError
+from .machine import CheckedMachine
+from .members.operations import MARKER
+from .members.sessions import NEW_SESSION
+from .network.requests import EXPORT_PART_BYTES, Answer, Ask, Kind, Status
+from .network.transport import Incoming
+
+BARRIER = NEW_SESSION + b"export"
+EXPORT_KINDS = Kind.CAPTURE, Kind.DIGEST, Kind.EXPORT
+POLL_SECONDS = 0.05
+PATIENCE_SECONDS = 1.0
+"""How long to wait for further members once enough have answered."""
+
+
+class Exports:
+    """A member's side: captures the state of `machine` for clients."""
+
+    def __init__(self, machine: CheckedMachine) -> None:
+        self._machine = machine
+        self._waiting: WeakSet[Incoming] = WeakSet()
+        self._hashing: set[asyncio.Task[None]] = set()
+        machine.marker_reached = self._marker_reached
+
+    def capturing(self, connection: Incoming, answer: Answer) -> Answer:
+        """Return a callback for BARRIER, which captures the state before it calls `answer`."""
+
+        def capture(status: Status, result: bytes) -> None:
+            if status is Status.DONE:
+                self._capture(connection)
+            answer(status, result)
+
+        return capture
+
+    def request_received(self, connection: Incoming, kind: Kind, body: bytes, answer: Answer) -> None:
+        """Handle a request of EXPORT_KINDS. Raises ValueError if it is malformed."""
+        state = connection.export
+        if kind is Kind.CAPTURE:
+            connection.marker, connection.export = body, None
+            self._waiting.add(connection)
+            answer(Status.DONE, b"")
+        elif state is None and connection in self._waiting:
+            answer(Status.BUSY, b"")
+        elif not isinstance(state, bytes):
+            answer(Status.REFUSED, (state or "the connection was interrupted").encode())
+        elif kind is Kind.DIGEST:
+            task = asyncio.create_task(_answer_digest(state, answer))
+            self._hashing.add(task)
+            task.add_done_callback(self._hashing.discard)
+        elif not body:
+            connection.export = None
+            answer(Status.DONE, b"")
+        else:
+            answer(Status.DONE, state[int(body) : int(body) + EXPORT_PART_BYTES])
+
+    def _marker_reached(self, marker: bytes) -> None:
+        for connection in [one for one in self._waiting if one.marker == marker]:
+            self._waiting.discard(connection)
+            self._capture(connection)
+
+    def _capture(self, connection: Incoming) -> None:
+        try:
+            connection.export = self._machine.save()
+        except MachineFailed as error:
+            connection.export = str(error)
+
+
+async def _answer_digest(state: bytes, answer: Answer) -> None:
+    answer(Status.DONE, await asyncio.to_thread(_digest, state))
+
+
+def _digest(state: bytes) -> bytes:
+    return hashlib.sha256(state).digest()
+
+
+async def ask_one(ask: Ask, name: str, kind: Kind, body: bytes, deadline: float) -> bytes:
+    """Return a member's answer, and ask again while it is busy. Raises ServiceError."""
+    while True:
+        status, answer = await ask(name, kind, body, deadline)
+        if status is Status.DONE:
+            return answer
+        if status is not Status.BUSY:
+            raise ServiceError(f"{name}: {answer.decode(errors='replace') or 'it is not serving'}")
+        if time.monotonic() + POLL_SECONDS > deadline:
+            raise ServiceError(f"{name} has not caught up in time")
+        await asyncio.sleep(POLL_SECONDS)
+
+
+async def ask_each(
+    ask: Ask, names: Iterable[str], kind: Kind, body: bytes, deadline: float, enough: int, *, equal: bool = False
+) -> tuple[dict[str, bytes], dict[str, str]]:
+    """Ask members at once, and return their answers and errors by name.
+
+    Once there are `enough` answers, which may have to be `equal`, the remaining members get PATIENCE_SECONDS.
+    """
+    tasks = {asyncio.ensure_future(ask_one(ask, name, kind, body, deadline)): name for name in names}
+    answers: dict[str, bytes] = {}
+    problems: dict[str, str] = {}
+    pending, patience = set(tasks), None
+    try:
+        while pending:
+            done, pending = await asyncio.wait(pending, timeout=patience, return_when=asyncio.FIRST_COMPLETED)
+            if not done:
+                break
+            for task, name in tasks.items():
+                if task in done:
+                    try:
+                        answers[name] = task.result()
+                    except ServiceError as error:
+                        problems[name] = str(error)
+            if len(_largest_agreement(answers) if equal else answers) >= enough:
+                patience = PATIENCE_SECONDS
+    finally:
+        for task in pending:
+            task.cancel()
+            problems[tasks[task]] = f"{tasks[task]} does not answer"
+    return answers, dict(sorted(problems.items()))
+
+
+def _largest_agreement(answers: dict[str, bytes]) -> list[str]:
+    groups = ([name for name in answers if answers[name] == value] for value in answers.values())
+    return max(groups, key=len, default=[])
+
+
+async def announce_marker(ask: Ask, names: Iterable[str], witnesses: int, deadline: float) -> tuple[bytes, list[str]]:
+    """Return a new marker, and the members that wait for it. Raises ServiceError if they are fewer than `witnesses`."""
+    marker = MARKER + secrets.token_bytes(16)
+    answers, problems = await ask_each(ask, names, Kind.CAPTURE, marker, deadline, witnesses)
+    if len(answers) < witnesses:
+        raise ServiceError(f"fewer than {witnesses} members can export the state ({'; '.join(problems.values())})")
+    return marker, list(answers)
+
+
+async def download(ask: Ask, names: Collection[str], witnesses: int, deadline: float) -> bytes:
+    """Return the captured state on which `witnesses` of these members agree. Raises ServiceError."""
+    digests, problems = await ask_each(ask, names, Kind.DIGEST, b"", deadline, witnesses, equal=True)
+    try:
+        holders = _largest_agreement(digests)
+        if len(holders) < witnesses:
+            reasons = "; ".join(problems.values()) or "`save` must return the same bytes on all members"
+            raise ServiceError(f"no {witnesses} members have the same state ({reasons})" if witnesses > 1 else reasons)
+        for name in holders:
+            try:
+                state = await _download_from(ask, name, deadline)
+            except ServiceError as error:
+                problems[name] = str(error)
+                continue
+            if await asyncio.to_thread(_digest, state) == digests[name]:
+                return state
+            problems[name] = f"the state from {name} fails its checksum"
+        raise ServiceError("; ".join(problems.values()))
+    finally:
+        # The members release their copies. One that misses this does so when the connection ends.
+        await ask_each(ask, digests, Kind.EXPORT, b"", min(deadline, time.monotonic() + PATIENCE_SECONDS), 0)
+
+
+async def _download_from(ask: Ask, name: str, deadline: float) -> bytes:
+    parts: list[bytes] = []
+    while not parts or len(parts[-1]) == EXPORT_PART_BYTES:
+        parts.append(await ask_one(ask, name, Kind.EXPORT, b"%d" % (len(parts) * EXPORT_PART_BYTES), deadline))
+    return b"".join(parts)

@@ -1,0 +1,72 @@
+"""The backup file: a service's state, with a description of its cluster and a checksum.
+
+    comitia backup 1    a line with the format
+    {"taken": …}        a line of JSON: the time, and the content of the cluster file
+    the state           as the state machine has saved it
+    SHA-256             32 bytes, of everything before them
+
+A backup has no private keys.
+"""
+
+from __future__ import annotations
+
+import hashlib
+from pathlib import Path
+from typing import Any, NamedTuple
+
+import msgspec  # pyright: ignore[reportMissingImports]
+
+from ..errors import ServiceError, reason_of
+from .files import create
+
+FORMAT = 1
+_MAGIC = b"comitia backup "
+_CHECKSUM_BYTES = 32
+
+
+class Backup(NamedTuple):
+    """The `state` of the cluster with the settings `cluster`, at the time `taken` (ISO 8601)."""
+
+    taken: str
+    cluster: dict[str, Any]
+    state: bytes
+
+
+class _Head(msgspec.Struct):
+    taken: str
+    cluster: dict[str, Any]
+
+
+def write_backup(path: Path, backup: Backup) -> None:
+    """Write a new backup file durably. Raises ServiceError, also if the file exists."""
+    head = b"%b%d\n%b\n" % (_MAGIC, FORMAT, msgspec.json.encode(_Head(backup.taken, backup.cluster)))
+    try:
+        create(path, [head, backup.state, _checksum(head, backup.state)])
+    except OSError as error:
+        raise ServiceError(f"{path}: {reason_of(error)}") from error
+
+
+def read_backup(path: Path) -> Backup:
+    """Read and verify a backup file. Raises ServiceError."""
+    try:
+        with path.open("rb") as file:
+            first = file.readline(len(_MAGIC) + 10)
+            number = first.removeprefix(_MAGIC).strip()
+            if not first.startswith(_MAGIC) or not number.isdigit():
+                raise ValueError("this is not a backup of Comitia")
+            if int(number) != FORMAT:
+                raise ValueError(f"the backup has format {int(number)}, and this version reads {FORMAT}")
+            second = file.readline()
+            state = file.read(max(0, path.stat().st_size - file.tell() - _CHECKSUM_BYTES))
+            if file.read() != _checksum(first + second, state):
+                raise ValueError("the backup is damaged or incomplete: it fails its checksum")
+        head = msgspec.json.decode(second, type=_Head)
+    except (OSError, ValueError) as error:
+        raise ServiceError(f"{path}: {reason_of(error)}") from error
+    return Backup(head.taken, head.cluster, state)
+
+
+def _checksum(head: bytes, state: bytes) -> bytes:
+    checksum = hashlib.sha256(head)
+    checksum.update(state)
+    return checksum.digest()

@@ -1,0 +1,287 @@
+"""Backup, restore, recovery, replacement and hand-over, under every protocol."""
+
+from __future__ import annotations
+
+import asyncio
+import itertools
+import json
+import shutil
+import time
+from contextlib import asynccontextmanager, suppress
+
+import msgspec
+import pytest
+from comitia.impl.protocols import BYZANTINE
+from comitia.impl.runtime import (
+    ServiceError,
+    StorageRefused,
+    back_up,
+    cancel_replacement,
+    open_client,
+    open_replica,
+    recover,
+    replace_member,
+    restore,
+    survey,
+)
+from comitia.impl.runtime.cluster import PROTOCOLS, read_cluster
+from comitia.impl.runtime.network.requests import Kind, Status
+from comitia.impl.runtime.seal import SealRequest
+from comitia.impl.runtime.storage.backups import Backup, read_backup, write_backup
+from comitia.impl.runtime.storage.disk import DiskStorage
+
+from .deployment import PATIENCE_SECONDS, deployed
+from .harness import run, until
+
+
+class Words:
+    """A set of words, whose commands commute. A word that is applied twice is stored twice."""
+
+    def __init__(self):
+        self.words = []
+
+    def apply(self, command):
+        self.words.append(command)
+        return b""
+
+    def keys_of(self, command):
+        return [command]
+
+    def save(self):
+        return b" ".join(sorted(self.words))
+
+    def load(self, state):
+        self.words = state.split()
+
+
+@asynccontextmanager
+async def load(file, count=2):
+    """Keep `count` clients writing, and yield the words that have been acknowledged."""
+    acknowledged, numbers = [], itertools.count()
+
+    async def write():
+        async with open_client(file, timeout=PATIENCE_SECONDS) as client:
+            while True:
+                word = b"w%d" % next(numbers)
+                with suppress(ServiceError):
+                    await client.submit(word)
+                    acknowledged.append(word)
+                await asyncio.sleep(0.01)
+
+    tasks = [asyncio.create_task(write()) for _ in range(count)]
+    try:
+        await until(lambda: len(acknowledged) > 4, PATIENCE_SECONDS)
+        yield acknowledged
+    finally:
+        for task in tasks:
+            task.cancel()
+        await asyncio.wait(tasks)
+
+
+async def words_of(file):
+    async with open_client(file, timeout=PATIENCE_SECONDS) as client:
+        words = (await client.export()).split()
+    assert len(words) == len(set(words))
+    return set(words)
+
+
+@pytest.mark.slow(quick=1)
+@pytest.mark.parametrize("protocol", PROTOCOLS)
+def test_a_member_is_replaced_under_load_and_no_write_is_lost(tmp_path, protocol):
+    """With fixed members, the old n2 keeps running and taking commands throughout."""
+
+    async def main():
+        async with deployed(tmp_path, protocol, machine=Words) as cluster, load(cluster.file) as acknowledged:
+            before = set(acknowledged)
+            assert before <= set((await back_up(cluster.file, tmp_path / "backup")).state.split())
+            if protocol == "raft":
+                with pytest.raises(ServiceError, match="n2 has the data of a voter; start n2 at"):
+                    await replace_member(cluster.file, "n2")
+                await cluster.stop("n2")
+                cluster.wipe("n2")
+                await cluster.start("n2", is_joining=True)
+                await replace_member(cluster.file, "n2")
+            else:
+                await replace_member(cluster.file, "n2")
+                await asyncio.sleep(0.3)
+                others = [name for name in cluster.names if name != "n2"]
+                await cluster.stop(*others)
+                await cluster.start(*others)
+                await cluster.stops("n2", StorageRefused, "its cluster has been replaced")
+                cluster.wipe("n2")
+                await cluster.start("n2")
+            # The new member is needed for a quorum now.
+            await cluster.stop("n3")
+            before = set(acknowledged)
+            assert before <= await words_of(cluster.file)
+
+    run(main)
+
+
+@pytest.mark.slow(quick=1)
+@pytest.mark.parametrize("protocol", PROTOCOLS)
+def test_one_folder_recovers_a_cluster_and_the_old_members_are_fenced(tmp_path, protocol):
+    async def main():
+        async with deployed(tmp_path / "site", protocol, machine=Words, compact_bytes=2000) as cluster:
+            words = {b"word%d" % number for number in range(12)}
+            lost = cluster.names[2:] if protocol in BYZANTINE else cluster.names[1:]
+            for word in sorted(words):
+                await cluster.client.submit(word)
+            await until(lambda: len(cluster.replicas["n1"].machine.words) == len(words), PATIENCE_SECONDS)
+            with pytest.raises(ServiceError, match="stop all members first; still running: n1 at"):
+                await survey(cluster.file, Words)
+            await cluster.stop()
+            shutil.copytree(cluster.folder, tmp_path / "away", ignore=shutil.ignore_patterns("location"))
+            for name in lost:
+                cluster.wipe(name)
+            found = await survey(cluster.file, Words)
+            assert f"No data of {', '.join(lost)}.\n" in str(found) and "even if it was acknowledged" in str(found)
+            old = (await recover(found)).replaces[0]
+            with pytest.raises(StorageRefused, match="has replaced this one"):
+                await open_replica(cluster.folder / f"{old}.json", "n1", Words()).start()
+            await cluster.start(*[name for name in cluster.names if name not in lost])
+            async with open_replica(tmp_path / "away" / "cluster.json", lost[0], Words()) as returned:
+                with pytest.raises(StorageRefused, match="its cluster has been replaced"):
+                    await returned.run()
+            await cluster.start(*lost)
+            assert await words_of(cluster.file) == words
+            with pytest.raises(ServiceError, match="its cluster has been replaced"):
+                await cluster.client.submit(b"stale", 0.3 + 3 * (protocol in BYZANTINE))
+            await cluster.stop()
+            kept = await survey(cluster.folder / f"{old}.json", Words, [cluster.folder / "n1" / f"old-{old}"])
+            assert set(kept.state.split()) == words
+
+    run(main)
+
+
+@pytest.mark.slow(quick=1)
+@pytest.mark.parametrize("protocol", ["raft", "multipaxos", "zab", "pbft"])
+def test_a_leader_hands_over_before_any_timeout(tmp_path, protocol):
+    async def main():
+        async with deployed(tmp_path, protocol, machine=Words) as cluster, load(cluster.file) as acknowledged:
+            leader = cluster.replicas[await cluster.client.find_leader()]
+            await until(lambda: len(leader._transport.reporting) == len(cluster.names) - 1)
+            assert await leader.hand_over(PATIENCE_SECONDS)
+            assert leader.leader not in (None, leader.name)
+            await cluster.stop(leader.name)
+            before = set(acknowledged)
+            assert before <= await words_of(cluster.file)
+            # With no quorum to take over, there is nothing to wait for.
+            last = cluster.replicas[await cluster.client.find_leader()]
+            assert await last.hand_over(PATIENCE_SECONDS) and last.leader == last.name
+
+    run(main)
+
+
+def test_a_backup_is_restored_as_an_independent_cluster_or_in_place(tmp_path):
+    async def main():
+        async with deployed(tmp_path / "old", "raft", size=1, machine=Words) as cluster:
+            saved, copy = tmp_path / "saved", tmp_path / "new" / "cluster.json"
+            await cluster.client.submit(b"early")
+            await back_up(cluster.file, saved)
+            await cluster.client.submit(b"late")
+            for call, message in [
+                (lambda: back_up(cluster.file, saved), "exists already"),
+                (lambda: restore(saved, cluster.file), "there is a cluster already"),
+                (lambda: restore(saved, cluster.folder / "other.json"), "n1: the new cluster needs this folder"),
+                (lambda: restore(saved, cluster.file, in_place=True), "stop all members first"),
+            ]:
+                with pytest.raises(ServiceError, match=message):
+                    await call()
+            await cluster.stop()
+            assert (await restore(saved, copy)).replaces == ()
+            with pytest.raises(ServiceError, match="is a backup of the cluster"):
+                await restore(saved, copy, in_place=True)
+            async with open_replica(copy, "n1", Words(), tick_seconds=0.01):
+                assert await words_of(copy) == {b"early"}
+                with pytest.raises(ServiceError, match="it is of the cluster"):
+                    await cluster.client.submit(b"stale", 0.3)
+            for _ in range(2):
+                await restore(saved, cluster.file, in_place=True)
+                await cluster.start()
+                assert await words_of(cluster.file) == {b"early"}
+                await cluster.stop()
+            assert len(list(cluster.folder.glob("n1/old-*/identity.json"))) == 2
+
+    run(main)
+
+
+def test_every_damaged_or_incomplete_backup_is_refused(tmp_path):
+    path, backup = tmp_path / "backup", Backup("today", {"cluster": "c"}, b"state\n")
+    write_backup(path, backup)
+    assert read_backup(path) == backup
+    with pytest.raises(ServiceError, match="File exists"):
+        write_backup(path, backup._replace(state=b""))
+    assert list(tmp_path.iterdir()) == [path]
+    good = path.read_bytes()
+    for at in range(len(good)):
+        for bad in (good[:at], good[:at] + bytes([good[at] ^ 2]) + good[at + 1 :], good[: at + 1] + good[at:]):
+            path.write_bytes(bad)
+            with pytest.raises(ServiceError, match=r"checksum|not a backup|has format \d+, and this version reads 1"):
+                read_backup(path)
+
+
+@pytest.mark.slow
+def test_a_seal_needs_the_members_key_lasts_over_a_restart_and_can_be_cancelled(tmp_path):
+    async def main():
+        async with deployed(tmp_path, "pbft", machine=Words) as cluster:
+            request = msgspec.msgpack.encode(SealRequest(("n1",)))
+            await cluster.client.ask("n1", Kind.SEAL, b"", time.monotonic() + PATIENCE_SECONDS)
+            status, _ = await cluster.client.ask("n1", Kind.SEAL, request, time.monotonic() + PATIENCE_SECONDS)
+            assert status is Status.REFUSED
+            (tmp_path / "keys" / "n4").rename(tmp_path / "key")
+            with pytest.raises(ServiceError, match="n2 is not replaced: n4: this needs the member's private key"):
+                await replace_member(cluster.file, "n2")
+            (tmp_path / "key").rename(tmp_path / "keys" / "n4")
+            await cluster.client.submit(b"served")
+
+            old = cluster.file.read_bytes(), (tmp_path / "keys" / "n2").read_bytes()
+            await replace_member(cluster.file, "n2")
+            assert (tmp_path / "keys" / "n2").read_bytes() != old[1]
+            cluster.file.write_bytes(old[0])
+            await cluster.stop("n1", "n2")
+            await cluster.start("n1")
+            assert cluster.replicas["n1"].status()["sealed"]
+            with pytest.raises(ServiceError, match="another replacement has sealed it"):
+                await replace_member(cluster.file, "n2")
+            assert await cancel_replacement(cluster.file) == ["n2"]
+            await cluster.client.submit(b"again")
+            assert await words_of(cluster.file) == {b"served", b"again"}
+
+    run(main)
+
+
+def test_a_folder_is_upgraded_by_its_first_write_and_a_later_format_is_refused(tmp_path):
+    identity, path = {"cluster": "c", "member": "n1"}, tmp_path / "identity.json"
+    storage = DiskStorage(tmp_path, identity)
+    storage.recover()
+    storage.close()
+    path.write_text(json.dumps({"format": 1, **identity}))
+    for records, expected in [([], 1), ([b"record"], 2)]:
+        storage = DiskStorage(tmp_path, identity)
+        storage.recover()
+        if records:
+            storage.append(records)
+        storage.close()
+        assert json.loads(path.read_text())["format"] == expected
+    path.write_text(json.dumps({"format": 3, **identity}))
+    files = {one: one.read_bytes() for one in tmp_path.iterdir()}
+    with pytest.raises(StorageRefused, match="cannot be downgraded: it has format 3, and this version reads up to 2"):
+        DiskStorage(tmp_path, identity).recover()
+    assert files == {one: one.read_bytes() for one in tmp_path.iterdir()}
+
+
+@pytest.mark.parametrize("protocol", ["raft", "zab", "pbft", "hotstuff"])
+def test_a_record_of_an_unknown_format_is_refused(tmp_path, protocol):
+    async def main():
+        async with deployed(tmp_path, protocol, size=1) as cluster:
+            await cluster.stop()
+            owner = {"cluster": read_cluster(cluster.file).cluster, "member": "n1", "protocol": protocol}
+            storage = DiskStorage(tmp_path / "n1", owner)
+            storage.recover()
+            storage.append([b"\xc1 from the future"])
+            storage.close()
+            with pytest.raises(StorageRefused, match="this version cannot read the data of n1"):
+                await cluster.start()
+
+    run(main)
