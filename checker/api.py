@@ -1,13 +1,15 @@
 """The entry point for running a check, from a command or from Python.
 
-`check`, `simulate`, `linearize`, `scenarios` and `Result` are stable, and `comitia` exports them (docs/python.md). The
-commands call `run_check`, which returns the engines' full result.
+The functions that `comitia` exports are stable (docs/python.md). The commands call `run_check`, which returns
+the engines' full result.
 
 Checks run one at a time, because the order of strings, which decides how sets are enumerated, is process-wide.
 """
 
 from __future__ import annotations
 
+import io
+import itertools
 import os
 import sys
 from collections.abc import Iterable, Iterator, Mapping
@@ -21,15 +23,29 @@ from ..model.structs import Struct, replace
 from ..model.values.order import ORDER_LOCK, StringOrder
 from .catalog import CONSTANT, Settings, Target, assignment, find_target
 from .engine import Engine, Limits, Observer, Options, Simulation
-from .plain_result import Result, plain_result
+from .plain_result import Result, Sweep, Validation, plain_result
 from .plain_values import Converter
 from .result import CheckResult
 from .workers import AUTO, processors
 
-__all__ = ["Request", "Result", "check", "linearize", "load", "make_engine", "run_check", "scenarios", "simulate"]
+__all__ = [
+    "Request",
+    "Result",
+    "check",
+    "linearize",
+    "load",
+    "make_engine",
+    "run_check",
+    "scenarios",
+    "simulate",
+    "sweep",
+    "validate",
+]
 
 TYPE_CHECKING = False  # replaces `typing.TYPE_CHECKING`, because importing `typing` would slow down start-up
 if TYPE_CHECKING:
+    from typing import Any
+
     from .histories.checking import HistoryResult
     from .interactive.model import Model
     from .scenarios.source import Scenarios
@@ -50,6 +66,7 @@ class Request(Struct, eq=True):
     options: Options = Options()
     simulation: Simulation | None = None
     no_deadlock: bool = False
+    watches: tuple[str, ...] = ()
 
 
 def check(
@@ -65,6 +82,7 @@ def check(
     deadlock: bool = True,
     max_states: int | None = None,
     max_depth: int | None = None,
+    watch: Iterable[str] = (),
 ) -> Result:
     """Check all reachable states of a model, as `comitia check` does. docs/python.md describes the parameters.
 
@@ -74,7 +92,7 @@ def check(
     for name, limit in (("max_states", max_states), ("max_depth", max_depth)):
         if limit is not None:
             _require_integer(name, limit)
-    request = replace(_request(engine, workers, deadlock), limits=Limits(max_states, max_depth))
+    request = replace(_request(engine, workers, deadlock, watch), limits=Limits(max_states, max_depth))
     return _run_plain(_target(target, config, constants, invariants, properties, library), request)
 
 
@@ -92,6 +110,8 @@ def simulate(
     behaviours: int = DEFAULT_BEHAVIOURS,
     depth: int = DEFAULT_DEPTH,
     seed: int | None = None,
+    watch: Iterable[str] = (),
+    show: bool = False,
 ) -> Result:
     """Check random behaviours of a model, as `comitia check --simulate` does. Errors are reported as by `check`.
 
@@ -101,7 +121,8 @@ def simulate(
     _require_integer("depth", depth)
     if seed is not None:
         _require_integer("seed", seed, least=0)
-    request = replace(_request(engine, workers, deadlock), simulation=seeded_simulation(behaviours, depth, seed))
+    simulation = replace(seeded_simulation(behaviours, depth, seed), shows_behaviour=show)
+    request = replace(_request(engine, workers, deadlock, watch), simulation=simulation)
     return _run_plain(_target(target, config, constants, invariants, properties, library), request)
 
 
@@ -124,6 +145,43 @@ def load(
     with session.active():
         session.require_assumptions()
     return Model(session)
+
+
+def sweep(target: AnyPath, constants: Mapping[str, Iterable[int | bool | str]], **options: Any) -> Sweep:
+    """Run `check` once for each combination of the constants' values, with the given `options`."""
+    if not isinstance(constants, Mapping):
+        raise TypeError(f"constants must be a dict of lists, not {constants!r}")
+    columns: list[list[int | bool | str]] = []
+    for name, values in constants.items():
+        if isinstance(values, str) or not isinstance(values, Iterable):
+            raise TypeError(f"the values of {name} must be a list; write [{values!r}]")
+        columns.append(list(values))
+        if not columns[-1]:
+            raise ValueError(f"there are no values for {name}")
+    # An iterator of invariants would be used up by the first check.
+    options = {name: list(one) if isinstance(one, Iterator) else one for name, one in options.items()}
+    combinations = [dict(zip(constants, values, strict=True)) for values in itertools.product(*columns)]
+    return Sweep((values, check(target, constants=values, **options)) for values in combinations)
+
+
+def validate(
+    trace: AnyPath,
+    spec: AnyPath,
+    *,
+    mapping: AnyPath | None = None,
+    library: Iterable[AnyPath] = (),
+    strict: bool = False,
+    max_steps: int | None = None,
+) -> Validation:
+    """Replay one recorded run against a specification, as `comitia validate` does. Errors are in the result."""
+    from .conformance.batch import Judge
+    from .conformance.validation import MAX_STEPS
+
+    limit = MAX_STEPS if max_steps is None else _require_integer("max_steps", max_steps)
+    judge = Judge(os.fspath(spec), None if mapping is None else Path(mapping), _folders(library), limit, strict)
+    with _isolated():
+        found = judge(Path(trace))
+    return Validation(str(found.verdict), found.text, found.warnings, found.data, found.exit_code)
 
 
 def linearize(
@@ -241,13 +299,26 @@ def _load(target: Target, request: Request) -> Problem:
     problem = load_problem(target)
     if request.no_deadlock:
         problem.check_deadlock = False
+    if request.watches:
+        from .settings import add_watches
+
+        add_watches(problem, request.watches)
     return problem
 
 
 def _run_plain(target: Target, request: Request) -> Result:
+    from .report.explanation_json import explanation_object
+    from .report.terminal import print_result
+
     with _isolated():
         problem = _load(target, request)
-        return plain_result(_run(problem, target, request, None), Converter(problem.model_values))
+        result, text = _run(problem, target, request, None), io.StringIO()
+        print_result(text, result, target.name)
+        return replace(
+            plain_result(result, Converter(problem.model_values)),
+            explanation=None if result.explanation is None else explanation_object(result.explanation),
+            report=text.getvalue() + ("" if result.error is None else f"{result.error}\n"),
+        )
 
 
 @contextmanager
@@ -264,11 +335,12 @@ def _isolated() -> Iterator[None]:
 # --- arguments from Python --------------------------------------------------------------------------------------------
 
 
-def _request(engine: str, workers: int | str, deadlock: bool) -> Request:
+def _request(engine: str, workers: int | str, deadlock: bool, watch: Iterable[str]) -> Request:
+    _require_list("watch", watch)
     if engine not in ENGINES:
         raise ValueError(f"engine must be one of {', '.join(map(repr, ENGINES))}, not {engine!r}")
     count = processors() if workers == AUTO else _require_integer("workers", workers)
-    return Request(engine, count, no_deadlock=not deadlock)
+    return Request(engine, count, no_deadlock=not deadlock, watches=tuple(watch))
 
 
 def _require_integer(name: str, value: object, least: int = 1) -> int:

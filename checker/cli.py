@@ -18,6 +18,10 @@ from .commands.tlc_flags import refuse_tlc_flags
 
 SUBCOMMANDS = {
     "check": ".commands.check:check",
+    "eval": ".commands.trying:evaluate",
+    "repl": ".commands.trying:repl",
+    "parse": ".commands.trying:parse",
+    "replay": ".commands.trying:replay_saved",
     "list": ".commands.list_models:list_models",
     "tlc": ".commands.compare:tlc",
     "types": ".commands.types:show_types",

@@ -95,6 +95,8 @@ class Simulation(Struct, eq=True):
     behaviours: int
     depth: int
     seed: int
+    shows_behaviour: bool = False
+    """True to return the first behaviour in place of a counterexample, if nothing is violated."""
 
 
 class Observer(Protocol):

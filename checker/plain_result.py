@@ -5,7 +5,8 @@ from __future__ import annotations
 from typing import Any
 
 from ..model.source import Span
-from ..model.structs import Struct
+from ..model.structs import Struct, field
+from . import notebook
 from .plain_values import Converter
 from .result import CheckResult, Step, Verdict
 
@@ -38,6 +39,7 @@ class TraceStep(Struct, eq=True):
     state: dict[str, Any]
     place: Place | None = None
     """The place of the action's definition."""
+    watched: dict[str, Any] = field(default_factory=dict)
 
     __iter__ = None  # without this, `__getitem__` would make a step look like a sequence
 
@@ -63,6 +65,9 @@ class Result(Struct, eq=True):
     behaviours: int | None
     seed: int | None
     exit_code: int
+    explanation: dict[str, Any] | None = None
+    report: str = ""
+    """The text that `comitia check` prints."""
 
     @property
     def passed(self) -> bool:
@@ -73,11 +78,43 @@ class Result(Struct, eq=True):
         """Return `passed`, so that `assert comitia.check(...)` fails unless the check passed."""
         return self.passed
 
+    def _repr_html_(self) -> str:
+        return notebook.preformatted(self.report)
+
+
+class Validation(Struct, eq=True):
+    """The outcome of `validate`. It is truthy only if the trace conforms."""
+
+    verdict: str
+    report: str
+    warnings: tuple[str, ...]
+    details: dict[str, Any]
+    exit_code: int
+
+    def __bool__(self) -> bool:
+        return self.exit_code == 0
+
+    def _repr_html_(self) -> str:
+        return notebook.preformatted(self.report)
+
+
+class Sweep(list[tuple[dict[str, Any], Result]]):
+    """The outcome of `sweep`: each combination of constants, with its result."""
+
+    def rows(self) -> list[dict[str, Any]]:
+        """Return a table with the constants and the main figures, such as `pandas.DataFrame` accepts."""
+        figures = ("verdict", "violated", "distinct", "depth", "seconds")
+        return [{**values, **{name: getattr(result, name) for name in figures}} for values, result in self]
+
+    def _repr_html_(self) -> str:
+        return notebook.table(self.rows())
+
 
 def plain_step(step: Step, converter: Converter) -> TraceStep:
     """Convert an engine's step to plain Python values."""
     place = None if step.span is None else Place.of(step.span)
-    return TraceStep(step.action, converter.plain_fields(step.arguments), converter.plain_fields(step.state), place)
+    arguments, state, watched = map(converter.plain_fields, (step.arguments, step.state, step.watched))
+    return TraceStep(step.action, arguments, state, place, watched)
 
 
 def plain_result(result: CheckResult, converter: Converter) -> Result:

@@ -50,6 +50,8 @@ class Step(Struct, eq=True):
     span: Span | None = None
     arguments: dict[str, object] = field(default_factory=dict)
     """The arguments of the action, by parameter name."""
+    watched: dict[str, object] = field(default_factory=dict)
+    """The value of each `--watch` expression, by its text."""
 
 
 class Counterexample(Struct, eq=True):

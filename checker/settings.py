@@ -189,6 +189,16 @@ def add_checks(problem: Problem, settings: Settings) -> None:
             )
 
 
+def add_watches(problem: Problem, texts: Sequence[str]) -> None:
+    """Add the `--watch` expressions to `problem`. Raise SpecError if one is invalid."""
+    for text in dict.fromkeys(texts):
+        tree = parse_expression(Source("--watch", text))
+        definition = define(problem, text, Expression(tree, tree.span), with_standard=True)
+        if problem.levels.definition_level(definition) is Level.TEMPORAL:
+            raise ConfigError("a temporal formula cannot be watched", tree.span, expected=LEVELS_UP_TO[Level.ACTION])
+        problem.watches.append(NamedExpr(text, ir.Call(tree.span, definition), tree.span))
+
+
 def defined_by_option(problem: Problem, option: str, text: str, most: Level) -> tuple[ir.Definition, ConfigName]:
     """Resolve the expression `text`, which the user gave with `option`. Its level may be at most `most`."""
     source = Source(option, text)

@@ -75,6 +75,8 @@ class Problem(Struct, frozen=False):
     view: NamedExpr | None = None
     alias: NamedExpr | None = None
     postconditions: list[NamedExpr] = field(default_factory=list)
+    watches: list[NamedExpr] = field(default_factory=list)
+    """The expressions to evaluate along a counterexample. They do not affect the search."""
     check_deadlock: bool = True
     levels: Levels = field(default_factory=Levels)
     """Computes the level of any expression, taking the configuration's replacements into account."""

@@ -98,6 +98,12 @@ def _report(result: CheckResult, name: str, parsed: CheckOptions) -> None:
         from ..report.terminal import print_result
 
         print_result(sys.stdout, result, name, changes_only=parsed.changes_only)
+    if parsed.request.watches and result.counterexample is None:
+        click.echo("there is no trace to watch; `--simulate --show` gives one", err=True)
+    elif parsed.request.watches and result.counterexample is not None and parsed.json != STANDARD_OUTPUT:
+        from ..report.watches import watch_lines
+
+        click.echo("\n".join(watch_lines(result.counterexample)))
     if result.error is not None:
         sys.stdout.flush()
         click.echo(str(result.error), err=True)

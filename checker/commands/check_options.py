@@ -9,7 +9,7 @@ from typing import Any
 
 import click
 
-from ...model.structs import Struct
+from ...model.structs import Struct, replace
 from ..api import DEFAULT_BEHAVIOURS, DEFAULT_DEPTH, ENGINES, Request, seeded_simulation
 from ..engine import FINGERPRINTS, Checkpointing, Interruption, Limits, Options, Simulation
 from .workers_option import workers_option
@@ -59,6 +59,10 @@ def simulation_options(command: Callable[..., Any]) -> Callable[..., Any]:
         command = option(command)
     return command
 
+
+watch_option = click.option(
+    "--watch", multiple=True, metavar="EXPR", help="Show the value of EXPR along the trace. May be repeated."
+)
 
 OPTIONS: tuple[Callable[..., Any], ...] = (
     click.option(
@@ -120,7 +124,9 @@ OPTIONS: tuple[Callable[..., Any], ...] = (
         help=f"Minutes between two checkpoints.  [default: {DEFAULT_MINUTES:g}]",
     ),
     click.option("--resume", type=_FOLDER, metavar="DIR", help="Continue the search saved in DIR."),
+    watch_option,
     simulation_options,
+    click.option("--show", is_flag=True, help="With --simulate: show the first behaviour if nothing is violated."),
 )
 SEARCH_OPTIONS = (
     "--queue-megabytes",
@@ -161,6 +167,10 @@ class CheckOptions(Struct, eq=True):
 def parse_check_options(given: dict[str, Any]) -> CheckOptions:
     """Parse the option values from click. Raise click.UsageError for an invalid combination."""
     simulation = parse_simulation(given, SEARCH_OPTIONS)
+    if given["show"]:
+        if simulation is None:
+            raise click.UsageError("--show cannot be used without --simulate")
+        simulation = replace(simulation, shows_behaviour=True)
     graph: Path | None = given["dump"]
     if graph is not None and graph.suffix not in GRAPH_ENDINGS:
         *others, last = GRAPH_ENDINGS
@@ -178,7 +188,9 @@ def parse_check_options(given: dict[str, Any]) -> CheckOptions:
     )
     limits = Limits(given["max_states"], given["max_depth"])
     return CheckOptions(
-        request=Request(given["engine"], given["workers"], limits, options, simulation, given["no_deadlock"]),
+        request=Request(
+            given["engine"], given["workers"], limits, options, simulation, given["no_deadlock"], given["watch"]
+        ),
         emit_cpp=given["emit_cpp"],
         json=given["json"],
         itf=given["itf"],

@@ -10,19 +10,20 @@ from collections.abc import Callable, Hashable, Iterable, Iterator, Sequence
 from contextlib import contextmanager
 from typing import Any, TypeVar
 
-from ...model.build import define
-from ...model.config import Expression
+from ...model.build import build_problem, define
+from ...model.config import Expression, read_config
 from ...model.diagnostics import ConfigError, EvaluationError, InputError
 from ...model.problem import NamedExpr, Problem
 from ...model.semantics import ir
 from ...model.semantics.ir import Level
 from ...model.semantics.levels import LEVEL_NAMES
+from ...model.semantics.resolve import resolve
 from ...model.source import Source
 from ...model.structs import Struct
 from ...model.syntax import tree
-from ...model.syntax.parser import parse_expression
+from ...model.syntax.parser import parse_expression, parse_module
 from ...model.values.core import Value, written_out
-from ...model.values.order import StringOrder, rank_of, set_string_order
+from ...model.values.order import StringOrder, rank_of, require_comparable, set_string_order
 from ..catalog import Target
 from ..interpreted.failures import checked_program, false_assumption, prepared_interpreter, reproduced
 from ..interpreted.program import Program, State
@@ -81,6 +82,13 @@ class Session:
         """Load a target. Raise SpecError if it is invalid."""
         return Session(target.name, lambda: load_problem(target))
 
+    @staticmethod
+    def empty() -> Session:
+        """Open a module without definitions, for expressions that need only the standard modules."""
+        root = parse_module(Source(EXPRESSION, "---- MODULE Scratch ----\n===="))
+        config = Source(EXPRESSION, "")
+        return Session("Scratch", lambda: build_problem(resolve(root, {"Scratch": root}), read_config(config)))
+
     @contextmanager
     def active(self) -> Iterator[None]:
         """Inside the block, use this model's order of strings, and make other threads wait. Blocks may be nested."""
@@ -130,11 +138,14 @@ class Session:
         """Evaluate an expression without a state, in one state, or on a step between two."""
         self._require_level(expr, states)
         try:
-            return self._run(
+            value = self._run(
                 ("value", expr, len(states)),
                 lambda program: program.compile_value(expr, state=bool(states), action=len(states) > 1),
                 lambda evaluate: written_out(evaluate(*states)),
             )
+            if type(value) is frozenset:
+                require_comparable(value)
+            return value
         except EvaluationError as error:
             raise error.located(expr.span) from None
 

@@ -62,6 +62,8 @@ def _state_meta(index: int, step: Step) -> dict[str, object]:
         meta["action"] = step.action
     if step.arguments:
         meta["arguments"] = {name: values.to_itf(value) for name, value in step.arguments.items()}
+    if step.watched:
+        meta["watched"] = {name: values.to_itf(value) for name, value in step.watched.items()}
     if step.span is not None:
         meta["location"] = str(step.span)
     return meta

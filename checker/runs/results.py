@@ -96,6 +96,14 @@ def with_display_states(program: Program, result: CheckResult) -> CheckResult:
     from ..interpreted.arguments import with_arguments
 
     result = with_explanations(program, with_arguments(program, result))
+    if program.problem.watches and (first := result.counterexample) is not None:
+        from ..interpreted.watching import with_watches
+
+        watched = with_watches(program, first)
+        others = [
+            replace(one, counterexample=watched) if one.counterexample is first else one for one in result.violations
+        ]
+        result = replace(result, counterexample=watched, violations=tuple(others))
     if program.problem.alias is None or result.counterexample is None:
         return result
     from ..interpreted.alias import Alias

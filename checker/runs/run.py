@@ -160,7 +160,18 @@ class Run:
             f"{item.name} is a temporal property, which a simulation does not check"
             for item in self.problem.temporal_properties
         )
-        return self.search.simulate(simulation)
+        result = self.search.simulate(simulation)
+        if simulation.shows_behaviour and result.verdict is Verdict.INCOMPLETE:
+            from ..interpreted.predicates import compile_predicates
+            from ..interpreted.simulation import RandomBehaviours
+
+            # The seed determines the first behaviour in every engine, so the interpreter can generate it again.
+            first = RandomBehaviours(
+                self.program, replace(simulation, behaviours=1), None, compile_predicates(self.program)
+            )
+            first.run()
+            result = replace(result, counterexample=first.so_far())
+        return result
 
     def _check_assumptions(self) -> CheckResult | None:
         """Run the checks that come before any state is computed. Return a result only if an assumption is FALSE."""

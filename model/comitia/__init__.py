@@ -12,10 +12,19 @@ from importlib import import_module
 TYPE_CHECKING = False  # replaces `typing.TYPE_CHECKING`, because importing `typing` would slow down `import comitia`
 if TYPE_CHECKING:
     # These relative imports resolve only in the installed package, not in the source tree.
-    from .checker.api import Result, check, linearize, load, scenarios, simulate  # pyright: ignore[reportMissingImports]
+    from .checker.api import (  # pyright: ignore[reportMissingImports]
+        Result,
+        check,
+        linearize,
+        load,
+        scenarios,
+        simulate,
+        sweep,
+        validate,
+    )
     from .model.diagnostics import SpecError  # pyright: ignore[reportMissingImports]
 
-__all__ = ["Result", "SpecError", "check", "linearize", "load", "scenarios", "simulate"]
+__all__ = ["Result", "SpecError", "check", "linearize", "load", "scenarios", "simulate", "sweep", "validate"]
 __version__: str
 
 

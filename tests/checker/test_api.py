@@ -172,7 +172,9 @@ def test_importing_the_package_loads_nothing_else() -> None:
 
 def test_the_documented_example_runs_and_every_attribute_is_documented(capsys: pytest.CaptureFixture[str]) -> None:
     text = DOCUMENT.read_text(encoding="utf-8")
-    (example,) = re.findall(r"```python\n(.*?)```", text, re.DOTALL)
+    example, *others = re.findall(r"```python\n(.*?)```", text, re.DOTALL)
     exec(example.replace('check("paxos"', 'check("paxos", engine="interpreted"'), {})
+    for other in others:
+        exec(other, {})
     assert capsys.readouterr().out.startswith("invariant ")
     assert [name for name in names_of(comitia.check("paxos", max_states=1)) if f"`{name}`" not in text] == []

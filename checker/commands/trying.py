@@ -1,0 +1,136 @@
+"""The commands for trying things out: `comitia eval`, `repl`, `parse` and `replay`."""
+
+from __future__ import annotations
+
+import importlib
+import sys
+from contextlib import suppress
+from pathlib import Path
+
+import click
+
+from ...model.diagnostics import ParseError, SpecError
+from ...model.modules.loader import load_module
+from ...model.values import show
+from ..catalog import Settings, find_target
+from ..interactive.repl import Repl
+from ..interactive.saved import read_states, replay
+from ..interactive.session import Session
+from ..interpreted.watching import with_watches
+from ..report.styled import Printer
+from ..report.terminal import counterexample_lines
+from ..report.watches import watch_lines
+from ..result import EXIT_CODES, Counterexample, Verdict
+from ..settings import add_watches
+from .check_options import watch_option
+from .target_options import config_option, constant_option, library_option, target_options
+
+NOT_REPLAYED = 1
+Folders = tuple[Path, ...]
+
+
+def _spec_options(command: click.decorators.FC) -> click.decorators.FC:
+    spec = click.option("--spec", metavar="TARGET", help="Use the definitions and constants of this model.")
+    return spec(config_option(library_option(constant_option(command))))
+
+
+def _open(spec: str | None, config: Path | None, library: Folders, constants: tuple[str, ...]) -> Session:
+    if spec is not None:
+        return Session.open(find_target(spec, config, library, Settings(constants)))
+    if config or library or constants:
+        raise click.UsageError("--config, --library and --constant cannot be used without --spec")
+    return Session.empty()
+
+
+@click.command(name="eval", short_help="Evaluate an expression.", context_settings={"ignore_unknown_options": True})
+@click.argument("expression")
+@_spec_options
+def evaluate(
+    expression: str, spec: str | None, config: Path | None, library: Folders, constants: tuple[str, ...]
+) -> None:
+    """Print the value of a constant TLA+ EXPRESSION. It may use Integers, Sequences, FiniteSets, Bags and TLC."""
+    session = _open(spec, config, library, constants)
+    with session.active():
+        click.echo(show(session.value(session.expression(expression))))
+
+
+@click.command(short_help="Evaluate expressions and take steps interactively.")
+@_spec_options
+def repl(spec: str | None, config: Path | None, library: Folders, constants: tuple[str, ...]) -> None:
+    """Read expressions, definitions and commands, and answer each. `:help` lists the commands.
+
+    If the input is not a terminal, the exit code is that of the first error.
+    """
+    loop, is_terminal = Repl(_open(spec, config, library, constants)), sys.stdin.isatty()
+    if is_terminal:
+        with suppress(ImportError):  # line editing is optional
+            importlib.import_module("readline")
+        click.echo("`:help` lists the commands; `:quit` or Ctrl-D leaves.")
+    text, code = "", 0
+    while True:
+        try:
+            line = input(("...  " if text else "tla> ") if is_terminal else "")
+        except EOFError:
+            line = "" if text else ":quit"
+        if line.strip() == ":quit":
+            sys.exit(0 if is_terminal else code)
+        text = f"{text}\n{line}" if text else line
+        try:
+            if text.strip() and (answer := loop.answer(text)):
+                click.echo(answer)
+        except SpecError as error:
+            if isinstance(error, ParseError) and error.got in ("the end of the text", "`====`") and line.strip():
+                continue  # the input goes on in the next line
+            click.echo(str(error), err=True)
+            code = code or error.exit_code
+        text = ""
+
+
+@click.command(short_help="Report the syntax and semantic errors of modules.")
+@click.argument("files", nargs=-1, required=True, type=click.Path(path_type=Path))
+@library_option
+def parse(files: tuple[Path, ...], library: Folders) -> None:
+    """Parse and resolve each of FILES, without a configuration and without checking."""
+    code = 0
+    for file in files:
+        try:
+            module = load_module(file, library)
+        except SpecError as error:
+            click.echo(str(error), err=True)
+            code = code or error.exit_code
+            continue
+        for warning in module.warnings:
+            click.echo(f"warning: {warning}", err=True)
+        click.echo(f"{file}: module {module.name} is well formed")
+    sys.exit(code)
+
+
+@click.command(name="replay", short_help="Replay a saved counterexample.")
+@target_options
+@click.argument("file", type=click.Path(path_type=Path))
+@constant_option
+@watch_option
+def replay_saved(
+    target: str, file: Path, config: Path | None, library: Folders, constants: tuple[str, ...], watch: tuple[str, ...]
+) -> None:
+    """Take the steps in FILE, which `comitia check --json` or `--itf` wrote, in the model TARGET.
+
+    The exit code is 12 if a state violates an invariant, or else 1 if the model does not allow a step. Action and
+    temporal properties are not checked.
+    """
+    session, states = _open(target, config, library, constants), read_states(file)
+    with session.active():
+        session.require_assumptions()
+        add_watches(session.problem, watch)
+        steps = replay(session, states)
+        behaviour, printer = with_watches(session.program, Counterexample(tuple(steps))), Printer(sys.stdout)
+        for line in (*counterexample_lines(behaviour), *watch_lines(behaviour)):
+            printer.print(line)
+        violated: dict[str, int] = {}
+        for number, step in enumerate(steps, 1):
+            for invariant in session.violated(tuple(step.state.values())):
+                violated.setdefault(invariant.name, number)
+    click.echo(f"\n{file}: the model allows {len(steps)} of {len(states)} states")
+    for name, number in violated.items():
+        click.echo(f"invariant {name} is violated in state {number}")
+    sys.exit(EXIT_CODES[Verdict.INVARIANT] if violated else NOT_REPLAYED if len(steps) < len(states) else 0)
