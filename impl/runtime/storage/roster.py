@@ -55,8 +55,8 @@ class Roster:
     """The notes of one member. Without a `notebook` nothing is stored, and the member has no lineage.
 
     `origin` describes the current settings. It replaces the stored one only if the member `is_new`, which means that it
-    has never stored a vote. `is_copy` is True if the folder has been copied since its last run. Raises ServiceError if
-    the notes forbid a start.
+    has never stored a vote, and has met no other member. `is_copy` is True if the folder has been copied
+    since its last run. Raises ServiceError if the notes forbid a start.
     """
 
     def __init__(self, notebook: Notebook | None, origin: Origin, *, is_new: bool) -> None:
@@ -81,7 +81,8 @@ class Roster:
         if notebook.recovered_writes < note.lineage.runs[-1].writes:
             where = notebook.path_of_note(MEMBER)
             raise StorageDamaged(where, 0, "the log is older than this file, so the folder is incomplete")
-        self.origin, self.sightings = origin if is_new else note.origin, note.sightings
+        # Members that have met count on each other, even if this one has not voted yet.
+        self.origin, self.sightings = origin if is_new and not note.sightings else note.origin, note.sightings
         self._lineage = note.lineage.restarted(notebook.recovered_writes)
         self.is_copy = notebook.read_note(LOCATION) not in (None, notebook.location.encode())
 

@@ -1,0 +1,131 @@
+"""A simulated cluster with its clients, and the routine work of its operator."""
+
+from __future__ import annotations
+
+import shutil
+from collections.abc import Awaitable, Callable
+from pathlib import Path
+
+from comitia.impl.protocols import BYZANTINE
+from comitia.impl.runtime import ServiceError, open_client
+
+from .hosts import Failure, Host, addresses, until
+from .releases import Release
+from .workload import OWN_PREFIX, PATIENCE_SECONDS, SHARED_KEYS, Workload
+from .world import World
+
+CLIENTS = "c1", "c2", "c3"
+
+
+class Deployment:
+    """The `hosts` of a cluster that runs `protocol`. `file` is the operator's cluster file.
+
+    Members and clients begin with the release `first`, and end with `current`.
+    """
+
+    def __init__(self, world: World, protocol: str, first: Release, current: Release) -> None:
+        self.world = world
+        self.protocol = protocol
+        self.current = current
+        self.is_byzantine = protocol in BYZANTINE
+        self.workload = Workload(world)
+        self.hosts: dict[str, Host] = {}
+        self.file = world.folder / "cluster" / "cluster.json"
+        log_bytes = world.draw.choice((1000, 3000, 2**20)) * (20 if self.is_byzantine else 1)
+        self.options: dict[str, object] = {"compact_bytes": log_bytes}
+        self._first = first
+        self._clients_started = 0
+
+    @property
+    def tolerated(self) -> int:
+        """The number of members that may fail."""
+        return (len(self.hosts) - 1) // (3 if self.is_byzantine else 2)
+
+    @property
+    def is_upgraded(self) -> bool:
+        return all(host.release is self.current for host in self.hosts.values())
+
+    def leader(self) -> Host | None:
+        """Return a member that believes that it leads."""
+        leading = (host for host in self.hosts.values() if host.status().get("role") in ("leader", "primary"))
+        return next(leading, None)
+
+    async def create(self) -> None:
+        """Start a new cluster and its clients."""
+        size = self.world.draw.choice((4, 4, 4, 4, 5) if self.is_byzantine else (3, 3, 3, 5))
+        names = [f"n{number + 1}" for number in range(size)]
+        self._first.runtime.create_cluster(self.file, self.protocol, addresses(names))
+        await self.launch(self.file, names, self._first)
+
+    async def launch(self, file: Path, names: list[str], release: Release) -> None:
+        """Start the members and the clients of the cluster in `file`."""
+        self.file = file
+        self.hosts = {name: Host(self.world, name, file, release, self.options) for name in names}
+        for host in self.hosts.values():
+            host.start()
+        await self.await_contact()
+        self.start_clients(release, self.world.draw.choice((release, self.current)), self.current)
+
+    def start_clients(self, *releases: Release) -> None:
+        """Start one client of each release."""
+        for name, release in zip(CLIENTS, releases, strict=True):
+            self.workload.start(name, self._client_file(), release)
+
+    def _client_file(self) -> Path:
+        """Return a copy of the cluster file, with a signing key that no other client has used."""
+        self._clients_started += 1
+        folder = self.world.folder / f"client-{self._clients_started}"
+        shutil.copytree(self.file.parent, folder)
+        keys = sorted(folder.glob("keys/client-*"))
+        for key in keys:
+            if key != keys[self._clients_started % len(keys)]:
+                key.unlink()
+        return folder / self.file.name
+
+    async def await_contact(self) -> None:
+        """Wait until all members have met, as the manual asks of a new cluster or member."""
+
+        def have_met() -> bool:
+            return all(
+                host.status() and self.hosts.keys() - {host.name} <= host.replica._roster.sightings.keys()
+                for host in self.hosts.values()
+            )
+
+        if self.is_upgraded and not await until(have_met, PATIENCE_SECONDS):
+            raise Failure("the members do not meet")
+
+    async def administer(self, call: Callable[..., Awaitable[object]], timeout: float) -> str | None:
+        """Make an administrative call with a new client. Return the error if it fails."""
+        client = open_client(self._client_file(), timeout=timeout)
+        try:
+            await call(client)
+        except ServiceError as error:
+            self.world.note(f"the operator's command fails: {error}")
+            return str(error)
+        finally:
+            await client.close()
+        return None
+
+    def end_faults(self) -> None:
+        """Heal the network, free the disks, and start all members."""
+        self.world.network.heal()
+        for host in self.hosts.values():
+            host.disk.free_bytes = host.disk.countdown = None
+            self.world.loop.resume(host.process)
+            host.start()
+
+    async def check(self) -> None:
+        """Stop the clients, check their histories, and wait until all members have the same state."""
+        self.workload.stop()
+        await self.workload.check(self._client_file(), self.current)
+        hosts = self.hosts.values()
+        if not await until(lambda: len({_contents(host) for host in hosts}) == 1, PATIENCE_SECONDS):
+            raise Failure(f"the members do not reach the same state: {[host.status() for host in hosts]}")
+
+
+def _contents(host: Host) -> tuple[bytes, ...]:
+    """Return the keys and shared values in a member's own state machine."""
+    store = host.release.keyvalue
+    queries = [store.Command(store.Operation.GET, key) for key in (*SHARED_KEYS, "last")]
+    queries.append(store.Command(store.Operation.KEYS, OWN_PREFIX, limit=100_000))
+    return tuple(host.machine.read(store._encode(query)) for query in queries) if host.status() else ()

@@ -1,0 +1,212 @@
+"""What an operator does to a running cluster: routine changes, and mistakes with the repairs that the manual gives.
+
+The operator does one thing at a time, while accidents go on. Where a repair needs a working cluster, the operator waits
+for the accidents to end.
+"""
+
+from __future__ import annotations
+
+import asyncio
+import shutil
+from collections.abc import AsyncIterator, Awaitable, Callable
+from contextlib import asynccontextmanager
+
+from .accidents import Accidents
+from .deployment import Deployment
+from .hosts import PORT, Failure, Host, edit_nodes, until
+from .workload import PATIENCE_SECONDS
+
+
+class Operator:
+    """The operator of `cluster`."""
+
+    def __init__(self, cluster: Deployment) -> None:
+        self._cluster = cluster
+        self._world = cluster.world
+        self._draw = cluster.world.draw
+        self._accidents = Accidents(cluster)
+        self._injecting: asyncio.Task[None] | None = None
+        self._names_used = len(cluster.hosts)
+
+    async def work(self) -> None:
+        """Perform a few tasks during accidents, and then end all faults."""
+        self._injecting = asyncio.create_task(self._accidents.run())
+        await self._wait(1, 2)
+        if not self._cluster.is_upgraded:
+            await self._upgrade()
+        for _ in range(self._draw.choice((1, 1, 2))):
+            await self._draw.choice(self._tasks())()
+        await self._wait(0, 1)
+        self._injecting.cancel()
+        self._cluster.end_faults()
+
+    def _tasks(self) -> list[Callable[[], Awaitable[None]]]:
+        tasks = [self._restart, self._wipe, self._wipe, self._restore_copy, self._move, self._shorten_list]
+        if not self._cluster.is_byzantine:
+            tasks.append(self._lengthen_list)
+        if self._cluster.protocol == "raft":
+            tasks += [self._add, self._remove, self._replace, self._transfer]
+        return tasks
+
+    async def _wait(self, shortest: float, longest: float) -> None:
+        await asyncio.sleep(self._draw.uniform(shortest, longest))
+
+    @asynccontextmanager
+    async def _stopped(self, host: Host) -> AsyncIterator[None]:
+        """Keep a member stopped, and start it afterwards."""
+        self._accidents.held.add(host.name)
+        if self._draw.random() < 0.3:
+            host.kill()
+        await host.stop()
+        yield
+        self._accidents.held.discard(host.name)
+        host.start()
+
+    @asynccontextmanager
+    async def _calm(self) -> AsyncIterator[None]:
+        """Suspend all accidents."""
+        self._injecting.cancel()
+        self._world.note("the accidents end")
+        self._cluster.end_faults()
+        yield
+        self._injecting = asyncio.create_task(self._accidents.run())
+
+    async def _insist(self, what: str, call: Callable[..., Awaitable[object]], is_done: str = "") -> None:
+        """Make an administrative call, and repeat it without accidents if it fails. The error `is_done` is success."""
+        if await self._cluster.administer(call, 2) is None:
+            return
+        async with self._calm():
+            for _ in range(5):
+                error = await self._cluster.administer(call, PATIENCE_SECONDS)
+                if error is None or (is_done and is_done in error):
+                    return
+        raise Failure(f"the operator cannot {what}: {error}")
+
+    # Routine work ----------------------------------------------------------------------------------------------------
+
+    async def _restart(self) -> None:
+        for host in self._draw.sample(list(self._cluster.hosts.values()), 2):
+            async with self._stopped(host):
+                self._world.count("restart", host.name)
+                await self._wait(0, 2)
+
+    async def _upgrade(self) -> None:
+        for host in self._draw.sample(list(self._cluster.hosts.values()), len(self._cluster.hosts)):
+            async with self._stopped(host):
+                host.release = self._cluster.current
+                self._world.count("upgrade", host.name)
+            await self._wait(0.2, 1.2)
+        async with self._calm():
+            await self._cluster.await_contact()
+
+    async def _move(self) -> None:
+        host = self._accidents.victim()
+        async with self._stopped(host):
+            aside = host.home / "moved"
+            host.swap_folder(aside, aside)
+            self._world.count("folder moved", host.name)
+        await self._wait(1, 2)
+
+    async def _transfer(self) -> None:
+        name = self._accidents.victim().name
+        if await self._cluster.administer(lambda client: client.transfer(name), 2) is None:
+            self._world.count("leadership transferred", name)
+
+    async def _add(self, name: str = "") -> None:
+        cluster = self._cluster
+        self._names_used += not name
+        name = name or f"n{self._names_used}"
+        edit_nodes(cluster.file, [*cluster.hosts, name])
+        options = {**cluster.options, "is_joining": True}
+        host = cluster.hosts[name] = Host(self._world, name, cluster.file, cluster.current, options)
+        host.start()
+        await self._insist(f"add {name}", lambda client: client.add_member(name, f"{name}:{PORT}"))
+        self._world.count("member added", name)
+        async with self._calm():
+            await cluster.await_contact()
+
+    async def _remove(self, host: Host | None = None) -> None:
+        cluster = self._cluster
+        if host is None and len(cluster.hosts) <= 3:
+            await self._add()
+        host = host or self._accidents.victim()
+        await self._insist(f"remove {host.name}", lambda client: client.remove_member(host.name), "is not a member")
+        self._world.count("member removed", host.name)
+        await self._wait(0, 1)
+        del cluster.hosts[host.name]
+        host.kill()
+        host.disk.flush()
+        shutil.rmtree(host.home)
+        edit_nodes(cluster.file, cluster.hosts)
+
+    async def _replace(self) -> None:
+        host = self._accidents.victim()
+        await self._remove(host)
+        await self._add(host.name)
+
+    # Mistakes --------------------------------------------------------------------------------------------------------
+
+    async def _wipe(self) -> None:
+        await self._start_with_wrong_folder(self._accidents.victim(), None)
+
+    async def _restore_copy(self) -> None:
+        host = self._accidents.victim()
+        copy = host.home / "copy"
+        shutil.rmtree(copy, ignore_errors=True)
+        if self._draw.random() < 0.5:
+            shutil.copytree(host.folder, copy)
+        else:
+            async with self._stopped(host):
+                shutil.copytree(host.folder, copy)
+        await self._wait(1, 3)
+        await self._start_with_wrong_folder(host, copy)
+
+    async def _start_with_wrong_folder(self, host: Host, copy) -> None:
+        """Start a member with an empty folder or an old copy. If it is refused, put its folder back."""
+        aside = host.home / "aside"
+        async with self._stopped(host):
+            host.swap_folder(copy, aside)
+            host.may_refuse = True
+            self._world.count("folder wiped" if copy is None else "old copy restored", host.name)
+            if self._draw.random() < 0.7:
+                self._accidents.partition()
+        await self._wait(1.5, 3)
+        async with self._calm():
+            await until(lambda: host.error or not host.status().get("waits_for"), PATIENCE_SECONDS)
+            is_refused = await until(lambda: host.error, 2 if copy else 3)
+            if is_refused:
+                self._world.count("folder refused", host.name)
+                async with self._stopped(host):
+                    host.swap_folder(aside, host.home / "refused")
+            host.may_refuse = False
+
+    async def _shorten_list(self) -> None:
+        """Try to revive a member by removing others from its node list."""
+        host = self._accidents.victim()
+        others = [name for name in self._cluster.hosts if name != host.name]
+        await self._start_with_list(host, [host.name, *self._draw.sample(others, self._draw.choice((0, 0, 1)))], [])
+
+    async def _lengthen_list(self) -> None:
+        """Try to add two members by writing them into the node list of one member."""
+        host, new = self._accidents.victim(), ["x1", "x2"]
+        await self._start_with_list(host, [*self._cluster.hosts, *new], new)
+
+    async def _start_with_list(self, host: Host, names: list[str], new: list[str]) -> None:
+        original = host.file.read_bytes()
+        strangers = [Host(self._world, name, self._cluster.file, host.release, self._cluster.options) for name in new]
+        async with self._stopped(host):
+            for one in (host, *strangers):
+                edit_nodes(one.file, names)
+                one.may_refuse = True
+            self._world.count("node list edited", f"{host.name} {names}")
+        for stranger in strangers:
+            stranger.start()
+        await self._wait(1.5, 3)
+        for stranger in strangers:
+            stranger.kill()
+            stranger.disk.flush()
+            shutil.rmtree(stranger.home)
+        async with self._stopped(host):
+            self._world.counts["node list refused"] += host.error is not None
+            host.file.write_bytes(original)
+            host.may_refuse = False

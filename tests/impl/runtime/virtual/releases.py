@@ -1,0 +1,56 @@
+"""Loads an earlier release of the runtime from the repository's history, beside the current one."""
+
+from __future__ import annotations
+
+import io
+import pkgutil
+import subprocess
+import sys
+import tarfile
+from dataclasses import dataclass
+from importlib import import_module
+from pathlib import Path
+from types import ModuleType
+
+PREVIOUS_COMMIT = "2dbf04e"
+_PREVIOUS_PACKAGE = "comitia_previous"
+_ROOT = Path(__file__).parents[4]
+
+
+@dataclass(frozen=True)
+class Release:
+    """The modules of one version of the package."""
+
+    runtime: ModuleType
+    keyvalue: ModuleType
+    ed25519: ModuleType
+
+
+def load(package: str = "comitia") -> Release:
+    """Import the runtime and all protocols of `package`, so that no run has to."""
+    runtime = import_module(f"{package}.impl.runtime")
+    for module in pkgutil.walk_packages(runtime.__path__, f"{runtime.__name__}."):
+        if not module.name.endswith("storage_suite"):
+            import_module(module.name)
+    protocols = import_module(f"{package}.impl.protocols")
+    for name in protocols.REGISTERED:
+        protocols.find_protocol(name)
+    return Release(runtime, import_module(f"{runtime.__name__}.keyvalue"), import_module(f"{package}.impl.ed25519"))
+
+
+def load_previous(folder: Path) -> Release | None:
+    """Unpack the previous release into `folder` and import it. Return None if the history does not have it."""
+    try:
+        command = ["git", "archive", PREVIOUS_COMMIT, "impl"]
+        archive = subprocess.run(command, cwd=_ROOT, capture_output=True, check=True).stdout
+    except (OSError, subprocess.CalledProcessError):
+        return None
+    with tarfile.open(fileobj=io.BytesIO(archive)) as files:
+        for member in files:
+            if member.isfile():
+                path = folder / _PREVIOUS_PACKAGE / member.name
+                path.parent.mkdir(parents=True, exist_ok=True)
+                source = files.extractfile(member).read()
+                path.write_bytes(source.replace(b'f"comitia.impl.', f'f"{_PREVIOUS_PACKAGE}.impl.'.encode()))
+    sys.path.append(str(folder))
+    return load(_PREVIOUS_PACKAGE)

@@ -1,0 +1,107 @@
+"""One run of the simulation, in a child process."""
+
+from __future__ import annotations
+
+import gc
+import hashlib
+import os
+import signal
+import tempfile
+import time
+import traceback
+from dataclasses import dataclass, field
+from pathlib import Path
+
+import msgspec
+
+from .deployment import Deployment
+from .hosts import Failure
+from .operator import Operator
+from .releases import Release
+from .reverted import REVERTS
+from .thresholds import lower_thresholds
+from .world import World, use_cheap_signatures
+
+UPGRADE_SHARE = 0.15
+MAX_CPU_SECONDS = 30
+_MEMORY_FOLDER = "/dev/shm" if os.access("/dev/shm", os.W_OK) else None
+
+
+@dataclass(frozen=True)
+class Settings:
+    """The releases under test, and the name of a fix to revert. Without `previous`, no run has an upgrade."""
+
+    current: Release
+    previous: Release | None
+    revert: str = ""
+
+
+@dataclass
+class Outcome:
+    """The result of a run. `failure` is empty if it has passed. `digest` is the same whenever the run is repeated."""
+
+    protocol: str
+    seed: int
+    failure: str
+    digest: str = ""
+    cpu_seconds: float = 0
+    virtual_seconds: float = 0
+    counts: dict[str, int] = field(default_factory=dict)
+
+
+def run_seed(protocol: str, seed: int, settings: Settings, *, is_verbose: bool = False) -> Outcome:
+    """Run one seed. With `is_verbose`, print all that happens."""
+    with tempfile.TemporaryDirectory(dir=_MEMORY_FOLDER) as folder:
+        result = Path(folder) / "outcome"
+        child = os.fork()
+        if child == 0:
+            try:
+                result.write_bytes(msgspec.json.encode(_simulate(protocol, seed, settings, Path(folder), is_verbose)))
+            except BaseException:
+                traceback.print_exc()
+            finally:
+                os._exit(0)
+        _, status = os.waitpid(child, 0)
+        if not result.exists():
+            return Outcome(protocol, seed, f"the run has ended without a result, with status {status}")
+        return msgspec.json.decode(result.read_bytes(), type=Outcome)
+
+
+def _simulate(protocol: str, seed: int, settings: Settings, folder: Path, is_verbose: bool) -> Outcome:
+    gc.disable()
+    signal.signal(signal.SIGVTALRM, _give_up)
+    signal.setitimer(signal.ITIMER_VIRTUAL, MAX_CPU_SECONDS)
+    world = World(f"{protocol} {seed}", folder)
+    is_upgrade = world.draw.random() < UPGRADE_SHARE and settings.previous is not None
+    first = settings.previous if is_upgrade else settings.current
+    for release in (first, settings.current):
+        use_cheap_signatures(release.ed25519)
+        release.runtime.cluster.SIGNING_CLIENTS = 8
+    if not is_upgrade:
+        lower_thresholds(world.draw)
+    if settings.revert:
+        REVERTS[settings.revert]()
+    failure = ""
+    try:
+        world.loop.run(world.operator, _scenario(Deployment(world, protocol, first, settings.current)))
+    except Failure as error:
+        failure = str(error)
+    except Exception as error:
+        place = traceback.extract_tb(error.__traceback__)[-1]
+        failure = f"{error!r} at {Path(place.filename).name}:{place.lineno}"
+        world.story.append(traceback.format_exc())
+    story = "\n".join(world.story)
+    if is_verbose:
+        print(story, flush=True)
+    digest = hashlib.sha256(story.encode()).hexdigest()[:16]
+    return Outcome(protocol, seed, failure, digest, time.process_time(), world.loop.now, dict(+world.counts))
+
+
+def _give_up(_signal: int, _frame: object) -> None:
+    raise Failure(f"the run takes more than {MAX_CPU_SECONDS} s of CPU time")
+
+
+async def _scenario(cluster: Deployment) -> None:
+    await cluster.create()
+    await Operator(cluster).work()
+    await cluster.check()

@@ -1,0 +1,30 @@
+"""Lowers the sizes and intervals that a run of a few seconds would never reach, so that members exchange snapshots."""
+
+from __future__ import annotations
+
+import random
+from dataclasses import replace
+
+from comitia.impl import raft
+from comitia.impl.multipaxos.core import MultiPaxosCore
+from comitia.impl.paxos.log import PaxosLog
+from comitia.impl.runtime import byzantine, cluster
+from comitia.impl.runtime.members import hotstuff, tendermint
+from comitia.impl.runtime.storage.disk import DiskStorage
+from comitia.impl.snapshots import CheckpointPolicy
+from comitia.impl.zab.core import ZabCore
+
+
+def lower_thresholds(draw: random.Random) -> None:
+    """Draw the thresholds of the current release, for the rest of the real process."""
+    retained, interval = draw.choice((0, 2, 1024)), draw.choice((4, 8, 32))
+    DiskStorage.__init__.__kwdefaults__["segment_bytes"] = draw.choice((4000, 2**24))
+    PaxosLog.__init__.__kwdefaults__["retained_slots"] = retained
+    MultiPaxosCore.__init__.__kwdefaults__["retained_slots"] = retained
+    ZabCore.__init__.__kwdefaults__["retained"] = retained
+    make_raft, make_config = cluster.Raft, byzantine.service_config
+    cluster.Raft = lambda **options: make_raft(replace(raft.Config.service(), retained_entries=retained), **options)
+    byzantine.service_config = lambda *names: replace(
+        make_config(*names), checkpoint_interval=interval, window=4 * interval
+    )
+    hotstuff.CHECKPOINTS = tendermint.CHECKPOINTS = CheckpointPolicy(interval, part_bytes=1000, history_bytes=0)

@@ -1,0 +1,130 @@
+"""The clients of a simulated cluster, and the checks of what they have seen."""
+
+from __future__ import annotations
+
+import asyncio
+import itertools
+import random
+from collections import defaultdict
+from collections.abc import Awaitable
+from pathlib import Path
+
+from comitia.impl.linearizability import Operation, is_linearizable
+
+from ..crashes import step
+from .hosts import Failure
+from .loop import Process
+from .releases import Release
+from .world import World
+
+SHARED_KEYS = "a", "b"
+OWN_PREFIX = "own-"
+PATIENCE_SECONDS = 120
+"""The time within which a cluster without faults must answer. Timeouts have doubled during the faults."""
+
+
+class Workload:
+    """Clients that share a few keys, and write other keys once.
+
+    `histories` has the operations on each shared key. `written` has the time at which each other key was acknowledged.
+    """
+
+    def __init__(self, world: World) -> None:
+        self.histories: dict[str, list[Operation]] = defaultdict(list)
+        self.written: dict[str, float] = {}
+        self._world = world
+        self._numbers = itertools.count()
+        self._processes: list[Process] = []
+
+    def start(self, host: str, file: Path, release: Release) -> None:
+        """Start a client program on the computer `host`."""
+        self._processes.append(Process(host))
+        draw = random.Random(self._world.draw.random())
+        self._world.loop.spawn(self._processes[-1], self._run_client(file, release, draw))
+
+    def stop(self) -> None:
+        """Kill all clients. Their unanswered operations may still take effect."""
+        for process in self._processes:
+            process.kill()
+
+    async def _run_client(self, file: Path, release: Release, draw: random.Random) -> None:
+        client = release.runtime.open_client(file, timeout=draw.choice((0.4, 1.5, 5)))
+        store = release.keyvalue.KeyValueClient(client)
+        errors = release.runtime.NotLeader, release.runtime.OutcomeUnknown
+        seen: dict[str, bytes | None] = {}
+
+        async def operate() -> None:
+            key, value = draw.choice(SHARED_KEYS), b"%d" % next(self._numbers)
+            match draw.choice(("get", "get", "put", "cas", "own", "own")):
+                case "get":
+                    seen[key] = await self._record(key, ("get",), store.get(key), errors)
+                case "put":
+                    await self._record(key, ("put", value), store.put(key, value), errors)
+                case "cas":
+                    old = seen.get(key)
+                    await self._record(key, ("cas", old, value), store.compare_and_swap(key, old, value), errors)
+                case "own":
+                    key = OWN_PREFIX + value.decode()
+                    await store.put(key, value * draw.choice((1, 1, 100)))
+                    self.written[key] = self._world.loop.now
+            self._world.counts["operation"] += 1
+
+        async def attempt() -> None:
+            try:
+                await operate()
+            except errors:
+                self._world.counts["operation without an answer"] += 1
+
+        while True:
+            await asyncio.gather(*[attempt() for _ in range(draw.choice((1, 1, 3)))])
+            await asyncio.sleep(draw.uniform(0, 0.6))
+
+    async def _record(self, key: str, operation: tuple, call: Awaitable, errors: tuple[type, ...] = ()):
+        """Await `call`, and add it to the history. The first of `errors` means that it has had no effect."""
+        history, loop = self.histories[key], self._world.loop
+        pending = Operation(operation, loop.now)
+        if operation != ("get",):
+            history.append(pending)
+        try:
+            output = await call
+        except errors[:1]:
+            self.histories[key] = [one for one in self.histories[key] if one is not pending]
+            raise
+        others = [one for one in self.histories[key] if one is not pending]
+        self.histories[key] = [*others, Operation(operation, pending.called_at, output, loop.now)]
+        self._world.note(f"{key}: {operation} -> {output}, called at {pending.called_at:.3f}")
+        return output
+
+    def forget_since(self, moment: float) -> None:
+        """Accept the loss of whatever was acknowledged after `moment`, because a command has warned of it."""
+        self._check_histories()
+        self.written = {key: time for key, time in self.written.items() if time < moment}
+        for key, history in self.histories.items():
+            kept = [one for one in history if one.returned_at is not None and one.returned_at < moment]
+            doubtful = [one for one in history if one not in kept and one.input != ("get",) and one.output is not False]
+            self.histories[key] = kept + [Operation(one.input, one.called_at) for one in doubtful]
+
+    async def check(self, file: Path, release: Release) -> None:
+        """Write and read through a new client. Raises Failure if a write is lost or a history is not linearizable."""
+        client = release.runtime.open_client(file, timeout=PATIENCE_SECONDS)
+        store = release.keyvalue.KeyValueClient(client)
+        try:
+            await store.put("last", b"")
+            for key in SHARED_KEYS:
+                await self._record(key, ("get",), store.get(key))
+            lost = self.written.keys() - set(await store.keys(OWN_PREFIX, 100_000))
+        except release.runtime.ServiceError as error:
+            self._check_histories()
+            raise Failure(f"no progress after the last fault: {error}") from None
+        await client.close()
+        if lost:
+            raise Failure(f"acknowledged writes are lost: {len(lost)} of {len(self.written)}, such as {min(lost)}")
+        self._check_histories()
+
+    def _check_histories(self) -> None:
+        for key, history in self.histories.items():
+            # An unanswered write whose value nobody has seen can be left out, unless it explains a failed swap.
+            seen = {one.output for one in history} | {one.input[1] for one in history if one.input[0] == "cas"}
+            short = [one for one in history if one.returned_at is not None or one.input[-1] in seen]
+            if not is_linearizable(short, None, step) and not is_linearizable(history, None, step):
+                raise Failure(f"a history is not linearizable: {len(history)} operations on the key {key}")
