@@ -240,6 +240,12 @@ class CheckpointingReplica(Replica[Position, Message, Decided]):
 
     # Serving snapshots -----------------------------------------------------------------------------------------------
 
+    @property
+    def held_snapshots(self) -> list[Snapshot]:
+        """The snapshots that this replica may yet store or send."""
+        stable = [] if self.snapshot is None else [self.snapshot]
+        return [*stable, *self._unstable.values(), *(hold.snapshot for hold in self._holds.values())]
+
     def _decisions_for(self, peer: str, height: int, limit: int) -> list[Decided] | None:
         """Return up to `limit` decisions above `height`. If they are pruned, offer a snapshot and return None."""
         hold, stable = self._holds.get(peer), self.snapshot
@@ -335,13 +341,20 @@ class CheckpointingReplica(Replica[Position, Message, Decided]):
     def _is_next_part(self, part: Part, expected: Digest) -> bool:
         return part.digest == expected
 
-    def _on_part(self, part: Part) -> Refusal | None:
+    def objection_to_part(self, part: Part) -> Refusal | None:
+        """Return the reason to refuse a well-formed part, or None if it is the next one. Nothing changes."""
         download = self._download
         if download is None or download.chosen is None or download.chosen.checkpoint.height <= self._known_height:
             return Refusal.NOT_WANTED
+        expected = download.parts[-1].rest if download.parts else download.chosen.checkpoint.digest
+        return None if self._is_next_part(part, expected) else Refusal.WRONG_VALUE
+
+    def _on_part(self, part: Part) -> Refusal | None:
+        refusal, download = self.objection_to_part(part), self._download
+        if refusal is not None:
+            return refusal
+        assert download is not None and download.chosen is not None
         checkpoint = download.chosen.checkpoint
-        if not self._is_next_part(part, download.parts[-1].rest if download.parts else checkpoint.digest):
-            return Refusal.WRONG_VALUE
         download.parts.append(part)
         download.timer.answered(self._ticks)
         download.unanswered = 0

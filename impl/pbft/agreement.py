@@ -309,7 +309,7 @@ class NormalCase(Guards):
         self._send(StateBody(self._checkpoints.stable, state), sender)
         return None
 
-    def _on_state_body(self, message: StateBody) -> Refusal | None:
+    def _objection_to_state(self, message: StateBody) -> Refusal | None:
         certificate, state = message.certificate, message.state
         # A state below the wanted one is progress too. On a slow link, every state may be overtaken in transit.
         if self._checkpoints.wanted is None or certificate.sequence < self.low or certificate.sequence <= self.executed:
@@ -318,6 +318,13 @@ class NormalCase(Guards):
             return Refusal.WRONG_STATE
         if not is_stable(self.authentication, self.config, certificate):
             return Refusal.BAD_CERTIFICATE
+        return None
+
+    def _on_state_body(self, message: StateBody) -> Refusal | None:
+        refusal = self._objection_to_state(message)
+        if refusal is not None:
+            return refusal
+        certificate, state = message.certificate, message.state
         self._make_stable(certificate, state)
         self.executed = certificate.sequence
         self.clients.restore(state.clients)

@@ -43,6 +43,10 @@ class Checkpoints:
         """Return this replica's checkpoints that are not yet stable."""
         return tuple(Checkpoint(sequence, digest) for sequence, (digest, _) in sorted(self._own.items()))
 
+    def states(self) -> list[ReplicaState]:
+        """Return the states at the stable checkpoint and at this replica's later ones."""
+        return [*([] if self.state is None else [self.state]), *(state for _, state in self._own.values())]
+
     def vote_of(self, sequence: int, replica: str) -> Digest | None:
         ballot = self._votes.get(sequence, {}).get(replica)
         return None if ballot is None else ballot.digest

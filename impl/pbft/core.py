@@ -147,6 +147,15 @@ class PbftCore(NormalCase):
         self._execute_next()
         return self._effects()
 
+    def would_install(self, message: StateBody) -> bool:
+        """Return True if `step` would install the state in this message. Nothing changes."""
+        return fault_of(message, self.config) is None and self._objection_to_state(message) is None
+
+    @property
+    def held_states(self) -> list[ReplicaState]:
+        """The states that this replica may yet store or send."""
+        return self._checkpoints.states()
+
     def snapshot(self) -> Snapshot:
         """Return a frozen copy of the state, for tracing and tests."""
         return Snapshot(

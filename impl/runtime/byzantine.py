@@ -20,7 +20,11 @@ from .members.pbft_member import PbftMember
 from .members.tendermint import TENDERMINT
 from .network.tls import Tls
 from .protocol import OVERHEAD_BYTES, ServiceClient, Traits
+from .snapshots.files import LARGE_STATE_BYTES
 from .storage.interface import Recovered
+
+PBFT_LARGE_STATE_BYTES = 2**26
+"""Members of wire protocol 2 transfer states up to this size, and all members must sign the same bytes for them."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -30,11 +34,11 @@ class ByzantineProtocol:
     title: str
     make_member: Callable[..., ByzantineMember]
     asks_all: bool
-    max_state_bytes: int = 2**31
+    large_state_bytes: int = LARGE_STATE_BYTES
 
 
 PROTOCOLS = {
-    "pbft": ByzantineProtocol("PBFT", PbftMember, asks_all=False, max_state_bytes=MAX_STATE_BYTES),
+    "pbft": ByzantineProtocol("PBFT", PbftMember, asks_all=False, large_state_bytes=PBFT_LARGE_STATE_BYTES),
     "tendermint": ByzantineProtocol("Tendermint", partial(AgreementMember, TENDERMINT), asks_all=True),
     "hotstuff": ByzantineProtocol("HotStuff", partial(AgreementMember, HOTSTUFF), asks_all=True),
 }
@@ -57,7 +61,7 @@ class Byzantine:
     @property
     def traits(self) -> Traits:
         found = PROTOCOLS[self.name]
-        return Traits(found.max_state_bytes, has_leader=not found.asks_all)
+        return Traits(2**31, has_leader=not found.asks_all, large_state_bytes=found.large_state_bytes)
 
     @property
     def frame_limit(self) -> int:

@@ -7,6 +7,7 @@ from typing import Protocol, runtime_checkable
 
 from .errors import MachineFailed
 from .limits import Limit
+from .snapshots.files import LARGE_STATE_BYTES, StateFiles
 
 
 class StateMachine(Protocol):
@@ -64,10 +65,13 @@ class CheckedMachine:
     """Wraps `machine`, so that failures of `save`, `load` and `state_digest` raise MachineFailed.
 
     `limit` warns of large states. `saved_bytes` is the size of the last saved state. `marker_reached` is called with
-    each marker operation of a Byzantine protocol; see `exports`.
+    each marker operation of a Byzantine protocol; see `exports`. A large state that is saved or loaded through `files`
+    bypasses the caller.
     """
 
-    def __init__(self, machine: StateMachine, limit: Limit) -> None:
+    def __init__(self, machine: StateMachine, limit: Limit, files: StateFiles | None = None) -> None:
+        self.files = files or StateFiles()
+        self._blank: bytes | None = None
         self.saved_bytes = 0
         self.marker_reached: Callable[[bytes], None] = lambda marker: None
         self._machine = machine
@@ -80,17 +84,31 @@ class CheckedMachine:
 
     def save(self) -> bytes:
         """Return the machine's state."""
+        self.files.before_pause(max(self.saved_bytes, self.files.latest_bytes))
         state = _bytes_from("save", self._machine.save)
         self.saved_bytes = len(state)
         self._limit.admits(len(state))
-        return state
+        return self.files.detach(state)
+
+    def remember_blank_state(self) -> None:
+        """Save the state of the new machine. Loading it frees the memory of one large state before the next."""
+        state = _bytes_from("save", self._machine.save)
+        self._blank = state if len(state) < LARGE_STATE_BYTES else None
 
     def load(self, state: bytes) -> None:
         """Replace the machine's state."""
+        large = self.files.attach()
         try:
-            self._machine.load(state)
+            if large is not None and self._blank is not None:
+                self._machine.load(self._blank)
+            self._machine.load(state if large is None else large)
         except Exception as error:
             raise MachineFailed(f"the state machine's `load` raised {error!r}; correct it and start again") from error
+
+
+def files_of(machine: StateMachine) -> StateFiles:
+    """Return the files through which a member saves and loads `machine`."""
+    return machine.files if isinstance(machine, CheckedMachine) else StateFiles()
 
 
 def require_state_size(state: bytes, maximum: int) -> bytes:

@@ -17,6 +17,7 @@ from .members.raft_member import RaftMember
 from .members.sessions import MAX_COMMAND_BYTES
 from .network.requests import Kind, Status
 from .network.tls import Tls
+from .snapshots.files import LARGE_STATE_BYTES
 from .storage.interface import Recovered
 
 OVERHEAD_BYTES = 2**16
@@ -30,6 +31,8 @@ class Traits:
     has_leader: bool = True
     has_fixed_members: bool = True
     is_joining: bool = False
+    large_state_bytes: int = LARGE_STATE_BYTES
+    """The size from which a saved state goes to a file of its own."""
 
 
 class ServiceClient(Protocol):

@@ -3,7 +3,7 @@
 A round takes all inputs that have arrived, so that they share one disk write. Work that need not wait for the disk
 comes first: a leader sends its new entries, the state machine applies what is decided, and clients are answered. The
 write blocks the event loop, which is cheaper than handing it to a thread. Checkpoints may be large, so a thread writes
-them.
+them; see also the package `snapshots`.
 """
 
 from __future__ import annotations
@@ -36,6 +36,8 @@ from .peers import Peers
 from .protocol import Consensus, Raft
 from .seal import Seal
 from .service import as_machine
+from .snapshots.files import StateFiles
+from .snapshots.keeper import StateKeeper
 from .storage.disk import DiskStorage
 from .storage.interface import Notebook, Recovered, Storage
 from .storage.roster import MANUAL, Origin, Roster, listed
@@ -112,16 +114,18 @@ class Replica(Receiver):
         self.machine = machine
         self.log = Log(member=name)
         self._protocol: Consensus = protocol or Raft()
-        self._checked = CheckedMachine(
-            as_machine(machine), Limit("state bytes", self._protocol.traits.max_state_bytes, self.log)
-        )
-        self._exports = Exports(self._checked)
         self._seal = Seal()
         self._result_limit = Limit("result bytes", MAX_RESULT_BYTES, self.log)
         self._administrators = None if administrators is None else frozenset(administrators)
         self._initial_state = initial_state
         identity = {"cluster": cluster, "member": name, "protocol": self._protocol.name}
         self._storage: Storage = storage or DiskStorage(folder or "", identity, replaces=replaces)
+        traits = self._protocol.traits
+        home = self._storage.path_of_note("state").parent if isinstance(self._storage, Notebook) else None
+        self._states = StateFiles(home, traits.large_state_bytes)
+        limit = Limit("state bytes", traits.max_state_bytes, self.log)
+        self._checked = CheckedMachine(as_machine(machine), limit, self._states)
+        self._exports = Exports(self._checked)
         self._listen_at = listen or nodes[name]
         self._tick_seconds = tick_seconds
         self._compact_bytes = compact_bytes
@@ -237,6 +241,9 @@ class Replica(Receiver):
             recovered = await loop.run_in_executor(self._writer, self._storage.recover)
             self._restore(recovered)
             self._transport = Transport(self._identity, self, self._peers, self._protocol.frame_limit)
+            self._keeper = StateKeeper(self._member, self._transport, self._deliver, self._stop)
+            for data in (recovered.checkpoint or b"", *recovered.records):
+                self._keeper.note_stored(data)
             await self._transport.listen(self._listen_at)
         except BaseException as error:
             self._storage.close()
@@ -301,9 +308,10 @@ class Replica(Receiver):
                 f"{self.name} began with the members {listed(founders)}, not {listed(self.nodes)}, and the members of"
                 f" a {self._protocol.name} cluster are fixed. Restore the node list; {MANUAL}"
             )
+        del state  # It may be large.
+        self._try_save(self._checked.remember_blank_state)
         self._make_member(recovered, founders)
-        if is_new:
-            self._try_save(self._checked.save)
+        self._states.is_allowed = self._may_use_state_files
         self._check_node_list()
         self._peers = Peers(self.name, self.nodes, self._member, roster, self._repair, self._stop, self._seal)
         self._seal.restore(notebook, self._member.signer)
@@ -331,6 +339,11 @@ class Replica(Receiver):
                 f"this version cannot read the data of {self.name}, which a later one may have written: {error}"
             ) from error
 
+    def _may_use_state_files(self) -> bool:
+        """Return True if all members can fetch state files. Byzantine members must all decide alike, by size alone."""
+        member = self._member
+        return member.signer is not None or member.members - {self.name} <= self._roster.sightings.keys()
+
     def _check_node_list(self) -> None:
         """Refuse a node list whose strangers could elect a leader of their own. Warn of any other difference."""
         members, founders = self._member.members, self._roster.origin.founders
@@ -349,6 +362,10 @@ class Replica(Receiver):
     # Inputs ----------------------------------------------------------------------------------------------------------
 
     def message_received(self, sender: str, frame: bytes) -> None:
+        if self._is_serving and not self._keeper.intercepts(sender, frame):
+            self._deliver(sender, frame)
+
+    def _deliver(self, sender: str, frame: bytes) -> None:
         if self._is_serving and not (self._seal.is_set and self._seal.excludes(sender)):
             self._member.message_received(sender, frame)
             self._has_input()
@@ -437,6 +454,7 @@ class Replica(Receiver):
                     await asyncio.sleep(0)
                 is_busy = member.waiting >= BUSY_INPUTS
                 await self._round()
+                self._keeper.pauses.end()
             self._report()
             self._roster.save()
         except Exception as error:
@@ -448,6 +466,7 @@ class Replica(Receiver):
             if self._timer is not None:
                 self._timer.cancel()
             member.close(reason)
+            await self._keeper.close()
             await self._transport.close()
             await self._finish_checkpoint()
             self._storage.close()
@@ -498,7 +517,7 @@ class Replica(Receiver):
     def _due_ticks(self) -> int:
         now = int((time.clock_gettime(_CLOCK) - self._started_at) / self._tick_seconds)
         due, self._ticks = now - self._ticks, now
-        return min(due, MAX_TICKS_A_ROUND)
+        return 0 if due and self._keeper.stops_timers else min(due, MAX_TICKS_A_ROUND)
 
     async def _round(self) -> None:
         member = self._member
@@ -519,6 +538,10 @@ class Replica(Receiver):
         self._post(done.early)
         member.apply()
         self._transport.flush()
+        if member.signer is not None and self._states.unwritten:
+            # The checkpoint that these members vote for becomes stable at once, and is then referred to in the log.
+            await self._states.write()
+            self._stored_bytes = self._compact_bytes + 1
         if done.checkpoint is not None:
             await self._install(done.checkpoint)
         else:
@@ -530,6 +553,8 @@ class Replica(Receiver):
                 self._store(done.record)
         self._post(done.send)
         member.saved()
+        if done.is_compacted or done.checkpoint is not None:
+            self._keeper.delete_unused()
         if member.addresses is not self._connected:
             await self._follow_membership()
         if self._checkpointing is not None and self._checkpointing.done():
@@ -540,6 +565,7 @@ class Replica(Receiver):
     def _post(self, letters: list[Letter]) -> None:
         if not letters:
             return
+        self._keeper.note_sent(letters)
         for dest, parts in letters:
             if not (self._seal.is_set and self._seal.excludes(dest)) and self._transport.send(dest, *parts):
                 self.counters.sent += 1
@@ -555,6 +581,7 @@ class Replica(Receiver):
     def _store(self, record: bytes) -> None:
         begin = time.perf_counter()
         self._storage.append([record])
+        self._keeper.note_stored(record)
         self._stored_bytes += len(record)
         self.counters.write_seconds += time.perf_counter() - begin
         self.counters.written_bytes += len(record)
@@ -563,7 +590,9 @@ class Replica(Receiver):
     async def _install(self, state: bytes) -> None:
         """Replace everything stored so far by the checkpoint `state`, before the round continues."""
         await self._finish_checkpoint()
+        await self._states.write()
         self._member.results.note_checkpoint()
+        self._keeper.note_stored(state, is_checkpoint=True)
 
         def replace() -> None:
             mark = self._storage.mark()
@@ -580,9 +609,11 @@ class Replica(Receiver):
             return
         self._member.results.note_checkpoint()
         self._stored_bytes = self._bytes_after_checkpoint(len(state))
+        self._keeper.note_stored(state, is_checkpoint=True)
         mark = await self._in_writer(self._storage.mark)
 
         async def write() -> None:
+            await self._states.write()
             await asyncio.to_thread(self._storage.write_checkpoint, mark, state)
             self._written_mark = mark
             self._member.checkpoint_written()
@@ -606,6 +637,7 @@ class Replica(Receiver):
         A large state is written less often, so that it costs no more than the log. A random part keeps the members from
         writing their checkpoints at the same time.
         """
+        state_bytes += self._states.latest_bytes
         return min(0, self._compact_bytes - state_bytes) - int(self._compact_bytes * random.uniform(0, 0.25))
 
     async def _finish_checkpoint(self) -> None:

@@ -9,7 +9,7 @@ them as malformed. It would close the connection on a class that it does not kno
 
 from __future__ import annotations
 
-from collections.abc import Callable, Mapping
+from collections.abc import Callable, Iterable, Mapping
 from dataclasses import replace
 from pathlib import Path
 from typing import Any
@@ -18,12 +18,13 @@ from ...agreement import DurableState, Effects, Persist, Send
 from ...pbft import Config
 from ...pbft.messages import ClientRecord, Request
 from ...signing import Signed
-from ...snapshots import is_checkpoint_message
+from ...snapshots import END, Part, is_checkpoint_message
 from ...trace import Event
 from ..errors import StorageRefused
 from ..keys import Credentials
 from ..logs import Log
-from ..machine import StateMachine
+from ..machine import StateMachine, files_of
+from ..snapshots.files import is_reference
 from ..storage.interface import Recovered
 from ..traces.trace_file import TraceFile
 from .agreements import Agreement, Stored
@@ -52,6 +53,7 @@ class AgreementMember(ByzantineMember):
         super().__init__(protocol.title, credentials.authentication(cluster), nodes, config.clients, protocol.codec)
         self._protocol = protocol
         self._machine = machine
+        self.states = files_of(machine)
         self.ledger = Ledger(config, self._authentication, machine)
         self._use(self.ledger.executor)
         durable = self._restore(recovered)
@@ -75,7 +77,7 @@ class AgreementMember(ByzantineMember):
             self._records, saved, state = self._unpack(recovered.checkpoint)
         self._records += len(recovered.records)
         durable = saved.after(*[persist for record in recovered.records for persist in self._unpack(record)])
-        if durable.snapshot is not None and durable.snapshot is not saved.snapshot:
+        if durable.snapshot is not None and (state is None or durable.snapshot is not saved.snapshot):
             state = durable.snapshot.state
         self.ledger.restore(state, [decision.value for decision in durable.decisions], durable.pruned)
         return durable
@@ -165,8 +167,19 @@ class AgreementMember(ByzantineMember):
 
     # Checkpoints and status ------------------------------------------------------------------------------------------
 
+    def reference_in(self, frame: bytes) -> bytes | None:
+        part = self._decode(frame)
+        if not (isinstance(part, Part) and part.rest == END and type(part.data) is bytes and is_reference(part.data)):
+            return None
+        return part.data if self.core.objection_to_part(part) is None else b""
+
+    def held_states(self) -> Iterable[bytes]:
+        return [snapshot.parts[0].data for snapshot in self.core.held_snapshots]
+
     def make_checkpoint(self) -> bytes | None:
-        return self._codec.encode(Stored(FORMAT, (self._records, self.core.durable_state(), self.ledger.save())))
+        # A large state is saved only when all members do. A restart applies the decisions after the core's snapshot.
+        state = None if self.states.latest_bytes else self.ledger.save()
+        return self._codec.encode(Stored(FORMAT, (self._records, self.core.durable_state(), state)))
 
     def salvage(self) -> tuple[int, int]:
         return 0, self.ledger.height

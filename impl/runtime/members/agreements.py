@@ -6,7 +6,8 @@ from collections.abc import Callable, Iterable, Mapping, Sequence
 from dataclasses import dataclass
 from typing import Any
 
-from ...agreement import DurableState, Effects, Replica
+from ...agreement import DurableState, Effects
+from ...checkpointing import CheckpointingReplica
 from ...quorum import tolerated_byzantine_faults
 from ...signing import Authentication
 from ...snapshots import Checkpoint, CheckpointPolicy, Offer, Part, PartRequest, Snapshot
@@ -45,7 +46,7 @@ class Agreement:
     title: str
     codec: ValueCodec
     first_state: DurableState[Any, Any]
-    make_core: Callable[[str, Sequence[str], Authentication, Ledger, Any], Replica[Any, Any, Any]]
+    make_core: Callable[[str, Sequence[str], Authentication, Ledger, Any], CheckpointingReplica[Any, Any, Any]]
     derive_events: Callable[[str, Any, Effects[Any, Any, Any], Any], list[Event]]
     restart_event: Callable[[str, Any], Event]
     make_header: Callable[[Sequence[str], Iterable[str]], Header]

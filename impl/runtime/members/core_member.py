@@ -5,7 +5,7 @@ from __future__ import annotations
 import random
 from collections import deque
 from collections.abc import Mapping, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from pathlib import Path
 from typing import Any, NamedTuple, cast
 
@@ -16,9 +16,10 @@ from ...quorum import majority
 from ...replication import Compaction, Effects, Input, Proposal, Read, Receipt, Tick
 from ...trace import Event, Value
 from ..clock import NOT_UPGRADED
-from ..machine import Readable, StateMachine, require_state_size
+from ..machine import Readable, StateMachine, files_of, require_state_size
 from ..network.codec import Codec
 from ..network.requests import Answer, Kind, Status
+from ..snapshots.files import is_reference
 from ..storage.interface import Recovered
 from ..traces.trace_file import TraceFile
 from .commuting import CommutingSessions
@@ -90,6 +91,7 @@ class CoreMember(Member):
             self._trace.write(self._tracer.take(), self._records)
         self._nodes = nodes
         self.results, self.local_clock = self.sessions.results, self.sessions.local_clock
+        self.states = files_of(machine)
         self.members = self.voters = frozenset(nodes)
         self.addresses = {node: nodes[node] for node in nodes if node != name}
         self._inputs: deque[Input] = deque()
@@ -102,6 +104,8 @@ class CoreMember(Member):
         # The leader that has resigned, and the ticks until this member stands for election.
         self._resigned: str | None = None
         self._turn_ticks = 0
+        # The steps of a checkpoint with a state file, which is written in the background.
+        self._is_due = self._is_being_written = self._is_written = False
 
     def _restore(self, recovered: Recovered) -> Any:
         """Return the core's durable state, or None at the first start."""
@@ -122,6 +126,12 @@ class CoreMember(Member):
         if message.source != sender:
             raise ValueError(f"{sender} sends a message of {message.source}")
         self._inputs.append(Receipt(message))
+
+    def reference_in(self, frame: bytes) -> bytes | None:
+        message = self._codec.decode(frame)
+        # A whole snapshot is in the field `state`, and a part of one in `data`.
+        state = getattr(message, "state", None) or getattr(message, "data", b"")
+        return state if getattr(message, "offset", 0) == 0 and is_reference(state) else None
 
     def request_received(self, client: str, kind: Kind, body: bytes, answer: Answer) -> None:
         if self.core.leader != self.core.node_id or self._is_leaving:
@@ -161,7 +171,7 @@ class CoreMember(Member):
 
     @property
     def has_work(self) -> bool:
-        return bool(self._inputs) or self._compaction is not None or self.core.has_more
+        return bool(self._inputs) or self._compaction is not None or self._is_written or self.core.has_more
 
     @property
     def leader(self) -> str | None:
@@ -183,10 +193,16 @@ class CoreMember(Member):
         done = Round(send=[(message.dest, self._codec.encode(message)) for message in effects.send])
         if effects.persist is not None:
             self._records += 1
-            if compaction is not None or effects.restore is not None:
-                done.checkpoint = self._encode(_Checkpoint(self._records, self._encoded_state()))
+            if effects.restore is not None or (compaction is not None and not is_reference(compaction.data)):
+                done.checkpoint = self._encoded_checkpoint()
+                self._is_due = self._is_being_written = self._is_written = False
+            elif compaction is not None:
+                # The file is not durable yet. Until it is, the disk keeps the log that the snapshot replaces.
+                done.record = self._encode(replace(effects.persist, snapshot=None))
+                self._is_due = True
             else:
                 done.record = self._encode(effects.persist)
+        done.is_compacted, self._is_written = self._is_written, False
         if self._trace is not None:
             events = [self._proposed_event(one.command) for one in inputs if isinstance(one, Proposal)]
             self._trace.write([*events, *self._tracer.take()], self._records)
@@ -212,8 +228,8 @@ class CoreMember(Member):
             args["keys"] = [key.decode("latin-1") for key in self._commuting.keys(command)]
         return Event(self.core.node_id, PROPOSED, args, {})
 
-    def _encoded_state(self) -> msgspec.Raw:
-        return msgspec.Raw(self._encode(self.core.durable_state()))
+    def _encoded_checkpoint(self) -> bytes:
+        return self._encode(_Checkpoint(self._records, msgspec.Raw(self._encode(self.core.durable_state()))))
 
     def apply(self) -> None:
         """Do nothing: commands are applied once they are durable, in `saved`."""
@@ -221,7 +237,7 @@ class CoreMember(Member):
     def saved(self) -> None:
         effects, self._effects = self._effects, Effects()
         if effects.restore is not None:
-            self.sessions.load(effects.restore)
+            self.states.load(effects.restore, self.sessions.load)
         for decided in effects.apply:
             applied = self.sessions.apply(decided.number, decided.command)
             self._answer(decided.context, STATUS_OF[applied.verdict], applied.result)
@@ -246,16 +262,20 @@ class CoreMember(Member):
 
     # Checkpoints -----------------------------------------------------------------------------------------------------
 
-    def make_checkpoint(self) -> None:
+    def make_checkpoint(self) -> bytes | None:
         """Save the state for the core. The core's durable state after the next round is then the checkpoint."""
+        if self._is_due:
+            self._is_due, self._is_being_written = False, True
+            return self._encoded_checkpoint()
         # A checkpoint during the replay after a start would keep most of the log.
         self._is_replayed |= self._has_applied and not self.core.has_more
         if self._has_applied and self._is_replayed:
             self._has_applied = False
-            self._compaction = Compaction(require_state_size(self.sessions.save(), MAX_STATE_BYTES))
+            self._compaction = Compaction(require_state_size(self.states.save(self.sessions.save), MAX_STATE_BYTES))
+        return None
 
     def checkpoint_written(self) -> None:
-        """Do nothing: this member writes no checkpoint in the background."""
+        self._is_written, self._is_being_written = self._is_being_written, False
 
     # Operations ------------------------------------------------------------------------------------------------------
 

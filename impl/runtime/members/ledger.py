@@ -12,7 +12,7 @@ from ...pbft import Config
 from ...pbft.clients import Clients
 from ...pbft.messages import Batch, ClientRecord, Reply, Request, fault_of_batch
 from ...signing import Authentication, Signed
-from ..machine import StateMachine
+from ..machine import StateMachine, files_of
 from ..network.value_codec import ValueCodec
 from .operations import Executor
 
@@ -36,6 +36,7 @@ class Ledger:
         self._config = config
         self._authentication = authentication
         self.executor = Executor(machine, config, authentication)
+        self._states = files_of(machine)
         self._clients = Clients()
         # For each undecided height, the client and timestamp of each request in its latest known batch.
         self._under_way: dict[int, set[tuple[str, int]]] = {}
@@ -105,10 +106,16 @@ class Ledger:
 
     def save(self) -> bytes:
         """Return the state that results from the decisions so far, including each client's last reply."""
+        return self._states.save(self._save)
+
+    def _save(self) -> bytes:
         return _CODEC.encode((self.height, self.executor.save(), self._clients.records))
 
     def load(self, state: bytes) -> None:
         """Replace the state with one that `save` returned, and answer the pending requests that it has executed."""
+        self._states.load(state, self._load)
+
+    def _load(self, state: bytes) -> None:
         self.height, service, records = _CODEC.decode(state)  # pyright: ignore[reportGeneralTypeIssues]
         self.executor.load(service)
         waiting = set(map(_place_of, self._clients.pending.values()))

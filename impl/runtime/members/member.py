@@ -7,13 +7,14 @@ core and returns what to send and store, and `apply` updates the state machine a
 from __future__ import annotations
 
 from abc import ABC, abstractmethod
-from collections.abc import Mapping, Sequence
+from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass, field
 from typing import TypeAlias
 
 from ...signing import Authentication
 from ..clock import LocalClock
 from ..network.requests import Answer, Kind
+from ..snapshots.files import StateFiles
 from .results import Results
 
 Letter: TypeAlias = tuple[str, tuple[bytes, ...]]
@@ -50,6 +51,21 @@ class Member(ABC):
     """The member's keys, if other members may be faulty."""
     successors: tuple[str, ...] = ()
     """The members that this leader asks to take over, in order. Its reports carry them to `leader_resigned`."""
+    states: StateFiles
+    """All saving and loading of the state goes through this."""
+    may_skip_ticks = True
+    """False if safety depends on the clock, as with a leader's lease."""
+
+    @abstractmethod
+    def reference_in(self, frame: bytes) -> bytes | None:
+        """Return the reference to a state file that a message needs, if any. Raises ValueError if it is malformed.
+
+        An empty result means that the message must be dropped, because its reference is not wanted or not authentic.
+        """
+
+    def held_states(self) -> Iterable[bytes]:
+        """Return the saved states that the core holds besides the stored ones."""
+        return ()
 
     @abstractmethod
     def message_received(self, sender: str, frame: bytes) -> None:

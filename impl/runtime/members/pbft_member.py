@@ -2,17 +2,18 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import replace
 from pathlib import Path
 
 from ...pbft import Config, DurableState, Effects, Execution, Outcome, PbftCore, Persist
 from ...pbft.inputs import Executed, Input, Receipt, Tick, give
-from ...pbft.messages import ClientRecord, Message
+from ...pbft.messages import ClientRecord, Message, StateBody
 from ..errors import StorageRefused
 from ..keys import Credentials
-from ..machine import StateMachine
+from ..machine import StateMachine, files_of
 from ..network.pbft_codec import PBFT_CODEC
+from ..snapshots.files import is_reference
 from ..storage.interface import Recovered
 from ..traces.pbft_tracing import TracedCore
 from .byzantine_member import ByzantineMember
@@ -60,8 +61,9 @@ class PbftMember(ByzantineMember):
         self._records, self._durable = restore(recovered)
         self._machine = machine
         self._use(Executor(machine, config, authentication))
+        self.states = files_of(machine)
         if self._durable.state is not None:
-            self._executor.load(self._durable.state.service)
+            self.states.load(self._durable.state.service, self._executor.load)
         self.core = PbftCore(name, config, authentication, self._durable)
         self._persists: list[Persist] = []
         self._trace: TracedCore | None = None
@@ -105,7 +107,7 @@ class PbftMember(ByzantineMember):
                 self._persists.append(effects.persist)
             self._post(effects.send, done)
             if effects.restore is not None:
-                self._executor.load(effects.restore)
+                self.states.load(effects.restore, self._executor.load)
             if effects.apply is None:
                 return
             effects = self._give(Executed(self._execute(effects.apply)))
@@ -113,9 +115,20 @@ class PbftMember(ByzantineMember):
     def _execute(self, execution: Execution) -> Outcome:
         results = tuple([self._executor.execute(request) for request in execution.requests])
         self.results.note_digest(self._machine, execution.sequence)
-        return Outcome(results, self._executor.save() if execution.is_checkpoint else None)
+        return Outcome(results, self.states.save(self._executor.save) if execution.is_checkpoint else None)
 
     # Checkpoints -----------------------------------------------------------------------------------------------------
+
+    def reference_in(self, frame: bytes) -> bytes | None:
+        message = self._decode(frame)
+        if not isinstance(message, StateBody):
+            return None
+        if not self.core.would_install(message):
+            return b""
+        return message.state.service if is_reference(message.state.service) else None
+
+    def held_states(self) -> Iterable[bytes]:
+        return [state.service for state in self.core.held_states]
 
     def make_checkpoint(self) -> bytes | None:
         return PBFT_CODEC.encode((CHECKPOINT_FORMAT, self._records, self._durable))

@@ -26,12 +26,13 @@ from ...raft import (
 )
 from ...raft.effects import MachineSnapshot
 from ...raft.inputs import Compaction, Input, Proposals, Read, Receipt, Tick, Transfer
-from ...raft.messages import MESSAGE_TYPES
+from ...raft.messages import MESSAGE_TYPES, SnapshotRequest
 from ...raft.tracing import Tracer
 from ..clock import NOT_UPGRADED
-from ..machine import Readable, StateMachine, require_state_size
+from ..machine import Readable, StateMachine, files_of, require_state_size
 from ..network.codec import Codec
 from ..network.requests import Answer, ChangeRequest, Kind, Status
+from ..snapshots.files import is_reference
 from ..storage.interface import Recovered
 from ..traces.trace_file import TraceFile
 from .batches import MAX_BATCH_COMMANDS, pack_batch, split_batches, unpack_batch
@@ -121,8 +122,10 @@ class RaftMember(Member):
         founders = nodes if founders is None else founders
         self.sessions = Sessions(machine)
         self.results, self.local_clock = self.sessions.results, self.sessions.local_clock
+        self.states = files_of(machine)
+        self.may_skip_ticks = not config.lease_ticks
         if durable.snapshot is not None:
-            self.sessions.load(durable.snapshot.data)
+            self.states.load(durable.snapshot.data, self.sessions.load)
         self.core = RaftCore(
             name,
             [node for node in founders if node != name],
@@ -165,6 +168,12 @@ class RaftMember(Member):
         self._inputs.append((Receipt(message), None))
         if self._changes.waiting:
             self._changes.heard(sender)
+
+    def reference_in(self, frame: bytes) -> bytes | None:
+        message = decode_message(frame)
+        if isinstance(message, SnapshotRequest) and message.offset == 0 and is_reference(message.data):
+            return message.data
+        return None
 
     def request_received(self, client: str, kind: Kind, body: bytes, answer: Answer) -> None:
         if self.core.role is not _LEADER:
@@ -316,7 +325,7 @@ class RaftMember(Member):
             # Another member may still have these entries, and commit them as a later leader.
             self._give_up(effects.persist.truncate_from)
         if effects.restore is not None:
-            self.sessions.load(effects.restore.data)
+            self.states.load(effects.restore.data, self.sessions.load)
         self._apply_entries(*effects.committed)
         for context in effects.reads:
             answer, query = cast(_Reading, context)
@@ -371,7 +380,7 @@ class RaftMember(Member):
         self._is_replayed |= index > log.snapshot_index and backlog <= self.core.config.max_entries_per_apply
         if index <= log.snapshot_index or not self._is_replayed:
             return None
-        data = require_state_size(self.sessions.save(), self.core.config.max_snapshot_bytes)
+        data = require_state_size(self.states.save(self.sessions.save), self.core.config.max_snapshot_bytes)
         self._checkpoint = MachineSnapshot(index, log.term_at(index), log.membership_at(index), data)
         return self._encoded_state(self._checkpoint)
 

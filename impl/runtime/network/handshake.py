@@ -46,6 +46,8 @@ Role = Literal["member", "client"]
 
 _CONTROL = b"\xc1"
 _KEEPALIVE, REPORT = _CONTROL + b"k", _CONTROL + b"r"
+SNAPSHOT = _CONTROL + b"s"
+"""The start of the frames of the package `snapshots`, which are passed on like messages."""
 _PROGRESS = struct.Struct(">Q?")
 """The body of a keepalive: the bytes received so far, and a flag that is set while a large frame is arriving."""
 _OTHER_VERSION, _REPLACED = "it speaks", "its cluster has been replaced"
@@ -137,7 +139,7 @@ class Greeted(Connection):
     def frame_received(self, frame: bytes) -> None:
         if not self.is_greeted:
             self.greeting_received(frame)
-        elif frame[:1] != _CONTROL or self.version == OLD_VERSION:
+        elif frame[:1] != _CONTROL or self.version == OLD_VERSION or frame.startswith(SNAPSHOT):
             self.message_received(frame)
         elif frame.startswith(REPORT):
             self.report_received(frame[len(REPORT) :])

@@ -232,8 +232,12 @@ class Transport:
 
     def send_report(self, report: bytes) -> None:
         """Send a report to every connected member that understands it."""
+        self.send_control(REPORT, report)
+
+    def send_control(self, *parts: bytes) -> None:
+        """Send a control frame to every connected member that understands it."""
         for dest in self.reporting:
-            self.links[dest].send((REPORT, report))
+            self.links[dest].send(parts)
 
     def drop_old_members(self) -> None:
         """End the connections to members that speak wire protocol 2."""

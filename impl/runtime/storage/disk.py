@@ -5,6 +5,7 @@
     log-N           segment N; records are appended to the newest
     last-segment    the number of the newest segment, so that its loss is noticed
     checkpoint-N    replaces all segments before N
+    state-DIGEST    a large state that a checkpoint or record refers to; see `snapshots.files`
     replaced        the reason why the folder must not run again: another cluster has taken the place of its own
     old-CLUSTER/    the folder as it was in a cluster that has been replaced
 

@@ -12,7 +12,7 @@ from pathlib import Path
 DRAFT_SUFFIX = ".draft"
 
 
-def write_all(descriptor: int, data: bytes) -> None:
+def write_all(descriptor: int, data: bytes | memoryview) -> None:
     """Write all of `data`. Raises OSError."""
     view = memoryview(data)
     while view:
@@ -86,9 +86,9 @@ def write_draft(path: Path, parts: Iterable[bytes]) -> int:
     return descriptor
 
 
-def use_draft(path: Path) -> None:
-    """Rename the draft of `path` to `path`, durably."""
-    _draft_of(path).replace(path)
+def use_draft(path: Path, draft: Path | None = None) -> None:
+    """Rename `draft`, by default the one that `write_draft` wrote, to `path`, durably."""
+    (draft or _draft_of(path)).replace(path)
     sync_folder(path.parent)
 
 

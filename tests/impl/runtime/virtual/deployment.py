@@ -15,6 +15,7 @@ from .workload import OWN_PREFIX, PATIENCE_SECONDS, SHARED_KEYS, Workload
 from .world import World
 
 CLIENTS = "c1", "c2", "c3"
+MAX_LAST_WRITES = 130
 
 
 class Deployment:
@@ -119,7 +120,19 @@ class Deployment:
         self.workload.stop()
         await self.workload.check(self._client_file(), self.current)
         hosts = self.hosts.values()
-        if not await until(lambda: len({_contents(host) for host in hosts}) == 1, PATIENCE_SECONDS):
+
+        def is_level() -> bool:
+            return len({_contents(host) for host in hosts}) == 1
+
+        async def write_until_level(client) -> None:
+            for _ in range(MAX_LAST_WRITES):
+                if not await until(is_level, 0.05):
+                    await self.current.keyvalue.KeyValueClient(client).put("last", b"")
+
+        # A PBFT replica that has left its view alone executes nothing, and catches up only at the next checkpoint.
+        if self.protocol == "pbft" and not await until(is_level, 1):
+            await self.administer(write_until_level, PATIENCE_SECONDS)
+        if not await until(is_level, PATIENCE_SECONDS):
             raise Failure(f"the members do not reach the same state: {[host.status() for host in hosts]}")
 
 

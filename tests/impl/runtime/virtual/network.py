@@ -13,6 +13,7 @@ from dataclasses import dataclass
 from types import SimpleNamespace
 
 from .loop import CURRENT, Process, VirtualLoop
+from .releases import PREVIOUS_PACKAGE
 
 _END, _RESET = "end", "reset"
 _SOCKET = SimpleNamespace(fileno=lambda: 10)
@@ -72,10 +73,19 @@ class Socket(asyncio.Transport):
             self._arrived -= 1
             item = self._inbox.popleft()
             if isinstance(item, bytes):
-                self._protocol.data_received(item)
+                self._receive(item)
             else:
                 self.is_closed = True
                 self._protocol.connection_lost(_error(errno.ECONNRESET) if item == _RESET else None)
+
+    def _receive(self, data: bytes) -> None:
+        try:
+            self._protocol.data_received(data)
+        except asyncio.InvalidStateError:
+            # The previous release raises this for a late greeting. A real event loop logs it and ends the connection.
+            if not type(self._protocol).__module__.startswith(PREVIOUS_PACKAGE):
+                raise
+            self.abort()
 
     def retry(self) -> None:
         """Deliver the data that a partition or a pause in reading has held up."""

@@ -13,7 +13,7 @@ from pathlib import Path
 from types import ModuleType
 
 PREVIOUS_COMMIT = "2dbf04e"
-_PREVIOUS_PACKAGE = "comitia_previous"
+PREVIOUS_PACKAGE = "comitia_previous"
 _ROOT = Path(__file__).parents[4]
 
 
@@ -48,9 +48,9 @@ def load_previous(folder: Path) -> Release | None:
     with tarfile.open(fileobj=io.BytesIO(archive)) as files:
         for member in files:
             if member.isfile():
-                path = folder / _PREVIOUS_PACKAGE / member.name
+                path = folder / PREVIOUS_PACKAGE / member.name
                 path.parent.mkdir(parents=True, exist_ok=True)
                 source = files.extractfile(member).read()
-                path.write_bytes(source.replace(b'f"comitia.impl.', f'f"{_PREVIOUS_PACKAGE}.impl.'.encode()))
+                path.write_bytes(source.replace(b'f"comitia.impl.', f'f"{PREVIOUS_PACKAGE}.impl.'.encode()))
     sys.path.append(str(folder))
-    return load(_PREVIOUS_PACKAGE)
+    return load(PREVIOUS_PACKAGE)

@@ -8,8 +8,9 @@ from dataclasses import replace
 from comitia.impl import raft
 from comitia.impl.multipaxos.core import MultiPaxosCore
 from comitia.impl.paxos.log import PaxosLog
-from comitia.impl.runtime import byzantine, cluster
+from comitia.impl.runtime import byzantine, cluster, replica
 from comitia.impl.runtime.members import hotstuff, tendermint
+from comitia.impl.runtime.snapshots import files, transfers
 from comitia.impl.runtime.storage.disk import DiskStorage
 from comitia.impl.snapshots import CheckpointPolicy
 from comitia.impl.zab.core import ZabCore
@@ -27,4 +28,7 @@ def lower_thresholds(draw: random.Random) -> None:
     byzantine.service_config = lambda *names: replace(
         make_config(*names), checkpoint_interval=interval, window=4 * interval
     )
+    threshold = draw.choice((0, 300, files.LARGE_STATE_BYTES))
+    replica.StateFiles = lambda folder, _threshold: files.StateFiles(folder, threshold)
+    transfers.PART_BYTES = 500
     hotstuff.CHECKPOINTS = tendermint.CHECKPOINTS = CheckpointPolicy(interval, part_bytes=1000, history_bytes=0)

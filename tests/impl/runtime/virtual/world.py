@@ -17,6 +17,7 @@ from .loop import CURRENT, Process, VirtualLoop, serial_hash
 from .network import Network
 
 EPOCH_SECONDS = 1_700_000_000
+_COUNTED_RECORDS = {"fetched a state", "cannot fetch a state"}
 _STANDARD_FIELDS = {*vars(logging.makeLogRecord({})), "member", "message"}
 
 
@@ -63,6 +64,8 @@ class World(logging.Handler):
 
     def emit(self, record: logging.LogRecord) -> None:
         fields = {name: value for name, value in vars(record).items() if name not in _STANDARD_FIELDS}
+        if record.msg in _COUNTED_RECORDS:
+            self.counts[record.msg] += 1
         self.note(f"{record.getMessage()} {fields or ''}")
 
 

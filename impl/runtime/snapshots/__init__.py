@@ -1,0 +1,1 @@
+"""Stores and transfers large states outside the consensus protocol, so that they do not delay its messages."""
