@@ -32,6 +32,7 @@ def _parse() -> argparse.Namespace:
     parser.add_argument("--workers", type=int, default=1, metavar="N", help="number of processes (1)")
     parser.add_argument("--revert", choices=REVERTS, default="", help="take this fix out; use a FILE of its own")
     parser.add_argument("--no-upgrade", action="store_true", help=f"do not load the release {PREVIOUS_COMMIT}")
+    parser.add_argument("--until-failure", action="store_true", help="stop at the first seed that fails")
     output = parser.add_mutually_exclusive_group()
     output.add_argument("--out", type=Path, metavar="FILE", help="append the results to FILE, and resume from it")
     output.add_argument("--verbose", action="store_true", help="print every fault, log record and operation")
@@ -93,7 +94,10 @@ def main() -> int:
                 file.write(msgspec.json.encode(outcome) + b"\n")
                 if outcome.failure:
                     print(f"{outcome.protocol}, seed {outcome.seed}: {outcome.failure}", flush=True)
-    outcomes = [results[one] for one in wanted]
+                    if arguments.until_failure:
+                        workers.shutdown(cancel_futures=True)
+                        break
+    outcomes = [results[one] for one in wanted if one in results]
     _summarise(protocols, outcomes)
     return int(any(outcome.failure for outcome in outcomes))
 

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import shutil
 from collections.abc import Awaitable, Callable
+from functools import partial
 from pathlib import Path
 
 from comitia.impl.protocols import BYZANTINE
@@ -16,6 +17,8 @@ from .world import World
 
 CLIENTS = "c1", "c2", "c3"
 MAX_LAST_WRITES = 130
+COUNTING_SHARE = 0.25
+"""The share of runs with locks, transactions and a watch."""
 
 
 class Deployment:
@@ -65,12 +68,11 @@ class Deployment:
         for host in self.hosts.values():
             host.start()
         await self.await_contact()
-        self.start_clients(release, self.world.draw.choice((release, self.current)), self.current)
-
-    def start_clients(self, *releases: Release) -> None:
-        """Start one client of each release."""
-        for name, release in zip(CLIENTS, releases, strict=True):
-            self.workload.start(name, self._client_file(), release)
+        for name, one in zip(CLIENTS, (release, self.current), strict=False):
+            self.workload.start(name, self._client_file(), one)
+        if self.world.draw.random() < COUNTING_SHARE:
+            clients = [partial(open_client, self._client_file(), timeout=1.5) for _ in CLIENTS]
+            self.workload.start_counting(CLIENTS, clients)
 
     def _client_file(self) -> Path:
         """Return a copy of the cluster file, with a signing key that no other client has used."""

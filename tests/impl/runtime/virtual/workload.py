@@ -6,12 +6,13 @@ import asyncio
 import itertools
 import random
 from collections import defaultdict
-from collections.abc import Awaitable
+from collections.abc import Awaitable, Callable, Sequence
 from pathlib import Path
 
 from comitia.impl.linearizability import Operation, is_linearizable
 
 from ..crashes import step
+from .coordination import Counting
 from .hosts import Failure
 from .loop import Process
 from .releases import Release
@@ -41,6 +42,18 @@ class Workload:
         self._processes.append(Process(host))
         draw = random.Random(self._world.draw.random())
         self._world.loop.spawn(self._processes[-1], self._run_client(file, release, draw))
+
+    def start_counting(self, hosts: Sequence[str], clients: Sequence[Callable[[], object]]) -> None:
+        """Start a watcher on the first computer, and a contender for a lock on each other. `clients` open clients."""
+        counting = Counting(self._world)
+
+        async def use(connect: Callable[[], object], draw: random.Random | None) -> None:
+            await (counting.watch(connect()) if draw is None else counting.increment(connect(), draw))
+
+        for host, connect in zip(hosts, clients, strict=True):
+            self._processes.append(Process(host))
+            draw = None if host == hosts[0] else random.Random(self._world.draw.random())
+            self._world.loop.spawn(self._processes[-1], use(connect, draw))
 
     def stop(self) -> None:
         """Kill all clients. Their unanswered operations may still take effect."""

@@ -1,0 +1,47 @@
+"""Runs the simulation as its users do. It replaces the clock and system calls, so it needs processes of its own."""
+
+from __future__ import annotations
+
+import json
+import subprocess
+import sys
+from pathlib import Path
+
+import pytest
+from comitia.impl.runtime.cluster import PROTOCOLS
+
+ROOT = Path(__file__).parents[4]
+
+
+def simulate(out: Path, *words: str) -> list[dict]:
+    """Run seeds, and return all outcomes in the file `out`."""
+    command = [sys.executable, "-m", __package__, "--no-upgrade", "--out", str(out), *words]
+    done = subprocess.run(command, cwd=ROOT, capture_output=True, text=True, check=False)
+    assert "failed runs" in done.stdout, done.stderr
+    outcomes = [json.loads(line) for line in out.read_bytes().splitlines()]
+    assert done.returncode == any(outcome["failure"] for outcome in outcomes)
+    return outcomes
+
+
+@pytest.mark.slow
+def test_all_protocols_keep_their_promises(tmp_path):
+    outcomes = simulate(tmp_path / "out", "--runs", "2")
+    assert [outcome["failure"] for outcome in outcomes] == [""] * 2 * len(PROTOCOLS)
+    assert {"partition", "power loss", "folder refused"} <= {event for one in outcomes for event in one["counts"]}
+
+
+def test_a_seed_repeats_its_run_and_a_campaign_resumes(tmp_path):
+    (first,) = simulate(tmp_path / "one", "raft", "--first", "1")
+    with (tmp_path / "one").open("ab") as file:
+        file.write(b'{"protocol": "ra')
+    assert [outcome["seed"] for outcome in simulate(tmp_path / "one", "raft", "--runs", "2")] == [1, 0]
+    (again,) = simulate(tmp_path / "other", "raft", "--first", "1")
+    assert (again["digest"], again["failure"]) == (first["digest"], "")
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("fix", ["wiped-members", "edited-node-lists"])
+def test_the_bug_behind_a_reverted_fix_is_found(tmp_path, fix):
+    """The search ends at the first failure, so a change that moves the seeds does not break this test."""
+    (*_, last) = simulate(tmp_path / "out", "multipaxos", "--runs", "300", "--revert", fix, "--until-failure")
+    assert any(words in last["failure"] for words in ("are lost", "not linearizable", "diverged")), last
