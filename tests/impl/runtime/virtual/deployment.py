@@ -59,15 +59,20 @@ class Deployment:
         size = self.world.draw.choice((4, 4, 4, 4, 5) if self.is_byzantine else (3, 3, 3, 5))
         names = [f"n{number + 1}" for number in range(size)]
         self._first.runtime.create_cluster(self.file, self.protocol, addresses(names))
-        await self.launch(self.file, names, self._first)
+        self.hosts = {name: Host(self.world, name, self.file, self._first, self.options) for name in names}
+        await self.launch(self._first)
 
-    async def launch(self, file: Path, names: list[str], release: Release) -> None:
-        """Start the members and the clients of the cluster in `file`."""
-        self.file = file
-        self.hosts = {name: Host(self.world, name, file, release, self.options) for name in names}
+    async def launch(self, release: Release) -> None:
+        """Give the operator's cluster file to all members, start them, and start the clients."""
         for host in self.hosts.values():
+            shutil.copytree(self.file.parent, host.home, dirs_exist_ok=True)
+            host.options = dict(self.options)
             host.start()
         await self.await_contact()
+        self.start_clients(release)
+
+    def start_clients(self, release: Release) -> None:
+        """Start new clients, of which one is of `release`."""
         for name, one in zip(CLIENTS, (release, self.current), strict=False):
             self.workload.start(name, self._client_file(), one)
         if self.world.draw.random() < COUNTING_SHARE:
@@ -80,8 +85,9 @@ class Deployment:
         folder = self.world.folder / f"client-{self._clients_started}"
         shutil.copytree(self.file.parent, folder)
         keys = sorted(folder.glob("keys/client-*"))
+        # The first key is for the operator's commands.
         for key in keys:
-            if key != keys[self._clients_started % len(keys)]:
+            if key != keys[1 + self._clients_started % (len(keys) - 1)]:
                 key.unlink()
         return folder / self.file.name
 

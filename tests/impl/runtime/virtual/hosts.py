@@ -85,7 +85,7 @@ class Host:
         """Stop the member as SIGTERM does."""
         self._world.loop.resume(self.process)
         self._must_stop.set()
-        if not await until(lambda: not self.is_up, 10):
+        if not await until(lambda: not self.is_up, 30):
             raise Failure(f"{self.name} does not stop")
 
     def swap_folder(self, other: Path | None, aside: Path) -> None:
@@ -120,4 +120,6 @@ class Host:
 
     async def _close_on_demand(self, replica) -> None:
         await self._must_stop.wait()
+        if hasattr(replica, "hand_over"):  # The previous release lacks it.
+            await replica.hand_over()
         await replica.close()

@@ -11,6 +11,8 @@ import shutil
 from collections.abc import AsyncIterator, Awaitable, Callable
 from contextlib import asynccontextmanager
 
+from comitia.impl.runtime import ServiceError, back_up, recover, replace_member, restore, survey
+
 from .accidents import Accidents
 from .deployment import Deployment
 from .hosts import PORT, Failure, Host, edit_nodes, until
@@ -42,6 +44,7 @@ class Operator:
 
     def _tasks(self) -> list[Callable[[], Awaitable[None]]]:
         tasks = [self._restart, self._wipe, self._wipe, self._restore_copy, self._move, self._shorten_list]
+        tasks += [self._restore_backup, self._recover, self._replace_member]
         if not self._cluster.is_byzantine:
             tasks.append(self._lengthen_list)
         if self._cluster.protocol == "raft":
@@ -143,6 +146,80 @@ class Operator:
         host = self._accidents.victim()
         await self._remove(host)
         await self._add(host.name)
+
+    async def _replace_member(self) -> None:
+        """Replace a lost member with `replace_member`, which must lose nothing."""
+        cluster, host = self._cluster, self._accidents.victim()
+        async with self._calm():
+            async with self._stopped(host):
+                host.swap_folder(None, host.home / "lost")
+                if cluster.protocol == "raft":
+                    host.options["is_joining"] = True
+                    edit_nodes(host.file, cluster.hosts)
+                    host.start()
+                await self._wait(0.2, 1)
+                try:
+                    await replace_member(cluster.file, host.name)
+                except ServiceError as error:
+                    # The command has only seconds for each step, and a cluster may need longer after the accidents.
+                    if "The cluster goes on" not in str(error):
+                        raise
+                    await asyncio.sleep(30)
+                    await replace_member(cluster.file, host.name)
+                self._world.count("member replaced", host.name)
+                if cluster.protocol != "raft":
+                    await self._stop_all()
+                    await self._start_successor()
+            await cluster.await_contact()
+
+    # Disasters -------------------------------------------------------------------------------------------------------
+
+    async def _restore_backup(self) -> None:
+        """Take a backup during accidents, lose a majority of the folders later, and restore it."""
+        cluster, began_at = self._cluster, self._world.loop.now
+        path = self._world.folder / f"backup-{began_at}"
+        await self._insist("back up", lambda _client: back_up(cluster.file, path, timeout=10))
+        await self._wait(0, 1)
+        async with self._calm():
+            await self._lose_majority()
+            await restore(path, cluster.file, in_place=True)
+            self._world.count("backup restored")
+            cluster.workload.forget_since(began_at)
+            await self._start_successor()
+
+    async def _recover(self) -> None:
+        """Lose a majority of the folders. Only the writes that all members had must survive the recovery."""
+        cluster = self._cluster
+        async with self._calm():
+            level_at = self._world.loop.now
+            await cluster.check()
+            cluster.start_clients(cluster.current)
+        await self._wait(0.5, 2)
+        async with self._calm():
+            folders = [host.folder for host in await self._lose_majority()]
+            found = await survey(cluster.file, cluster.current.keyvalue.KeyValueStore, folders)
+            await recover(found)
+            self._world.count("majority recovered", found)
+            cluster.workload.forget_since(level_at)
+            await self._start_successor()
+
+    async def _lose_majority(self) -> list[Host]:
+        """Stop everything, destroy most folders, and return the members that keep theirs."""
+        await self._stop_all()
+        hosts = self._draw.sample(list(self._cluster.hosts.values()), len(self._cluster.hosts))
+        kept = (len(hosts) - 1) // 2
+        for host in hosts[kept:]:
+            host.swap_folder(None, host.home / "lost")
+        return hosts[:kept]
+
+    async def _stop_all(self) -> None:
+        self._cluster.workload.stop()
+        self._accidents.held.update(self._cluster.hosts)
+        await asyncio.gather(*[host.stop() for host in self._cluster.hosts.values()])
+
+    async def _start_successor(self) -> None:
+        self._accidents.held.clear()
+        await self._cluster.launch(self._cluster.current)
 
     # Mistakes --------------------------------------------------------------------------------------------------------
 

@@ -76,7 +76,7 @@ def _simulate(protocol: str, seed: int, settings: Settings, folder: Path, is_ver
     first = settings.previous if is_upgrade else settings.current
     for release in (first, settings.current):
         use_cheap_signatures(release.ed25519)
-        release.runtime.cluster.SIGNING_CLIENTS = 12
+        release.runtime.cluster.SIGNING_CLIENTS = 16
     if not is_upgrade:
         lower_thresholds(world.draw)
     if settings.revert:

@@ -114,7 +114,7 @@ class Workload:
         self.written = {key: time for key, time in self.written.items() if time < moment}
         for key, history in self.histories.items():
             kept = [one for one in history if one.returned_at is not None and one.returned_at < moment]
-            doubtful = [one for one in history if one not in kept and one.input != ("get",) and one.output is not False]
+            doubtful = [one for one in history if one not in kept and one.input != ("get",)]
             self.histories[key] = kept + [Operation(one.input, one.called_at) for one in doubtful]
 
     async def check(self, file: Path, release: Release) -> None:
