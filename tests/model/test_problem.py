@@ -221,7 +221,7 @@ REFUSED_BEHAVIOURS = {
     "no Next": ("INIT Init INVARIANT TypeOK", "there is no next-state action"),
     "both": ("SPECIFICATION Spec INIT Init", "both SPECIFICATION and INIT"),
     "unknown": ("SPECIFICATION Spek", "`Spek` is not defined in module Root"),
-    "action as Init": ("INIT Next NEXT Next", "`Next` cannot be used as INIT"),
+    "action as Init": ("INIT Next NEXT Next", "the initial predicate refers to a next state"),
     "parameters": ("INIT Init NEXT Step", "`Step` cannot be used as NEXT: it takes arguments"),
     "a constant": ("INIT N NEXT Next", "`N` is not a definition"),
     "no [][A]_v": ("SPECIFICATION Init", "`Init` has no next-state action"),
