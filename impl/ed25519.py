@@ -13,6 +13,10 @@ from cryptography.hazmat.primitives.asymmetric.ed25519 import Ed25519PrivateKey,
 
 from .signing import mac
 
+REMEMBERED_SIGNATURES = 256
+REMEMBERED_CONTENT_BYTES = 512
+"""Valid signatures on short statements are cached, because votes come back in certificates."""
+
 
 class Ed25519Keyring:
     """The keys of `member`: its private key (32 bytes), all public keys (32 bytes each), and the secret that it shares
@@ -28,21 +32,33 @@ class Ed25519Keyring:
         self._private_key = Ed25519PrivateKey.from_private_bytes(private_key)
         self._public_keys = {name: Ed25519PublicKey.from_public_bytes(key) for name, key in public_keys.items()}
         self._secrets = dict(secrets)
+        self._valid: dict[tuple[str, bytes, bytes], None] = {}
         if public_key_of(private_key) != public_keys.get(member):
             raise ValueError(f"the public key listed for {member!r} is not that of its private key")
 
     def sign(self, content: bytes) -> bytes:
-        return self._private_key.sign(content)
+        signature = self._private_key.sign(content)
+        self._remember(self.member, content, signature)
+        return signature
 
     def verifies(self, signer: str, content: bytes, signature: bytes) -> bool:
         key = self._public_keys.get(signer)
         if key is None:
             return False
+        if len(content) <= REMEMBERED_CONTENT_BYTES and (signer, content, signature) in self._valid:
+            return True
         try:
             key.verify(signature, content)
         except InvalidSignature:
             return False
+        self._remember(signer, content, signature)
         return True
+
+    def _remember(self, signer: str, content: bytes, signature: bytes) -> None:
+        if len(content) <= REMEMBERED_CONTENT_BYTES:
+            self._valid[signer, content, signature] = None
+            if len(self._valid) > REMEMBERED_SIGNATURES:
+                del self._valid[next(iter(self._valid))]
 
     def tag(self, receiver: str, content: bytes) -> bytes:
         return mac(self._secrets[receiver], self.member, receiver, content)

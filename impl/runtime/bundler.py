@@ -5,7 +5,7 @@ from __future__ import annotations
 import asyncio
 import math
 import time
-from collections import Counter, deque
+from collections import deque
 from collections.abc import Sequence
 from dataclasses import dataclass
 from itertools import islice
@@ -36,7 +36,7 @@ _decode_results = msgspec.msgpack.Decoder(list[bytes]).decode
 
 @dataclass(frozen=True, slots=True, eq=False)
 class Call:
-    """An operation, and the future for its result. The future is cancelled if its caller gives up."""
+    """An operation, and the future for its result. The future is also done if its caller has given up."""
 
     operation: bytes
     result: asyncio.Future[bytes]
@@ -48,7 +48,8 @@ class Bundler:
     def __init__(self, config: Config) -> None:
         self.queue: deque[Call] = deque()
         self._config = config
-        self._need = Need.OPTIONAL
+        # The state machine's need for the time, once f + 1 members have answered.
+        self.need: Need | None = None
         self._readings: list[Reading] = []
         self._read_at = -math.inf
         # True once the replicas have executed a bundle. They then accept all later ones.
@@ -64,14 +65,12 @@ class Bundler:
     @property
     def wants_readings(self) -> bool:
         """True if the members should be asked for their clocks before the next request."""
-        is_useful = bool(self._need) or not self._is_accepted
+        is_useful = self.need is not Need.NONE or not self._is_accepted
         return is_useful and time.monotonic() - self._read_at > READING_SECONDS
 
-    @property
-    def lacks_time(self) -> bool:
-        """True if the next call must wait, because the state machine requires a time that members cannot give yet."""
-        is_command = bool(self.queue) and self.queue[0].operation.startswith(COMMAND)
-        return is_command and self._need is Need.REQUIRED and not self.bundles
+    def lacks_time(self, call: Call) -> bool:
+        """Return True if a call must wait, because the state machine may require a time that is not there yet."""
+        return call.operation.startswith(COMMAND) and self.need in (None, Need.REQUIRED) and not self.bundles
 
     @property
     def overflows(self) -> bool:
@@ -94,9 +93,8 @@ class Bundler:
         witness = self._config.witness
         readings = [answer.reading for answer in answers if answer.reading is not None]
         self._readings, self._read_at = readings if len(readings) >= witness else [], time.monotonic()
-        for need, count in Counter(answer.need for answer in answers).items():
-            if count >= witness:
-                self._need = need
+        if len(answers) >= witness:
+            self.need = sorted(answer.need for answer in answers)[-witness]
 
     def take(self) -> tuple[bytes, list[Call]]:
         """Return the next request's operation, and the calls in it.

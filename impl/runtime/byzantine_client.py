@@ -18,7 +18,7 @@ from ..pbft.messages import Reply, Signed, fault_of
 from ..signing import MAX_PROOF_BYTES
 from .bundler import Bundler, Call
 from .client import TIMEOUT_SECONDS, Caller, enters_new_loop, require_size
-from .clock import NOT_UPGRADED
+from .clock import NOT_UPGRADED, Need
 from .errors import CommandFailed, NotLeader, OutcomeUnknown, ServiceError, reason_of
 from .exports import announce_marker, download
 from .keys import Credentials
@@ -99,6 +99,11 @@ class _Requester:
             self.core.view = view
         self.result = asyncio.get_running_loop().create_future()
         return self.core.invoke(operation)
+
+
+def _time_out(call: Call) -> None:
+    if not call.result.done():
+        call.result.set_exception(TimeoutError())
 
 
 def _is_exception(result: bytes) -> bool:
@@ -271,15 +276,19 @@ class ByzantineClient:
         if not self._requesters:
             raise ServiceError("there is no key of a client here")
         self._enter_loop()
-        call = Call(operation, asyncio.get_running_loop().create_future())
+        assert self._loop is not None
+        call = Call(operation, self._loop.create_future())
         self._enqueue(call)
+        timer = self._loop.call_later(timeout, _time_out, call)
         try:
-            async with asyncio.timeout(timeout):
-                return await call.result
+            return await call.result
         except TimeoutError:
-            if call in self._bundler.queue and self._bundler.lacks_time:
+            bundler = self._bundler
+            if bundler.need is Need.REQUIRED and call in bundler.queue and bundler.lacks_time(call):
                 raise NotLeader(None, f"{NOT_UPGRADED}; {self._answers()}") from None
             raise OutcomeUnknown(f"no answer in time ({self._answers()})") from None
+        finally:
+            timer.cancel()
 
     def _enqueue(self, *calls: Call) -> None:
         """Queue these calls, and make sure that the queue is served."""
@@ -306,7 +315,7 @@ class ByzantineClient:
                     await self._read_clocks()
                 if not bundler.has_calls():
                     break
-                if bundler.lacks_time:
+                if bundler.lacks_time(bundler.queue[0]):
                     await asyncio.sleep(TICK_SECONDS)
                     continue
                 self._free.remove(requester)
@@ -341,6 +350,8 @@ class ByzantineClient:
         deadline = time.monotonic() + CONNECT_SECONDS
 
         async def ask(replica: _Replica) -> ClockAnswer:
+            if replica.version == OLD_VERSION:
+                return ClockAnswer(None, Need.NONE)
             found = msgspec.msgpack.decode(await replica.ask(Kind.CLOCK, b"", deadline), type=ClockAnswer)
             if found.reading and (
                 found.reading.member != replica.dest or len(found.reading.signature) > MAX_PROOF_BYTES

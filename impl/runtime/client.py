@@ -6,6 +6,7 @@ import asyncio
 import math
 import random
 import secrets
+import threading
 import time
 import uuid
 from collections.abc import Awaitable, Callable, Mapping
@@ -206,6 +207,7 @@ class Client:
         self._session: _Session | None = None
         self._opening = asyncio.Lock()
         self._loop: asyncio.AbstractEventLoop | None = None
+        self._thread = 0
         log = Log(client=self._identity.name)
         self._command_limit = Limit("command bytes", MAX_COMMAND_BYTES, log)
         self._query_limit = Limit("query bytes", MAX_QUERY_BYTES, log)
@@ -214,7 +216,8 @@ class Client:
         """Apply `command` once, and return its result."""
         if not isinstance(command, bytes):
             raise TypeError(f"a command is bytes, not {type(command).__name__}")
-        require_size("command", command, self._command_limit)
+        if len(command) >= self._command_limit.warning_at:
+            require_size("command", command, self._command_limit)
         deadline = self._deadline(timeout)
         while True:
             session = self._session or await self._open_session(deadline)
@@ -313,8 +316,12 @@ class Client:
 
     def _enter_loop(self) -> None:
         """Drop the connections and locks of an earlier event loop, as after `asyncio.run`."""
-        if enters_new_loop(self._loop):
-            self._loop = asyncio.get_running_loop()
+        # Looking up the running loop costs a system call, so the usual case is recognised by its thread.
+        if self._loop is not None and self._thread == threading.get_ident() and self._loop.is_running():
+            return
+        is_new = enters_new_loop(self._loop)
+        self._loop, self._thread = asyncio.get_running_loop(), threading.get_ident()
+        if is_new:
             self._callers.clear()
             self._dialling = {name: asyncio.Lock() for name in self.nodes}
             self._opening = asyncio.Lock()

@@ -137,9 +137,9 @@ class AsyncStore:
             yield lease
         finally:
             renewing.cancel()
-            was_held = await self._release(lease)
-        if not was_held:
-            raise LeaseExpired(f"the lease {lease} ended before the block did, so its keys and locks were lost")
+            loss = await self._release(lease)
+        if loss:
+            raise LeaseExpired(f"the lease {lease} {loss}")
 
     @asynccontextmanager
     async def lock(self, name: str, ttl: float = 10, timeout: float | None = None) -> AsyncIterator[int]:
@@ -168,12 +168,12 @@ class AsyncStore:
                 LOGGER.warning("a lease has ended while it was in use", extra={"lease": lease})
                 return
 
-    async def _release(self, lease: int) -> bool:
-        """Revoke a lease, and return False if it had ended. Raises LeaseExpired if the cluster does not answer."""
+    async def _release(self, lease: int) -> str:
+        """Revoke a lease. Return the reason if it may not have lasted until now."""
         try:
-            return await self.revoke(lease)
+            return "" if await self.revoke(lease) else "ended before the block did, so its keys and locks were lost"
         except (NotLeader, OutcomeUnknown) as error:
-            raise LeaseExpired(f"the lease {lease} could not be confirmed and revoked: {error}") from error
+            return f"could not be confirmed and revoked: {error}"
 
     # For watches -----------------------------------------------------------------------------------------------------
 
