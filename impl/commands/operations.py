@@ -45,7 +45,7 @@ def restore(source: Path, file: Path, in_place: bool, nodes: tuple[str, ...]) ->
     Without --in-place, the file must not exist, and the new cluster is independent of the old one. With it, the service
     loses the writes after the backup, and the old folders are kept.
     """
-    addresses = dict(node.partition("=")[::2] for node in nodes)
+    addresses = {name: address for name, _, address in (node.partition("=") for node in nodes)}
     if len(addresses) < len(nodes):
         raise click.UsageError("--node names a member twice")
     if nodes and in_place:

@@ -52,7 +52,7 @@ class Survey:
         if missing:
             lines.append(f"No data of {listed(missing)}.")
         lines += [
-            f"The new cluster begins with the state of {name} at position {last}.",
+            f"The new cluster begins with the state of {name} at position {last} ({len(self.state):,} bytes).",
             f"May be lost: every write that had not reached {name}, even if it was acknowledged. If {name} was down or"
             " cut off, that is every write since then.",
             f"May take effect: writes that had reached {name} but were never acknowledged.",

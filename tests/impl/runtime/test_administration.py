@@ -156,7 +156,7 @@ def test_one_folder_recovers_a_cluster_and_the_old_members_are_fenced(tmp_path, 
 
 @pytest.mark.slow(quick=1)
 @pytest.mark.parametrize("protocol", ["raft", "multipaxos", "zab", "pbft"])
-def test_a_leader_hands_over_before_any_timeout(tmp_path, protocol):
+def test_a_leader_hands_over_while_it_still_runs(tmp_path, protocol):
     async def main():
         async with deployed(tmp_path, protocol, machine=Words) as cluster, load(cluster.file) as acknowledged:
             leader = cluster.replicas[await cluster.client.find_leader()]
