@@ -28,6 +28,9 @@ PAUSE_SECONDS = 3.0
 It pauses because searching at the same time would double the compile time.
 """
 PAUSE_STEP_SECONDS = 0.05
+SMALL_GRAPH_STATES = 200
+IMPORT_SECONDS = 2.0
+"""The time allowed for importing numpy and scipy, which the compiled engine would not make faster."""
 ENDING_RATIO = 8
 """A search counts as nearly finished when its expanded states outnumber its queued states by this factor.
 
@@ -83,8 +86,14 @@ class CompilerHandover:
                 self._builder.join(PAUSE_STEP_SECONDS)
             if not self._builder.is_alive():
                 self._finish()
-        elif time.monotonic() >= self._compile_at:
+        elif time.monotonic() >= self._compile_at + self._import_allowance():
             self._start()
+
+    def _import_allowance(self) -> float:
+        """Return the extra seconds for a small, finished search, whose temporal check mostly imports libraries."""
+        search = self._run.traversal
+        is_small = isinstance(search, Search) and 0 < len(search.states) == search.position <= SMALL_GRAPH_STATES
+        return IMPORT_SECONDS if is_small else 0.0
 
     def compile_now(self) -> None:
         """Compile the model at once, before any interpreted search. Raise HandedOver if the build succeeds."""
