@@ -11,8 +11,6 @@ import struct
 import time
 from collections.abc import Callable, Collection
 
-from ...quorum import majority
-
 PAUSE = b"p"
 """The kind of the frame that announces a pause. It has the longest duration in seconds, or 0 to end the pause."""
 BASE_SECONDS = 5
@@ -68,4 +66,4 @@ class Pauses:
             # These members all pause at the same position in the log, and some of their protocols rotate the leader.
             return now < self._trusts_until
         working = sum(voter == self._name or (connected(voter) and voter not in paused) for voter in voters)
-        return leader in paused or working < majority(len(voters))
+        return leader in paused or 2 * working <= len(voters)

@@ -18,7 +18,7 @@ class Accidents:
         self._draw = cluster.world.draw
         kinds = [self._crash, self._crash_in_write, self._crash_all, self._pause, self._fill_disk, self._reset]
         # Each run has only some kinds, so that these happen often enough to meet each other.
-        self._kinds = [self.partition, self.partition, self._heal, *self._draw.sample(kinds, self._draw.randint(0, 4))]
+        self._kinds = [self._partition, self._partition, self._heal, *self._draw.sample(kinds, self._draw.randint(0, 4))]
 
     async def run(self) -> None:
         """Inject faults until cancelled."""
@@ -31,7 +31,7 @@ class Accidents:
         leader = self._cluster.leader() if self._draw.random() < 0.4 else None
         return leader or self._draw.choice(list(self._cluster.hosts.values()))
 
-    def partition(self) -> None:
+    def _partition(self) -> None:
         """Cut off a member or a minority, from all others or from some. Clients may be cut off with it."""
         draw, names = self._draw, list(self._cluster.hosts)
         some = {self.victim().name, *draw.sample(names, max(0, self._cluster.tolerated - 1))}
@@ -44,6 +44,12 @@ class Accidents:
         sides = draw.sample([sorted(some), others], 2)
         self._world.network.partition(*sides, is_one_way=kind == "one-way partition")
         self._world.count(kind, sides)
+
+    def isolate(self, hosts: list[Host]) -> None:
+        """Cut off these members from all members and clients."""
+        some = [host.name for host in hosts]
+        self._world.network.partition(some, [name for name in (*self._cluster.hosts, *CLIENTS) if name not in some])
+        self._world.count("partition", some)
 
     def _heal(self) -> None:
         self._world.network.heal()

@@ -240,13 +240,19 @@ class Operator:
 
     async def _start_with_wrong_folder(self, host: Host, copy) -> None:
         """Start a member with an empty folder or an old copy. If it is refused, put its folder back."""
-        aside = host.home / "aside"
+        aside, tolerated = host.home / "aside", self._cluster.tolerated
+        # A forgotten vote matters if one minority has missed the write, and another is away afterwards.
+        others = [one for one in self._cluster.hosts.values() if one is not host]
+        others, is_aimed = self._draw.sample(others, len(others)), self._draw.random() < 0.6
+        if is_aimed:
+            self._accidents.isolate(others[:tolerated])
+            await self._wait(0.5, 1.5)
         async with self._stopped(host):
             host.swap_folder(copy, aside)
             host.may_refuse = True
             self._world.count("folder wiped" if copy is None else "old copy restored", host.name)
-            if self._draw.random() < 0.7:
-                self._accidents.partition()
+            if is_aimed:
+                self._accidents.isolate(others[-tolerated:])
         await self._wait(1.5, 3)
         async with self._calm():
             await until(lambda: host.error or not host.status().get("waits_for"), PATIENCE_SECONDS)
