@@ -131,9 +131,9 @@ class Peers:
         A copy may be old. Every quorum that it was in has a member that can tell, so it must hear from enough members
         to meet every quorum.
         """
-        if not self._roster.is_copy:
-            return []
         voters = self._member.voters
+        if not self._roster.is_copy or not voters:
+            return []
         others = voters - {self._name}
         needed = min(len(others), len(voters) - majority(len(voters)) + 1 + self._tolerated)
         return sorted(others - self._confirmers) if len(others & self._confirmers) < needed else []
@@ -251,8 +251,11 @@ class Peers:
         if mismatch is not None and self.mismatch is None:
             self._log.error("members disagree on a result", extra={"place": mismatch.place, "peers": mismatch.peers})
         self.mismatch = mismatch
-        witnesses = self._tolerated + 1 if self._signer else majority(len(self._member.voters))
-        if mismatch is None or len(mismatch.peers) < witnesses:
+        voters = self._member.voters
+        # A joining member knows no voters until it has the log entry that adds it.
+        if mismatch is None or not voters:
+            return
+        if len(mismatch.peers) < (self._tolerated + 1 if self._signer else majority(len(voters))):
             return
         reason = f"{self._name} has diverged: {mismatch.place} differs from that of {listed(mismatch.peers)}. "
         if self._member.results.is_in_checkpoint(mismatch.key):

@@ -18,7 +18,12 @@ class Accidents:
         self._draw = cluster.world.draw
         kinds = [self._crash, self._crash_in_write, self._crash_all, self._pause, self._fill_disk, self._reset]
         # Each run has only some kinds, so that these happen often enough to meet each other.
-        self._kinds = [self._partition, self._partition, self._heal, *self._draw.sample(kinds, self._draw.randint(0, 4))]
+        self._kinds = [
+            self._partition,
+            self._partition,
+            self._heal,
+            *self._draw.sample(kinds, self._draw.randint(0, 4)),
+        ]
 
     async def run(self) -> None:
         """Inject faults until cancelled."""

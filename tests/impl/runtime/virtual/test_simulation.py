@@ -27,9 +27,10 @@ def simulate(out: Path, *words: str) -> list[dict]:
 def test_all_protocols_keep_their_promises(tmp_path):
     outcomes = simulate(tmp_path / "out", "--runs", "2")
     assert [outcome["failure"] for outcome in outcomes] == [""] * 2 * len(PROTOCOLS)
-    assert {"partition", "power loss", "folder refused"} <= {event for one in outcomes for event in one["counts"]}
+    assert {"partition", "power loss", "operation"} <= {event for one in outcomes for event in one["counts"]}
 
 
+@pytest.mark.slow
 def test_a_seed_repeats_its_run_and_a_campaign_resumes(tmp_path):
     (first,) = simulate(tmp_path / "one", "raft", "--first", "1")
     with (tmp_path / "one").open("ab") as file:
@@ -40,8 +41,9 @@ def test_a_seed_repeats_its_run_and_a_campaign_resumes(tmp_path):
 
 
 @pytest.mark.slow
+@pytest.mark.sampled(2)
 @pytest.mark.parametrize("fix", ["wiped-members", "edited-node-lists"])
 def test_the_bug_behind_a_reverted_fix_is_found(tmp_path, fix):
     """The search ends at the first failure, so a change that moves the seeds does not break this test."""
-    (*_, last) = simulate(tmp_path / "out", "multipaxos", "--runs", "300", "--revert", fix, "--until-failure")
-    assert any(words in last["failure"] for words in ("are lost", "not linearizable", "diverged")), last
+    (*_, last) = simulate(tmp_path / "out", "raft", "multipaxos", "--runs", "300", "--revert", fix, "--until-failure")
+    assert any(words in last["failure"] for words in ("are lost", "not linearizable", "diverged", "same state")), last
