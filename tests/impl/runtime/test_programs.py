@@ -25,6 +25,7 @@ from comitia.impl.runtime import (
     query,
 )
 from comitia.impl.runtime import store as store_module
+from comitia.impl.runtime.clock import LocalClock, wall_clock
 from comitia.impl.runtime.cluster import PROTOCOLS
 from comitia.impl.runtime.keyvalue import KeyValueStore
 from comitia.impl.runtime.members.operations import (
@@ -41,7 +42,7 @@ from comitia.impl.runtime.service import Service
 from comitia.impl.signing import Authentication, Scheme, SymmetricKeyring
 
 from .deployment import deployed
-from .harness import Counter, run
+from .harness import Counter, run, until
 
 encode = msgspec.msgpack.encode
 
@@ -191,3 +192,45 @@ def test_saved_state_has_sorted_sets_and_omits_nothing():
     vars(diary)["extra"] = 1
     with pytest.raises(TypeError, match="extra needs an annotation"):
         service.save()
+
+
+def test_one_wrong_clock_is_outvoted():
+    clock, now, day = LocalClock(), wall_clock(), 86_400 * 10**6
+    clock.hear("n2", now + 9 * day, {"n2", "n3"})
+    assert abs(clock.now() - now) < day
+    clock.hear("n3", now + 9 * day, {"n2", "n3"})
+    assert clock.now() >= now + 9 * day
+
+
+@pytest.mark.slow
+def test_a_watch_that_starts_among_commuting_writes_has_one_order(tmp_path):
+    async def write(file, name):
+        async with connect_async(file, timeout=50) as store:
+            for number in range(40):
+                assert await store.compare_and_swap(name, str(number - 1) if number else None, str(number))
+
+    async def main():
+        async with deployed(tmp_path, "epaxos", machine=KeyValueStore) as cluster:
+            writing = asyncio.gather(*(write(cluster.file, f"w{number}") for number in range(6)))
+            stores = [replica.machine for replica in cluster.replicas.values()]
+            await until(lambda: len(stores[0]._values) == 6)
+            async with connect_async(cluster.file, timeout=50) as store:
+                await store.revision()
+                await writing
+                await store.put("last", "")
+            await until(lambda: all("last" in one._values for one in stores))
+            (page,) = {one.read(encode(coordination.Changes("", 0))) for one in stores}
+            assert msgspec.msgpack.decode(page, type=coordination.Page).changes[-1][1] == "last"
+
+    run(main)
+
+
+def test_a_replica_reports_each_new_leader(tmp_path):
+    async def main():
+        async with deployed(tmp_path, "raft") as cluster:
+            leaders = (name async for name in cluster.replicas["n1"].leaders() if name)
+            successor = min(set(cluster.names) - {await anext(leaders)})
+            await cluster.client.transfer(successor)
+            assert await anext(leaders) == successor
+
+    run(main)
