@@ -64,6 +64,8 @@ from .pacemaker import Pacemaker
 VOTES_KEPT = 2
 """Votes stored per replica. With only one, a faulty leader could displace a vote that still has to be counted, by
 showing its own block to the voter."""
+MAX_FETCH_DOUBLINGS = 4
+"""The wait for fetched blocks doubles each time that all peers have been asked, at most this often."""
 
 
 class HotStuffCore(Pacemaker):
@@ -105,6 +107,9 @@ class HotStuffCore(Pacemaker):
         self._attempts = 0
         self._fetched = self._tree.root
         self._fetched_height = self._tree.height
+        # The number of attempts since no block was missing, and the blocks from which this attempt has continued.
+        self._recent_attempts = 0
+        self._continued: set[Digest] = set()
         # The tick and the height of each recently answered `Fetch`, by sender and block.
         self._answered: dict[tuple[str, Digest], tuple[int, int]] = {}
 
@@ -161,7 +166,7 @@ class HotStuffCore(Pacemaker):
         self._record_step("Transfer", block)
         self._take_certificate(anchor.certificate)
         self._tree.decide(block)
-        self._missing_ticks = 0
+        self._missing_ticks = self._recent_attempts = 0
 
     # Messages --------------------------------------------------------------------------------------------------------
 
@@ -182,9 +187,8 @@ class HotStuffCore(Pacemaker):
                 return self._on_new_view(message)
             case Chain(blocks):
                 return self._on_chain(blocks)
-            case Certificate():
+            case _:
                 return self._on_certificate(cast(ViewCertificate, message))
-        raise AssertionError(message)
 
     def _on_vote(self, vote: Signed[Vote]) -> Refusal | None:
         if vote.sender not in self.others:
@@ -347,7 +351,10 @@ class HotStuffCore(Pacemaker):
         if vote.block in self._tree:
             self._learn(certificate)
         elif vote.place > self._known_place:
-            self._missing, self._missing_ticks = certificate, 0
+            # A running fetch goes on. Starting again with each new view would fetch the same blocks over and over.
+            if self._wanted is None:
+                self._missing_ticks = self._recent_attempts = 0
+            self._missing = certificate
 
     def _count_votes(self) -> bool:
         """Form a certificate if a quorum has cast the same vote. Return True if that raised the highest certificate."""
@@ -373,22 +380,32 @@ class HotStuffCore(Pacemaker):
     def _ask(self) -> None:
         """Send a heartbeat and request the missing block, when they are due.
 
-        Peers are asked in turn, so a correct one is reached.
+        Peers are asked in turn, so a correct one is reached. The wait grows, so that it outlasts a slow answer.
         """
         period = self.config.heartbeat_ticks
         if period is not None and self._ticks % period == 0 and self.others and not self._has_begun():
             self._send_certificates(*self.others)
-        if self._wanted is not None:
+        wanted = self._wanted
+        if wanted is None:
+            return
+        doublings = min(self._recent_attempts // len(self.others), MAX_FETCH_DOUBLINGS)
+        if self._recent_attempts and self._missing_ticks < self.config.status_ticks << doublings:
             self._missing_ticks += 1
-            if self._missing_ticks % self.config.status_ticks == 1 % self.config.status_ticks:
-                self._attempts += 1
-                # Start again from the root: the blocks fetched so far may be on another branch.
-                self._fetched, self._fetched_height = self._tree.root, self._tree.height
-                self._fetch(self._wanted)
+            return
+        # Only the first attempt builds on the stored blocks, because they may be on another branch.
+        high = self.position.high.vote.block
+        self._fetched = high if high in self._tree and not self._recent_attempts else self._tree.root
+        self._fetched_height, self._continued = self._tree.height_of(self._fetched), set()
+        self._attempts += 1
+        self._recent_attempts += 1
+        self._missing_ticks = 1
+        self._fetch(wanted)
 
     def _fetch(self, wanted: QuorumCertificate) -> None:
-        if self._fetched not in self._tree:
-            self._fetched = self._tree.root
+        """Request the blocks above `_fetched`, once per attempt: answers to earlier attempts may still arrive."""
+        if self._fetched in self._continued:
+            return
+        self._continued = {self._fetched, *(digest for digest in self._continued if digest in self._tree)}
         fetch = Fetch(self._tree.height_of(self._fetched), wanted.vote.block)
         self._send(self.authentication.sign(fetch), self.others[self._attempts % len(self.others)])
 

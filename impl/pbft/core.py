@@ -31,6 +31,8 @@ sequence number.
 
 from __future__ import annotations
 
+from typing import cast
+
 from .agreement import NormalCase
 from .authentication import Authentication
 from .config import Config
@@ -41,7 +43,6 @@ from .messages import (
     Checkpoint,
     Commit,
     FetchBatch,
-    FetchState,
     NewView,
     Prepare,
     Proposal,
@@ -121,10 +122,8 @@ class PbftCore(NormalCase):
                 refusal = self._on_batch_body(message)
             case StableCheckpoint(certificate):
                 refusal = self._on_stable_checkpoint(certificate)
-            case StateBody():
-                refusal = self._on_state_body(message)
             case _:
-                raise AssertionError(message)
+                refusal = self._on_state_body(cast(StateBody, message))
         return self._effects() if refusal is None else self._refuse(refusal)
 
     def executed_batch(self, outcome: Outcome) -> Effects:
@@ -197,7 +196,7 @@ class PbftCore(NormalCase):
                 return self._on_status(message.sender, content)
             case FetchBatch():
                 return self._on_fetch_batch(message.sender, content)
-            case FetchState():
+            case _:
                 return self._on_fetch_state(message.sender, content)
 
     # View changes (section 4.4) --------------------------------------------------------------------------------------

@@ -370,7 +370,10 @@ def _state(state: object, config: Config) -> Fault | None:
         return "malformed"
     if len(state.service) > config.max_state_bytes or len(state.clients) > len(config.clients):
         return "oversized"
-    return _all_of(is_number(state.sequence, 1), all(map(_is_client_record, state.clients)))
+    if not is_number(state.sequence, 1) or not all(map(_is_client_record, state.clients)):
+        return "malformed"
+    replies = (Reply(0, record.timestamp, record.client, record.result) for record in state.clients)
+    return "oversized" if any(_reply(reply, config) for reply in replies) else None
 
 
 _CONTENT_CHECKS: dict[type, Callable[..., Fault | None]] = {

@@ -36,7 +36,6 @@ from .messages import (
     NULL_BATCH,
     Batch,
     BatchBody,
-    Checkpoint,
     NewView,
     Proposal,
     Request,
@@ -159,16 +158,17 @@ class Tracer:
         return self._histories.get((sequence, service), (UNKNOWN,))
 
     def learn(self, cause: Input, effects: Effects) -> None:
-        """Record the batches that a replica received or sent with one input; see `news`."""
+        """Record the batches that a replica received, sent or stored with one input; see `news`."""
         messages = [send.message for send in effects.send]
         if isinstance(cause, Receipt):
             messages.append(cause.message)
-        for message in messages:
-            if isinstance(message, Proposal | BatchBody):
-                digest = digest_of(message.batch)
-                if digest not in self._batches:
-                    self._batches[digest] = _batch(message.batch)
-                    self.news.append((digest, self._batches[digest]))
+        bodies = [(digest_of(one.batch), one.batch) for one in messages if isinstance(one, Proposal | BatchBody)]
+        # The primary of a cluster of one stores its batches without sending them.
+        bodies += [body for slot in (effects.persist.slots if effects.persist else ()) for body in slot.bodies]
+        for digest, batch in bodies:
+            if digest not in self._batches:
+                self._batches[digest] = _batch(batch)
+                self.news.append((digest, self._batches[digest]))
 
 
 class _Steps:
@@ -182,6 +182,10 @@ class _Steps:
 
     def take(self, cause: Input, before: Snapshot, effects: Effects, after: Snapshot) -> None:
         said = [send.message.content for send in effects.send if isinstance(send.message, Signed)]
+        new_view = effects.persist and effects.persist.new_view
+        if new_view and new_view.sender == self._node and len(self._tracer.config.replicas) == 1:
+            # The only replica has nobody to send its VIEW-CHANGE and NEW-VIEW to.
+            said += [new_view.content.view_changes[0].content, new_view.content]
         for client, timestamp in after.waiting.items():
             if timestamp > before.waiting.get(client, 0):
                 self.add("AcceptRequest", {"c": client, "t": timestamp}, self.picture)
@@ -195,7 +199,7 @@ class _Steps:
             own = [content for content in said if isinstance(content, NewView)]
             self._enter("SendNewView" if own else "AcceptNewView", own[0] if own else _received(cause))
         if isinstance(cause, Executed):
-            self._execute(cause, before, said)
+            self._execute(cause, before)
         if effects.restore is not None:
             history = self._tracer.history_of(after.executed, effects.restore)
             low = max(self.picture.low, after.executed)
@@ -219,15 +223,15 @@ class _Steps:
         picture = replace(self.picture, view=content.view, is_active=True, low=low, votes=self.picture.votes | votes)
         self.add(action, args, picture)
 
-    def _execute(self, cause: Executed, before: Snapshot, said: Iterable[object]) -> None:
+    def _execute(self, cause: Executed, before: Snapshot) -> None:
         number = self.picture.executed + 1
-        is_checkpoint = any(isinstance(content, Checkpoint) for content in said)
+        state = cause.outcome.state
+        is_checkpoint = number % self._tracer.config.checkpoint_interval == 0
         # A checkpoint that the replica voted for before a restart is a retransmission, which is not a step.
         is_repeated = is_checkpoint and number <= before.last_checkpoint
         self.add("Execute", {"n": number}, replace(self.picture, executed=number), has_history=is_repeated)
-        if is_checkpoint:
-            assert cause.outcome.state is not None
-            self._tracer.keep_history(number, cause.outcome.state, self.picture.history)
+        if state is not None:
+            self._tracer.keep_history(number, state, self.picture.history)
         if is_checkpoint and not is_repeated:
             self.add("TakeCheckpoint", {"n": number}, self.picture, has_history=True)
 

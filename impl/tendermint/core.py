@@ -143,10 +143,9 @@ class TendermintCore(Rules):
                 return self._on_proposal(message)
             case Certified():
                 return self._on_certified(message)
-            case Missed(votes):
-                refusals = [self._on_vote(vote) for vote in votes]
+            case _:
+                refusals = [self._on_vote(vote) for vote in cast(Missed, message).votes]
                 return refusals[0] if refusals and None not in refusals else None
-        raise AssertionError(message)
 
     def _on_vote(self, vote: Signed[Vote]) -> Refusal | None:
         content = vote.content

@@ -4,20 +4,22 @@ from __future__ import annotations
 
 from collections.abc import Callable, Mapping
 
-from ..byzantine import vary_attack
+from ..byzantine import Theme, vary_attack
 from ..entry import Simulator
 from ..scenarios import parameters_of
 from .run import Run
 from .scenarios import AgreementScenario
 
 
-def simulator_of(name: str, simulate: Callable[..., Run], scenarios: Mapping[str, AgreementScenario]) -> Simulator:
-    """Return the simulator for `scenarios`, all of which are attacks except `calm`."""
+def simulator_of(
+    name: str, simulate: Callable[..., Run], scenarios: Mapping[str, AgreementScenario], without: Theme | None = None
+) -> Simulator:
+    """Return the simulator for `scenarios`, all of which are attacks except `calm`. It never draws `without`."""
     attacks = {kind: scenario for kind, scenario in scenarios.items() if kind != "calm"}
 
     def draw(seed: int) -> AgreementScenario:
         random = parameters_of(seed)
-        return vary_attack(list(attacks.values()), random).vary(random)
+        return vary_attack(list(attacks.values()), seed, random, without).vary(random)
 
     totals = "{decided} values decided, {rounds} rounds given up, {accused} replicas convicted"
     return Simulator(name, simulate, scenarios, "mixed", draw, attacks, totals)

@@ -8,13 +8,14 @@ from dataclasses import dataclass
 from typing import Any, Protocol, TypeAlias
 
 from ...agreement import Application, DurableState, Effects, Replica
+from ...pbft.inputs import Receipt, Tick
 from ...pbft.messages import Request, fault_of
-from ...replication import Receipt, Tick
 from ...signing import Authentication, Signed
 from ..byzantine import Tampering, Unicast
+from ..byzantine.node import ReplicaNode
 from ..clock import Clock
-from ..network import Envelope, Network
-from ..node import Node, Observer
+from ..network import Network
+from ..node import Observer
 from .ledger import Ledger
 from .scenarios import AgreementScenario
 
@@ -44,7 +45,7 @@ class CoreFactory(Protocol):
     ) -> AnyCore: ...
 
 
-class AgreementNode(Node[AnyCore, Input, AnyEffects, Any, Any, AnyState]):
+class AgreementNode(ReplicaNode[AnyCore, Input, AnyEffects, Any, Any, AnyState]):
     """A correct replica that runs the core from `make_core`."""
 
     def __init__(
@@ -90,7 +91,9 @@ class AgreementNode(Node[AnyCore, Input, AnyEffects, Any, Any, AnyState]):
                     self.ledger.request(message)
                 return core.got_work()
             case Receipt(message):
-                return core.step(message)
+                effects = core.step(message)
+                self.report(cause, effects.refused)
+                return effects
             case Applied():
                 return core.applied_decision()
 
@@ -107,9 +110,6 @@ class AgreementNode(Node[AnyCore, Input, AnyEffects, Any, Any, AnyState]):
 
     def tick(self) -> Input:
         return Tick()
-
-    def receipt(self, envelope: Envelope[Any]) -> Input:
-        return Receipt(envelope.payload)
 
     def is_idle(self, cause: Input, effects: AnyEffects) -> bool:
         return effects.persist is None and not effects.send and not effects.evidence and not self.ledger.replies
@@ -131,5 +131,3 @@ class AgreementNode(Node[AnyCore, Input, AnyEffects, Any, Any, AnyState]):
 
 class FaultyNode(Tampering, AgreementNode):
     """A replica whose outgoing messages an attack `Behaviour` may change."""
-
-    receipts = Receipt

@@ -6,6 +6,8 @@ certificates  a quorum has signed every decision
 innocence     no correct replica signs two contradictory statements, even across crashes
 evidence      only faulty replicas are accused, and others can verify the evidence
 bounds        a replica stores a bounded amount of data from others, and of history below its checkpoint
+audit         a replica can prove each decision that it has not pruned, and the proofs accuse nobody
+blame         the evidence of a fork names only faulty replicas, enough of them, and does not convince once altered
 
 The checks that all Byzantine protocols share are in `comitia.impl.simulator.byzantine`.
 """
@@ -13,13 +15,14 @@ The checks that all Byzantine protocols share are in `comitia.impl.simulator.byz
 from __future__ import annotations
 
 from abc import ABC, abstractmethod
-from collections.abc import Iterable
+from collections.abc import Iterable, Sequence
 from typing import Any
 
 from ...agreement import Effects
 from ...evidence import Statement, contradict, is_convincing
-from ...signing import Authentication, Signed
+from ...signing import MAX_NUMBER, Authentication, Signed
 from ...snapshots import DECISION_OVERHEAD_BYTES, Checkpoint, Snapshot, split_state
+from ..byzantine.mutations import nearby_values, parts_of, with_part
 from ..violations import Finding
 from .ledger import INVALID
 from .node import AnyCore
@@ -37,6 +40,8 @@ class Oracles(ABC):
         self._checkpoints: dict[int, Checkpoint] = {}
         self.accused: set[str] = set()
         self.forks: list[tuple[Any, Any]] = []
+        # The lowest height with a fork, and the fork's index.
+        self._lowest_fork = (MAX_NUMBER, 0)
 
     @property
     def decided(self) -> int:
@@ -58,8 +63,16 @@ class Oracles(ABC):
         """Return a description of what the core stores beyond its bounds, or None."""
 
     @abstractmethod
-    def culprits(self, one: Any, other: Any, cores: Iterable[Any]) -> frozenset[str]:
-        """Return the replicas that the evidence of a fork accuses, given both proofs and the correct replicas."""
+    def evidence(self, one: Any, other: Any, cores: Iterable[Any]) -> Sequence[Any]:
+        """Return the evidence that follows from the proofs of two decisions, and from what `cores` can show."""
+
+    @abstractmethod
+    def is_convincing(self, proof: Any) -> bool:
+        """Return True if a third party accepts a piece of evidence."""
+
+    @abstractmethod
+    def can_prove(self, core: Any, height: int) -> bool:
+        """Return True if the core's proofs for a decided height are valid. Raises ValueError if they are pruned."""
 
     def proof_of(self, core: Any, decided: Any) -> Any:
         """Return the proof of a decision, from which the culprits of a fork can be found."""
@@ -78,10 +91,47 @@ class Oracles(ABC):
             or (None if effects.decided is None else self._check_decision(node, core, effects.decided))
         )
 
+    def audit(self, core: AnyCore) -> Finding | None:
+        """Check the proofs that a replica gives for its first and last heights, and for those around the pruned."""
+        for height in sorted({1, core.pruned, core.pruned + 1, core.pruned + 2, core.height} - {0}):
+            try:
+                is_fine = height > core.height or (self.can_prove(core, height) and height > core.pruned)
+            except ValueError:
+                # HotStuff's proof also needs the header of the height before.
+                is_fine = 0 < core.pruned >= height - 1
+            if not is_fine:
+                return Finding("audit", f"{core.replica_id} has a wrong proof of {height}; it has pruned {core.pruned}")
+        proofs = [proof for _, _, proof in list(self._decisions.values())[-2:]]
+        if any(self.evidence(one, other, ()) for one in proofs for other in proofs):
+            return Finding("audit", "decisions that do not conflict accuse a replica")
+        return None
+
+    def blame(self, cores: Sequence[AnyCore]) -> Sequence[Any]:
+        """Return the evidence of the fork at the lowest height, if there is one."""
+        return self.evidence(*self.forks[self._lowest_fork[1]], cores) if self.forks else ()
+
+    def check_blame(self, cores: Sequence[AnyCore]) -> Finding | None:
+        """Check the evidence of the lowest fork, given all correct replicas."""
+        if not self.forks:
+            return None
+        proofs = self.blame(cores)
+        culprits = {proof.culprit for proof in proofs}
+        if not culprits <= self._faulty or not self.config.has_correct(culprits):
+            return Finding("blame", f"the fork is blamed on {sorted(culprits)}, not on {sorted(self._faulty)}")
+        if not all(map(self.is_convincing, proofs)):
+            return Finding("blame", f"the evidence against {sorted(culprits)} does not convince")
+        for path, part in parts_of(proofs[0]):
+            for value in nearby_values(part, self.config.replicas):
+                altered = with_part(proofs[0], path, value, lambda signed: signed)
+                if altered != proofs[0] and self.is_convincing(altered):
+                    return Finding("blame", f"evidence convinces with {value} at {path}")
+        return None
+
     def _check_decision(self, node: str, core: AnyCore, decided: Any) -> Finding | None:
         height, value, proof = decided.height, decided.value, self.proof_of(core, decided)
         other, known, other_proof = self._decisions.setdefault(height, (node, value, proof))
         if known != value:
+            self._lowest_fork = min(self._lowest_fork, (height, len(self.forks)))
             self.forks.append((other_proof, proof))
             return Finding("agreement", f"{node} decides {value} at {height}, {other} {known}")
         if value == INVALID:

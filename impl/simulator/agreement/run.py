@@ -14,9 +14,10 @@ from ...signing import Authentication, Scheme, SymmetricKeyring
 from ...snapshots import Part, is_checkpoint_message, is_well_formed
 from ...trace import Event
 from .. import simulation
-from ..byzantine import AttackSimulation
+from ..byzantine import AttackSimulation, Theme
 from ..rounds import RoundFaults
 from ..twins import VIEWS
+from ..violations import Finding
 from .node import AgreementNode, AnyEffects, AnyState, CoreFactory, FaultyNode, Input
 from .oracles import Oracles
 from .scenarios import AgreementScenario
@@ -27,6 +28,8 @@ _RECORDS_BYTES = 1000
 """The most bytes that the clients' records add to a snapshot."""
 _MAX_ITEMS = 48
 """The most items in any collection of a core, beyond one for each undecided round or each old decision."""
+_REUNION_MS = 150
+"""The time for which the two sides of a fork hear each other again."""
 
 
 @dataclass(frozen=True)
@@ -70,9 +73,16 @@ class AgreementSimulation(AttackSimulation):
         super().__init__(seed, scenario, judge)
         self._oracles = self.oracles(self.config, self.make_keys(self.config.replicas[0]), self.faulty)
         self._rounds = self._target_height = 0
+        # For the theme SPLIT: the addresses on one side of the network, and the correct replicas that have decided.
+        self._side: set[str] | None = None
+        self._deciders: set[str] = set()
 
     def run(self) -> Run:
-        self.run_phases()
+        if self._scenario.theme is Theme.SPLIT:
+            self._run_split()
+        else:
+            self.run_phases()
+            self.object(self._oracles.audit(self.cores[0]))
         return Run(
             self.seed,
             self._scenario,
@@ -89,11 +99,28 @@ class AgreementSimulation(AttackSimulation):
             findings=tuple(self.findings),
         )
 
+    def _run_split(self) -> None:
+        """Split the correct replicas and the twins until they fork, then reunite them and check the evidence."""
+        chance = self.randomness.stream("split")
+        self._side = set(self.faulty) | set(self.correct)
+        self.start_replicas()
+        self.clock.run_until(chance.choice((0, 30, 100)))
+        self._side = {*self.faulty, *chance.sample(list(self.correct), len(self.correct) // 2)}
+        self.clock.run_until(self._scenario.safety_phase_ms, lambda: bool(self._oracles.forks))
+        self._side = None
+        self.clock.run_until(self.clock.now_ms + _REUNION_MS)
+        self.object(self._oracles.check_blame(self.cores))
+
+    def object(self, finding: Finding | None) -> None:
+        """Record or raise `finding`, unless it is a fork that the scenario provokes."""
+        if finding is not None and (finding.oracle != "agreement" or self._scenario.theme is not Theme.SPLIT):
+            super().object(finding)
+
     def _culprits(self) -> frozenset[str]:
         if self.config.is_quorum(self.correct) or self.config.is_quorum(self.faulty):
             return frozenset()
         cores = [node.inspect() for node in self.correct.values()]
-        return frozenset(name for fork in self._oracles.forks for name in self._oracles.culprits(*fork, cores))
+        return frozenset(proof.culprit for proof in self._oracles.blame(cores))
 
     # Methods that each protocol implements ---------------------------------------------------------------------------
 
@@ -154,6 +181,8 @@ class AgreementSimulation(AttackSimulation):
         return self.fault_of(message) is None
 
     def twins_pass(self, source: str, dest: str, message: Any) -> bool:
+        if self._scenario.theme is Theme.SPLIT:
+            return self._side is None or (source in self._side) == (dest in self._side)
         place = self.round_of(message)
         return self.sides.are_together(source, dest, None if place is None else place % VIEWS)
 
@@ -161,7 +190,11 @@ class AgreementSimulation(AttackSimulation):
 
     def check_step(self, node: str, cause: Input, before: Any, effects: AnyEffects, after: Any) -> None:
         self._rounds += self.has_given_up(before, after)
-        self.recorder.record(self.derive_events(node, before, effects, after))
+        if self._scenario.theme is Theme.SPLIT and effects.decided is not None:
+            self._deciders.add(node)
+        # A fork breaks the specification's invariants, so such a trace ends before a second replica decides.
+        if len(self._deciders) < 2:
+            self.recorder.record(self.derive_events(node, before, effects, after))
         self.object(self._oracles.stepped(node, self.correct[node].core, effects))
         for reply in self.correct[node].ledger.replies:
             self.history.computed(reply.client, reply.timestamp, reply.result)
@@ -177,7 +210,7 @@ class AgreementSimulation(AttackSimulation):
     def is_milestone(self, before: Any, after: Any) -> bool:
         return self.has_given_up(before, after)
 
-    def restarted(self, node: str, after: Any) -> None:
+    def check_restart(self, node: str, after: Any) -> None:
         self.recorder.record([self.restart_event(node, after)])
 
     def max_items(self, core: Any) -> int:

@@ -9,7 +9,7 @@ from typing import Any, Self, TypeVar
 
 from ... import pbft
 from ...snapshots import CheckpointPolicy
-from ..byzantine import AttackScenario
+from ..byzantine import AttackScenario, Theme
 from ..scenarios import LinkConditions
 
 
@@ -74,21 +74,29 @@ AnyScenario = TypeVar("AnyScenario", bound=AgreementScenario)
 
 def vary_agreement(scenario: AnyScenario, random: Random) -> AnyScenario:
     """Return `scenario` with random values for the parameters that both protocols have."""
-    is_busy = random.random() < 0.3
+    theme = scenario.theme
+    if scenario.has_budget:
+        return replace(scenario, is_busy=False, pause_ticks=0)
+    if theme is Theme.SPLIT:
+        # Too many faulty replicas can also sign a false snapshot, so checkpoints stay off.
+        return replace(scenario, is_busy=True, pause_ticks=1, has_round_faults=random.random() < 0.5)
+    is_busy = random.random() < 0.25
     value_bytes = random.choice((0, 0, 500, 5000))
     # A state that is much larger than the values would postpone checkpoints beyond the end of the run.
     state_bytes = random.choice((0, 1500, 8 * value_bytes))
     part_bytes = (state_bytes + 400) // random.choice((1, 3, 6))
     policy = CheckpointPolicy(random.choice((1, 1, 2, 4)), part_bytes, random.choice((0, 0, 4000)))
+    if theme is Theme.ABSENCE:
+        policy = replace(policy, interval=1, history_bytes=0)
     return replace(
         scenario,
         is_busy=is_busy,
         # Without a pause, a busy replica that is a quorum by itself would decide without end in zero time.
-        pause_ticks=random.choice((1, 3) if is_busy else (0, 1, 3)),
+        pause_ticks=random.choice((2, 3) if is_busy else (0, 1, 3)),
         value_bytes=value_bytes,
         state_bytes=state_bytes,
         checkpoints=policy if random.random() < 0.7 else None,
-        has_round_faults=random.random() < 0.4,
+        has_round_faults=theme in (Theme.CHAOS, Theme.PATIENCE) and random.random() < 0.4,
     )
 
 

@@ -21,16 +21,19 @@ from .behaviours import (
     Tampering,
     Unicast,
 )
+from .conduct import Budget
 from .run import AttackSimulation
-from .scenarios import AttackScenario, vary_attack
+from .scenarios import NEVER_TICKS, AttackScenario, Theme, vary_attack, without_faults
 
 __all__ = [
     "MEMORY",
+    "NEVER_TICKS",
     "Arsenal",
     "AttackScenario",
     "AttackSimulation",
     "Attacker",
     "Behaviour",
+    "Budget",
     "Censorship",
     "Collusion",
     "Delay",
@@ -42,6 +45,8 @@ __all__ = [
     "Replay",
     "Silence",
     "Tampering",
+    "Theme",
     "Unicast",
     "vary_attack",
+    "without_faults",
 ]

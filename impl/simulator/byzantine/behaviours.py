@@ -14,10 +14,21 @@ from dataclasses import dataclass, field
 from typing import Any
 
 from ...encoding import DIGEST_BYTES
+from ...pbft.inputs import Receipt
 from ...pbft.messages import Reply, Request
 from ...signing import Authentication, Signed
 from ..node import Node
-from .mutations import kind_of, malformed_value, parts_at, parts_of, pick_part, with_part, wrong_value
+from .mutations import (
+    Path,
+    kind_of,
+    malformed_values,
+    nearby_values,
+    parts_at,
+    parts_of,
+    pick_part,
+    with_part,
+    wrong_value,
+)
 
 Unicast = tuple[str, Any]
 
@@ -34,6 +45,9 @@ class Collusion:
     # The first message of each kind and signer, and the latest message of each kind. Rare kinds soon leave `seen`.
     first: dict[tuple[type, str | None], Any] = field(default_factory=dict)
     latest: dict[type, Any] = field(default_factory=dict)
+    # The fields that `Garbling` has tried, and by `id` the malformed messages that it has made.
+    garbled: set[tuple[type, Path]] = field(default_factory=set)
+    malformed: dict[int, Any] = field(default_factory=dict)
 
     def learn(self, message: Any) -> None:
         """Record the parts of a message that later attacks can use."""
@@ -97,6 +111,13 @@ class Behaviour:
         """Return True to drop a message for a correct replica. Attackers control the network until it is healed."""
         return False
 
+    def preempt(self, dest: str, message: Any) -> Iterable[Any]:
+        """Return messages that reach the correct member `dest` just before `message` does.
+
+        The attacker is rushing: it sees every message in flight, and its own links have no delay.
+        """
+        return ()
+
     def transform(self, dest: str, message: Any) -> Iterable[Unicast]:
         """Return what to send in place of `message` to `dest`."""
         return [(dest, message)]
@@ -147,18 +168,16 @@ class Replay(Behaviour):
 
 
 class Nagging(Halting):
-    """Sends nothing but one correct replica's earliest message of each kind, to all, at every tick.
+    """Sends nothing but replays: just before a signed message arrives, the signer's earliest one of that kind.
 
     If answers are rate-limited by signer, these replays use up the answers that the signer needs.
     """
 
-    def __init__(self, arsenal: Arsenal) -> None:
-        super().__init__(arsenal)
-        self._signer = arsenal.random.choice(arsenal.victims)
-
-    def spontaneous(self) -> Iterable[Unicast]:
-        old = [message for (_, signer), message in self.arsenal.collusion.first.items() if signer == self._signer]
-        return [(dest, message) for message in old for dest in self.arsenal.victims if dest != self._signer]
+    def preempt(self, dest: str, message: Any) -> Iterable[Any]:
+        if not isinstance(message, Signed):
+            return ()
+        old = self.arsenal.collusion.first.setdefault((kind_of(message), message.sender), message)
+        return () if old.content == message.content else (old,)
 
 
 class Censorship(Behaviour):
@@ -193,12 +212,31 @@ class Mutation(Behaviour):
         return self.arsenal.change(message, path, wrong, dest)
 
 
-class Garbling(Mutation):
-    """Like `Mutation`, but the wrong field has the wrong type, is out of range or is far too large."""
+class Garbling(Behaviour):
+    """Sends copies of a message just before it arrives, each with one wrong field, and tries every field once.
 
-    def _mutate(self, message: Any, dest: str) -> Any:
-        path, part = pick_part(self.arsenal.random, message)
-        return self.arsenal.change(message, path, malformed_value(self.arsenal.random, part), dest)
+    The wrong values are malformed ones and nearby ones. Each nearby value is sent with the original signature, and with
+    this replica's own.
+    """
+
+    def preempt(self, dest: str, message: Any) -> Iterable[Any]:
+        arsenal, collusion = self.arsenal, self.arsenal.collusion
+        if arsenal.random.random() < 0.5:
+            return
+        adopted = arsenal.adopt(message, dest)
+        for path, part in parts_of(message):
+            field_ = (kind_of(message), tuple(step if isinstance(step, str) else 0 for step in path))
+            if field_ in collusion.garbled:
+                continue
+            collusion.garbled.add(field_)
+            for value in malformed_values(path, part):
+                wrong = with_part(message, path, value, lambda signed: signed)
+                collusion.malformed[id(wrong)] = wrong
+                yield wrong
+            for value in nearby_values(part, (arsenal.me, dest, "nobody")):
+                yield arsenal.change(message, path, value, dest)
+                if adopted is not message and path[0] == "content":
+                    yield arsenal.change(adopted, path, value, dest)
 
 
 class Flooding(Behaviour):
@@ -273,13 +311,11 @@ class Attacker:
 class Tampering(Node[Any, Any, Any, Any, Any, Any]):
     """A mixin that makes a node faulty: an `Attacker` controls its messages. It must be the first base class.
 
-    The node provides `authentication` and its protocol's `config`. `receipts` is the class of the inputs that carry a
-    message.
+    The node provides `authentication` and its protocol's `config`.
     """
 
     authentication: Authentication
     config: Any
-    receipts: type[Any]
 
     def __init__(
         self, *args: Any, collusion: Collusion, kinds: Sequence[type[Behaviour]], chance: random.Random
@@ -294,7 +330,7 @@ class Tampering(Node[Any, Any, Any, Any, Any, Any]):
             super().receive(envelope)
 
     def give(self, core: Any, cause: Any) -> Any:
-        if isinstance(cause, self.receipts):
+        if isinstance(cause, Receipt):
             self.attacker.received(cause.message)
         effects = super().give(core, cause)  # pyright: ignore[reportAbstractUsage]
         if cause == self.tick():  # pyright: ignore[reportAbstractUsage]

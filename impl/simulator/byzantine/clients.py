@@ -7,7 +7,7 @@ from collections import deque
 from collections.abc import Callable, Iterable
 from dataclasses import replace
 
-from ...pbft import ClientCore, Config, Message, Request, Send
+from ...pbft import ClientCore, Config, Message, Refusal, Request, Send
 from ...signing import Authentication
 from ..clock import Clock
 from ..network import Envelope, Network
@@ -30,8 +30,10 @@ class Client:
         interval_ms: Range,
         invoked: Callable[[Request], None],
         accepted: Callable[[Request, bytes], None],
+        answered: Callable[[str, str, Message, Refusal | None], None],
     ) -> None:
         self.core = core
+        self.latencies_ms: list[int] = []
         self.served: list[tuple[Request, bytes]] = []
         self.asked = 0
         self._clock = clock
@@ -41,6 +43,8 @@ class Client:
         self._interval_ms = interval_ms
         self._invoked = invoked
         self._accepted = accepted
+        self._answered = answered
+        self._invoked_ms = 0
         self._commands: deque[bytes] = deque()
         self._under_way: Request | None = None
         self._sent = 0
@@ -60,9 +64,15 @@ class Client:
 
     def receive(self, envelope: Envelope[Message]) -> None:
         effects = self.core.step(envelope.payload)
+        self._answered(self.core.client_id, envelope.source, envelope.payload, effects.refused)
         if effects.result is not None and self._under_way is not None:
+            self.latencies_ms.append(self._clock.now_ms - self._invoked_ms)
             self.served.append((self._under_way, effects.result))
             self._accepted(self._under_way, effects.result)
+
+    def reconnect(self, replica: str) -> None:
+        """Send the pending request to a replica that has restarted."""
+        self._post(self.core.send_again(replica).send)
 
     def _invoke_later(self) -> None:
         def invoke() -> None:
@@ -71,6 +81,7 @@ class Client:
                 effects = self.core.invoke(command)
                 self._under_way = Request(self.core.timestamp, self.core.client_id, command)
                 self._invoked(self._under_way)
+                self._invoked_ms = self._clock.now_ms
                 self._post(effects.send)
             self._invoke_later()
 

@@ -8,17 +8,17 @@ from __future__ import annotations
 
 import random
 from collections.abc import Callable, Iterable, Iterator
-from dataclasses import fields, is_dataclass, replace
+from dataclasses import dataclass, fields, is_dataclass, replace
 from functools import cache
 from typing import Any, TypeAlias
 
-from ...signing import MAX_NUMBER, Signed
+from ...signing import MAX_NAME_CHARACTERS, MAX_NUMBER, Signed
 
 Path: TypeAlias = tuple[str | int, ...]
 """The field names and tuple indexes that lead from a message to one of its parts."""
 Reseal: TypeAlias = Callable[[Signed[Any]], Signed[Any]]
 
-_OVERSIZED_BYTES = 1 << 17
+_OVERSIZED: dict[type, tuple[Any]] = {bytes: (bytes(1 << 18),), str: ("x" * (MAX_NAME_CHARACTERS + 1),)}
 _OVERSIZED_COPIES = 100
 
 
@@ -97,10 +97,32 @@ def wrong_value(chance: random.Random, part: Any, alternatives: Iterable[Any]) -
     return part
 
 
-def malformed_value(chance: random.Random, part: Any) -> Any:
-    """Return a replacement for `part` that has the wrong type, is out of range or is far too large."""
-    if type(part) is bytes and chance.random() < 0.5:
-        return bytes(_OVERSIZED_BYTES)
-    if type(part) is tuple and chance.random() < 0.7:
-        return part[:1] * _OVERSIZED_COPIES
-    return chance.choice((None, -2, MAX_NUMBER + 1, b"", "nobody", (), (None,)))
+@dataclass(frozen=True, slots=True)
+class Junk:
+    """A value that can be signed, but has the wrong type for every field of every message."""
+
+
+def malformed_values(path: Path, part: Any) -> list[Any]:
+    """Return replacements for `part` that make any message malformed: a wrong type, out of range or far too large."""
+    if type(part) is int:
+        return [Junk(), -2, MAX_NUMBER + 1]
+    # The number of MACs in an authenticator has no limit.
+    if type(part) is tuple and part and path[-1] != "tags":
+        return [Junk(), part[:1] * _OVERSIZED_COPIES]
+    return [Junk(), *_OVERSIZED.get(type(part), ())]
+
+
+def nearby_values(part: Any, names: Iterable[str]) -> list[Any]:
+    """Return replacements for `part` that have its type. `names` replace a name."""
+    match part:
+        case bool():
+            return [not part]
+        case int():
+            return [part - 1, part + 1, part + 9]
+        case str():
+            return [name for name in names if name != part]
+        case bytes():
+            return [bytes(byte ^ 1 for byte in part[:1]) + part[1:] or b"x"]
+        case (first, *rest):
+            return [tuple(rest), (first, *rest, first), (*rest[:1], first, *rest[1:])]
+    return []

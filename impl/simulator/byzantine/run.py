@@ -9,10 +9,11 @@ from __future__ import annotations
 from abc import ABC, abstractmethod
 from collections import Counter
 from collections.abc import Callable, Mapping, Sequence
+from enum import Enum
 from typing import Any, ClassVar
 
 from ...pbft import ClientCore, Config, Request
-from ...signing import Authentication
+from ...signing import Authentication, Signed
 from ...trace import Header
 from ..faults import FaultInjector
 from ..network import Envelope
@@ -23,11 +24,15 @@ from ..twins import sides_of, twin_of
 from ..violations import Finding
 from .behaviours import Behaviour, Collusion, Halting
 from .clients import FAULTY_OPERATIONS, LOAD_OPERATION, Client, FaultyClient, LoadClient
+from .conduct import Budget, check_accepted, check_malformed, check_signed
+from .mutations import kind_of
 from .oracles import History, Transfers
-from .scenarios import FAULTY_CLIENT, LOAD_CLIENT, AttackScenario
+from .scenarios import FAULTY_CLIENT, LOAD_CLIENT, AttackScenario, Theme
 
 _MESSAGES_PER_MEMORY_CHECK = 32
 """A replica's memory is checked after this many messages from faulty replicas, and at the end of each phase."""
+_IDLE_MS = 400
+"""The time for which a cluster with a `Budget` is watched after its last command."""
 
 
 class _Unobserved:
@@ -37,6 +42,7 @@ class _Unobserved:
     def restarted(self, node: str, after: Any) -> None: ...
     def stepped(self, node: str, cause: Any, before: Any, effects: Any, after: Any) -> None: ...
     def applied(self, node: str, effects: Any, after: Any) -> None: ...
+    def answered(self, member: str, source: str, message: Any, refusal: Enum | None) -> None: ...
 
 
 class AttackSimulation(ABC, Simulation[Any]):
@@ -49,12 +55,18 @@ class AttackSimulation(ABC, Simulation[Any]):
     collusion: ClassVar[type[Collusion]]
     behaviours: ClassVar[Mapping[Any, Sequence[type[Behaviour]]]]
     """The behaviours of each attack. A faulty replica picks one of them at random intervals."""
+    outage_kinds: ClassVar[Sequence[tuple[type, ...]]]
+    """The groups of kinds of messages that an outage may affect."""
+    first_leader: ClassVar[int]
+    """The index of the replica that leads first."""
 
     def __init__(self, seed: int, scenario: AttackScenario, judge: bool) -> None:
         self.scenario = scenario
         super().__init__(seed, scenario, self.make_header(()), judge)
         self.sides = sides_of(seed, scenario.replica_ids, scenario.faulty)
         chosen = self.randomness.stream("faulty").sample(scenario.replica_ids, scenario.faulty)
+        if scenario.is_leader_faulty and chosen and scenario.replica_ids[self.first_leader] not in chosen:
+            chosen[0] = scenario.replica_ids[self.first_leader]
         self.faulty = self.sides.faulty if scenario.has_twins else tuple(sorted(chosen))
         self.recorder.header = self.make_header(self.faulty)
         self.secrets = {name: name.encode() * 4 for name in (*scenario.replica_ids, *scenario.all_client_ids)}
@@ -73,6 +85,9 @@ class AttackSimulation(ABC, Simulation[Any]):
         self._round_faults = self.make_round_faults()
         self._make_replicas()
         self._make_clients()
+        self._outages = self._draw_outages()
+        self._absent: str | None = None
+        self._messages_between_replicas = 0
         self._faults = FaultInjector(
             scenario, self.clock, list(self.correct.values()), self.network, self.randomness.stream("faults")
         )
@@ -116,8 +131,16 @@ class AttackSimulation(ABC, Simulation[Any]):
         """Return True if a step rests on messages of others that a crash could make the replica forget."""
 
     @abstractmethod
-    def restarted(self, node: str, after: Any) -> None:
-        """Trace the restart of a correct replica."""
+    def check_restart(self, node: str, after: Any) -> None:
+        """Trace and check the restart of a correct replica."""
+
+    @abstractmethod
+    def budget(self) -> Budget:
+        """Return the allowed cost of commands for the theme CALM or FAILOVER."""
+
+    @abstractmethod
+    def claim_in(self, core: Any, message: Any) -> Signed[Any] | None:
+        """Return the part of a message that must be authentic if `core` has just accepted the message."""
 
     @abstractmethod
     def state_in(self, message: Any) -> tuple[int, int] | None:
@@ -147,9 +170,7 @@ class AttackSimulation(ABC, Simulation[Any]):
 
     def run_phases(self) -> None:
         """Run both phases. The liveness phase ends as soon as clients are served and the quorum has caught up."""
-        for copies in self._copies.values():
-            for node in copies:
-                node.start()
+        self.start_replicas()
         self.clock.run_until(self.scenario.safety_phase_ms)
         self._check_memory(*self.correct)
         self.begin_liveness_phase()
@@ -160,6 +181,24 @@ class AttackSimulation(ABC, Simulation[Any]):
             is_done = self._wait(end_ms, lambda: all(map(has_caught_up, nodes)))
         self._check_memory(*self.correct)
         self.object(None if is_done else self._stuck())
+        if is_done and self.scenario.has_budget:
+            self.clock.run_until(self.clock.now_ms + _IDLE_MS)
+            latencies, delay_ms = self.clients["c1"].latencies_ms, self.scenario.link.delay_ms[1]
+            self.object(
+                self.budget().check(latencies, self._messages_between_replicas, delay_ms, self.scenario.tick_ms)
+            )
+
+    def start_replicas(self) -> None:
+        """Start all replicas, and schedule the faults of the scenario's theme."""
+        for copies in self._copies.values():
+            for node in copies:
+                node.start()
+        if self.scenario.theme is Theme.FAILOVER:
+            self._copies[self.faulty[0]][0].attacker.settle_on(Halting)
+        elif self.scenario.theme is Theme.ABSENCE:
+            chance = self.randomness.stream("absence")
+            self._absent = absent = chance.choice(list(self.correct))
+            self.clock.after(chance.randint(0, 150), lambda: self._crash(absent))
 
     def begin_liveness_phase(self) -> None:
         """Heal the quorum and submit the last commands. With lasting faults, most attackers keep one behaviour."""
@@ -175,7 +214,7 @@ class AttackSimulation(ABC, Simulation[Any]):
         chance = self.randomness.stream("lasting")
         for node in (node for replica in self.faulty for node in self._copies[replica]):
             draw = chance.random()
-            if draw < 0.3:
+            if draw < 0.3 and self.scenario.theme is not Theme.UNDISTURBED:
                 node.attacker.settle_on(Halting)
             elif draw < 0.85 and self._kinds:
                 node.attacker.settle_on(chance.choice(self._kinds))
@@ -221,6 +260,8 @@ class AttackSimulation(ABC, Simulation[Any]):
         if self.is_milestone(before, after) and self._milestones.random() < self.scenario.crash_at_milestone_share:
             self.clock.after(self._milestones.randint(0, 5), lambda: self._crash(node))
         for send in effects.send:
+            if self.scenario.has_budget and kind_of(send.message).__name__ not in ("Checkpoint", "Reply"):
+                self._messages_between_replicas += len(send.dests)
             if self.scenario.is_overheard and self.faulty:
                 self._collusion.learn(send.message)
             if node in self.quorum and (sizes := self.state_in(send.message)) is not None:
@@ -231,7 +272,24 @@ class AttackSimulation(ABC, Simulation[Any]):
         """Do nothing: `stepped` has already checked what is applied."""
 
     def crashed(self, node: str) -> None:
-        self._faults.restart_later(self.correct[node])
+        if node != self._absent:
+            self._faults.restart_later(self.correct[node])
+
+    def restarted(self, node: str, after: Any) -> None:
+        self.check_restart(node, after)
+        for client in self.clients.values():
+            client.reconnect(node)
+
+    def answered(self, member: str, source: str, message: Any, refusal: Enum | None) -> None:
+        """Check a correct member's answer to a message. A refusal is no step, so `stepped` does not see it."""
+        if source in self.correct or source in self.clients:
+            self.object(check_accepted(member, source, message, refusal))
+        elif id(message) in self._collusion.malformed:
+            self.object(check_malformed(member, message, refusal))
+        elif refusal is None:
+            core = (self.clients.get(member) or self.correct[member]).core
+            claim = message if isinstance(message, Signed) else self.claim_in(core, message)
+            self.object(None if claim is None else check_signed(core.authentication, claim))
 
     # Creating members and delivering messages ------------------------------------------------------------------------
 
@@ -255,11 +313,20 @@ class AttackSimulation(ABC, Simulation[Any]):
         for name in scenario.client_ids:
             self.addresses[name] = self.clients[name] = Client(
                 *(self.make_client(name), self.clock, self.network, stream(name)),
-                *(scenario.tick_ms, scenario.command_interval_ms, self.signed, self.accepted),
+                *(scenario.tick_ms, scenario.command_interval_ms, self.signed, self.accepted, self.answered),
             )
             self._submit(name, scenario.commands)
         self._faulty_client = self._start_sender(FaultyClient, FAULTY_CLIENT, (10, 60))
         self._start_sender(LoadClient, LOAD_CLIENT, scenario.load_interval_ms)
+
+    def _draw_outages(self) -> set[tuple[type, str]]:
+        """Return pairs of a kind of message and a correct replica that gets none of them in the safety phase."""
+        if not self.scenario.has_outages:
+            return set()
+        chance = self.randomness.stream("outages")
+        kinds = sum(chance.sample(self.outage_kinds, chance.choice((1, 1, 2))), ())
+        spared = chance.choice((None, *self.correct))
+        return {(kind, name) for kind in kinds for name in self.correct if name != spared}
 
     def _start_sender(self, kind: type[LoadClient], name: str, interval_ms: Any) -> LoadClient | None:
         """Start a client that waits for no answers, if the scenario has it."""
@@ -291,28 +358,37 @@ class AttackSimulation(ABC, Simulation[Any]):
 
     def _deliver(self, envelope: Envelope[Any]) -> None:
         source, dest, message = envelope.source, envelope.dest, envelope.payload
-        if dest not in self._copies:
-            super()._deliver(envelope)
-            return
         is_from_faulty = source not in self.correct and source not in self.addresses
         if is_from_faulty and dest in self.correct:
             self._from_faulty[dest] += 1
             if self._from_faulty[dest] % _MESSAGES_PER_MEMORY_CHECK == 0:
                 self._check_memory(dest)
+        member = self.correct.get(dest) or self.clients.get(dest)
         if is_from_faulty and not self.is_well_formed(message):
             # The filters below and the attackers rely on the shape of a message. Only correct cores must cope without.
-            if dest in self.correct:
-                self.correct[dest].receive(envelope)
+            if member is not None:
+                member.receive(envelope)
             return
-        if not self.quorum and self._is_dropped(dest, message):
+        if is_from_faulty and self.scenario.has_outages and self.state_in(message) is not None:
+            return
+        if dest in self._copies and not self.quorum and self._is_dropped(dest, message):
+            return
+        if member is not None and source != FAULTY_CLIENT:
+            for replica in self.faulty:
+                for ahead in self._copies[replica][0].attacker.behaviour.preempt(dest, message):
+                    member.receive(Envelope(f"{replica}-0", replica, dest, ahead))
+        if dest not in self._copies:
+            super()._deliver(envelope)
             return
         for node in self._copies[dest]:
             if self.quorum or not self.scenario.has_twins or self.twins_pass(source, node.node_id, message):
                 node.receive(envelope)
 
     def _is_dropped(self, dest: str, message: Any) -> bool:
-        """Return True if a round fault or the first faulty replica drops a message of the safety phase."""
+        """Return True if a round fault, an outage or the first faulty replica drops a message of the safety phase."""
         if self._round_faults is not None and not self._round_faults.passes(dest, message):
+            return True
+        if (kind_of(message), dest) in self._outages:
             return True
         first = (self._copies[replica][0].attacker for replica in self.faulty[:1])
         return dest in self.correct and any(attacker.behaviour.blocks(dest, message) for attacker in first)

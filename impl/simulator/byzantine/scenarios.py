@@ -4,17 +4,48 @@ from __future__ import annotations
 
 from collections.abc import Collection, Sequence
 from dataclasses import dataclass, field, replace
+from enum import Enum
 from random import Random
 from typing import Any, TypeVar
 
 from ...quorum import tolerated_byzantine_faults
-from ..scenarios import Range, Scenario, vary_faults
+from ..scenarios import LinkConditions, Range, Scenario, TimedFaults, vary_faults
 
 FAULTY_CLIENT = "c0"
 LOAD_CLIENT = "c99"
 
 PROGRESS_BOUND_MS = 15_000
 """The time within which the commands of a random scenario must complete once a quorum is healed: 1,500 ticks."""
+NEVER_TICKS = 1_000_000
+"""A timeout that no run reaches."""
+
+
+class Theme(Enum):
+    """The kind of a run. Some bugs show only if other faults, or other ways to recover, are absent.
+
+    CHAOS        random faults and attacks
+    UNDISTURBED  an attack that lasts, on a network without faults
+    ABSENCE      chaos, and one correct replica misses most of the safety phase
+    PATIENCE     random faults, no attack and no timeouts: retransmission alone must bring every replica up to date
+    CALM         no faults at all, and each command has a `Budget`
+    FAILOVER     the same with one replica down
+    SPLIT        too many faulty replicas, whose twins fork the correct ones; the evidence must name only them
+    """
+
+    CHAOS = "chaos"
+    UNDISTURBED = "undisturbed"
+    ABSENCE = "absence"
+    PATIENCE = "patience"
+    CALM = "calm"
+    FAILOVER = "failover"
+    SPLIT = "split"
+
+
+_THEMES = (
+    *(Theme.CALM, Theme.FAILOVER, Theme.CHAOS, Theme.ABSENCE, Theme.PATIENCE, Theme.SPLIT, Theme.UNDISTURBED),
+    *(Theme.CHAOS, Theme.CHAOS, Theme.ABSENCE, Theme.CHAOS, Theme.UNDISTURBED, Theme.CHAOS),
+)
+"""The themes of consecutive seeds. Their number is prime, so that each meets every attack."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -25,7 +56,9 @@ class AttackScenario(Scenario):
     `last_commands` more in the liveness phase. With `load_interval_ms`, one more client sends requests during the whole
     run and never waits for an answer. The service's state has `state_bytes`. With `is_overheard`, faulty replicas see
     every message that correct ones send. With `has_power_cut`, all correct replicas crash when the safety phase ends.
-    `crash_at_milestone_share` is the probability of a crash just after a step such as a view change.
+    `crash_at_milestone_share` is the probability of a crash just after a step such as a view change. With
+    `has_outages`, some kinds of messages reach at most one correct replica in the safety phase, and faulty replicas
+    never hand out state. With `is_leader_faulty`, the replica that leads first is among the faulty ones.
     """
 
     attack: Any = None
@@ -41,6 +74,13 @@ class AttackScenario(Scenario):
     is_overheard: bool = field(default=False, kw_only=True)
     has_power_cut: bool = field(default=False, kw_only=True)
     crash_at_milestone_share: float = field(default=0.0, kw_only=True)
+    has_outages: bool = field(default=False, kw_only=True)
+    is_leader_faulty: bool = field(default=False, kw_only=True)
+    theme: Theme = field(default=Theme.CHAOS, kw_only=True)
+
+    @property
+    def has_budget(self) -> bool:
+        return self.theme in (Theme.CALM, Theme.FAILOVER)
 
     @property
     def replica_ids(self) -> tuple[str, ...]:
@@ -63,7 +103,7 @@ class AttackScenario(Scenario):
     @property
     def has_twins(self) -> bool:
         """True if each faulty replica runs as two copies; see `comitia.impl.simulator.twins`."""
-        return self.attack.value == "twins"
+        return self.attack.value == "twins" or self.theme is Theme.SPLIT
 
     def must_progress(self, members: Collection[str]) -> bool:
         """Return True if the protocol promises progress while `members` are correct and connected."""
@@ -73,31 +113,102 @@ class AttackScenario(Scenario):
 AnyScenario = TypeVar("AnyScenario", bound=AttackScenario)
 
 
-def vary_attack(attacks: Sequence[AnyScenario], random: Random) -> AnyScenario:
-    """Return one of the scenarios in `attacks` with a random cluster size, workload, network and set of faults."""
-    scenario = vary_faults(random.choice(attacks), random)
-    replicas = random.choices((2, 3, 4, 5, 6, 7), (1, 1, 30, 3, 3, 4))[0]
+def vary_attack(attacks: Sequence[AnyScenario], seed: int, random: Random, without: Theme | None = None) -> AnyScenario:
+    """Return one of the scenarios in `attacks` with a random cluster size, workload, network and set of faults.
+
+    Consecutive seeds take the attacks and the themes in turn. Chaos replaces the theme `without`.
+    """
+    theme = _THEMES[seed % len(_THEMES)]
+    scenario = _vary_chaos(attacks[seed % len(attacks)], attacks, random)
+    scenario = replace(scenario, theme=Theme.CHAOS if theme is without else theme)
+    benign = replace(scenario, attack=type(scenario.attack)("none"), other_attacks=(), faulty=0)
+    match scenario.theme:
+        case Theme.UNDISTURBED:
+            return replace(without_faults(scenario), other_attacks=(), safety_phase_ms=200, last_commands=4)
+        case Theme.ABSENCE:
+            return replace(
+                scenario if random.random() < 0.6 else benign,
+                link=replace(scenario.link, lost_share=min(0.02, scenario.link.lost_share), late_share=0.0),
+                crash_interval_ms=None,
+                partition_interval_ms=None,
+                has_outages=False,
+                has_lasting_faults=False,
+                safety_phase_ms=500,
+                commands=6,
+                command_interval_ms=(5, 30),
+            )
+        case Theme.PATIENCE:
+            return replace(benign, has_lasting_faults=False, load_interval_ms=None)
+        case Theme.CALM | Theme.FAILOVER | Theme.SPLIT:
+            return _vary_flawless(benign, random)
+    return scenario
+
+
+def without_faults(scenario: AnyScenario) -> AnyScenario:
+    """Return `scenario` without crashes of correct replicas and without faults of the network."""
+    return replace(
+        scenario,
+        link=scenario.link.healed(),
+        crash_interval_ms=None,
+        crash_before_sending_share=0.0,
+        crash_at_milestone_share=0.0,
+        partition_interval_ms=None,
+        has_power_cut=False,
+        has_outages=False,
+    )
+
+
+def _vary_flawless(scenario: AnyScenario, random: Random) -> AnyScenario:
+    """Return a scenario of the theme CALM, FAILOVER or SPLIT."""
+    replicas = random.choice((1, 2, 4, 4, 4, 5, 7) if scenario.theme is Theme.CALM else (4, 4, 4, 7))
+    scenario = replace(without_faults(scenario), replicas=replicas, has_lasting_faults=False, load_interval_ms=None)
+    if scenario.theme is Theme.SPLIT:
+        faulty = tolerated_byzantine_faults(replicas) + 1
+        return replace(scenario, faulty=faulty, clients=0, safety_phase_ms=1000, link=LinkConditions())
+    return replace(
+        scenario,
+        faulty=int(scenario.theme is Theme.FAILOVER),
+        link=LinkConditions(delay_ms=(1, 1)),
+        disk_write_ms=(0, 0),
+        clients=1,
+        commands=5,
+        last_commands=1,
+        command_interval_ms=(20, 30),
+        safety_phase_ms=100,
+        state_bytes=0,
+    )
+
+
+def _vary_chaos(scenario: AnyScenario, attacks: Sequence[AnyScenario], random: Random) -> AnyScenario:
+    scenario = vary_faults(scenario, random)
+    replicas = random.choices((1, 2, 3, 4, 5, 6, 7), (1, 1, 1, 40, 3, 2, 3))[0]
+    # The cost of a run grows with the square of the cluster's size.
+    is_large = replicas > 5
     tolerated = tolerated_byzantine_faults(replicas)
     link = replace(
         scenario.link,
         delay_ms=random.choice(((1, 2), (1, 8), (1, 8), (5, 15))),
         bytes_per_ms=random.choice((0, 0, 0, 500, 2000)),
     )
+    others = [one.attack for one in random.sample(attacks, random.choice((0, 0, 1, 2)))]
     return replace(
         scenario,
         link=link,
-        safety_phase_ms=random.choice((100, 200, 400, 800)),
+        safety_phase_ms=random.choice((100, 200) if is_large else (100, 200, 400, 800)),
         liveness_phase_ms=PROGRESS_BOUND_MS,
+        timed_faults=TimedFaults(bounces=random.random() < 0.3),
         replicas=replicas,
-        faulty=max(0, tolerated - (random.random() < 0.15)) if scenario.faulty else 0,
-        other_attacks=tuple(one.attack for one in random.sample(attacks, random.choice((0, 0, 1, 2)))),
-        clients=random.randint(1, 3),
-        commands=random.choice((1, 3, 6)),
-        last_commands=random.randint(1, 3),
+        faulty=max(0, tolerated - (random.random() < 0.1)) if scenario.faulty else 0,
+        other_attacks=(*others, *[type(scenario.attack)("garbling")] * (random.random() < 0.15)),
+        clients=random.randint(1, 2 if is_large else 3),
+        commands=random.choice((1, 3) if is_large else (1, 3, 6)),
+        last_commands=random.randint(1, 2),
         command_interval_ms=random.choice(((5, 30), (5, 30), (50, 200))),
-        load_interval_ms=random.choice((None, None, (20, 60))),
+        load_interval_ms=random.choice((None, None, (60, 120) if is_large else (20, 60))),
         state_bytes=random.choice((0, 0, 10_000, 150_000)),
         is_overheard=random.random() < 0.7,
         has_power_cut=random.random() < 0.4,
         crash_at_milestone_share=random.choice((0.0, 0.2, 0.7)),
+        has_outages=random.random() < 0.35,
+        is_leader_faulty=random.random() < 0.35,
     )

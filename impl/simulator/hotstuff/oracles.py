@@ -2,12 +2,12 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable
+from collections.abc import Iterable, Sequence
 from typing import Any, ClassVar
 
 from ...evidence import Statement
 from ...hotstuff import Block, HotStuffCore
-from ...hotstuff.accountability import Commitment, evidence_of, is_committed, is_convincing
+from ...hotstuff.accountability import Commitment, Proof, evidence_of, is_committed, is_convincing
 from ...hotstuff.core import VOTES_KEPT
 from ...hotstuff.messages import NewView, Proposal, Vote
 from ...signing import Signed
@@ -33,7 +33,7 @@ class Oracles(agreement.Oracles):
         ]
 
     def is_proven(self, core: HotStuffCore, decided: Block) -> bool:
-        return is_committed(self.authentication, self.config, core.commitment(decided.height), is_basic=self.is_basic)
+        return self.can_prove(core, decided.height)
 
     def excess(self, core: HotStuffCore) -> str | None:
         views = core.position.view - core.last_view
@@ -42,11 +42,16 @@ class Oracles(agreement.Oracles):
     def proof_of(self, core: HotStuffCore, decided: Block) -> Any:
         return core.commitment(decided.height)
 
-    def culprits(self, one: Commitment, other: Commitment, cores: Iterable[HotStuffCore]) -> frozenset[str]:
-        proofs = evidence_of(self.config, one, other)
-        return frozenset(
-            proof.culprit for proof in proofs if is_convincing(self.authentication, proof, is_basic=self.is_basic)
-        )
+    def evidence(self, one: Commitment, other: Commitment, cores: Iterable[HotStuffCore]) -> Sequence[Proof]:
+        return evidence_of(self.config, one, other)
+
+    def is_convincing(self, proof: Proof) -> bool:
+        return is_convincing(self.authentication, proof, is_basic=self.is_basic)
+
+    def can_prove(self, core: HotStuffCore, height: int) -> bool:
+        commitment = core.commitment(height)
+        is_proof = is_committed(self.authentication, self.config, commitment, is_basic=self.is_basic)
+        return is_proof and commitment.blocks[0].height == height
 
 
 class BasicOracles(Oracles):

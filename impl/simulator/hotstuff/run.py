@@ -9,8 +9,11 @@ from ...hotstuff import BasicHotStuffCore, DurableState, Effects, HotStuffCore, 
 from ...hotstuff.messages import Chain, NewView, Proposal, Timeout, Vote, fault_of
 from ...hotstuff.tracing import derive_events, make_header, restart_event
 from ...signing import Signed
+from ...snapshots import Checkpoint
 from ...trace import Event, Header
 from ..agreement import AgreementSimulation, CoreFactory, Run
+from ..agreement.measure import expected_basic_hotstuff, expected_hotstuff
+from ..byzantine import Budget
 from .behaviours import BEHAVIOURS, Collusion
 from .oracles import BasicOracles, Oracles
 from .scenarios import SCENARIOS, HotStuffScenario
@@ -44,9 +47,29 @@ class _HotStuffSimulation(AgreementSimulation):
     collusion = Collusion
     behaviours = BEHAVIOURS
     deaf_shares: ClassVar = {Vote: 0.3, Proposal: 0.3}
+    outage_kinds = ((Proposal,), (Vote,), (NewView,), (Chain,), (Checkpoint,))
+    first_leader = 1
 
     def make_header(self, faulty: Sequence[str]) -> Header:
         return make_header(self.config, faulty, self.phases)
+
+    def claim_in(self, core: HotStuffCore, message: Any) -> Signed[Any] | None:
+        """A proposal of a past view counts for its certified block, and a `NewView` may count for its vote alone."""
+        if isinstance(message, Proposal):
+            return message.header if message.header.content.view >= core.position.view else None
+        return message.timeout if isinstance(message, NewView) and message.vote is None else None
+
+    def budget(self) -> Budget:
+        """A replica that is down costs up to three timeouts, and afterwards its turns are skipped.
+
+        One is for the votes that it should collect, one for its view, and one if only one replica forms a certificate.
+        A chained command takes 7 blocks: the `Ledger` proposes it in each of the 4 until it is decided, and 3 follow.
+        """
+        replicas, ticks = self.scenario.replicas, self.config.view_ticks
+        cost = expected_basic_hotstuff(replicas) if self.phases > 1 else expected_hotstuff(replicas, blocks=7)
+        if not self.faulty:
+            return Budget(cost.delays, cost.messages)
+        return Budget(2 * cost.delays, waits=2, wait_ticks=(ticks - 1, 3 * ticks))
 
     def fault_of(self, message: Any) -> str | None:
         return fault_of(message, self.config)

@@ -21,6 +21,7 @@ class HotStuffScenario(AgreementScenario):
     is_basic: bool = False
     phase_ticks: int = 4
     status_ticks: int = 2
+    heartbeat_ticks: int | None = None
 
     @property
     def config(self) -> Config:
@@ -32,14 +33,19 @@ class HotStuffScenario(AgreementScenario):
             status_ticks=self.status_ticks,
             max_value_bytes=max(1000, self.value_bytes),
             checkpoints=self.checkpoints,
+            heartbeat_ticks=self.heartbeat_ticks,
         )
 
     def vary(self, random: Random) -> Self:
-        return replace(
+        varied = replace(
             vary_agreement(self, random),
-            phase_ticks=random.choice((2, 4, 6)),
+            phase_ticks=random.choice((4, 6) if self.has_budget else (2, 4, 6)),
             status_ticks=random.choice((1, 2, 4)),
         )
+        if self.has_budget or random.random() < 0.5:
+            return varied
+        # With heartbeats, replicas must also catch up with a cluster that gets no more commands.
+        return replace(varied, heartbeat_ticks=random.choice((5, 20)), last_commands=random.randint(0, 1))
 
 
 def attack_scenario(attack: Attack, replicas: int = 4, faulty: int | None = None) -> HotStuffScenario:

@@ -6,7 +6,6 @@ from dataclasses import dataclass, field
 
 from ...pbft import Message, Signed
 from ...pbft.encoding import Digest
-from ...pbft.inputs import Receipt
 from ...pbft.messages import PreparedCertificate, Proposal, Request, ViewChange
 from .. import byzantine
 from ..byzantine import Tampering
@@ -41,5 +40,3 @@ class Collusion(byzantine.Collusion):
 
 class FaultyNode(Tampering, PbftNode):
     """A replica whose outgoing messages an attack `Behaviour` may change."""
-
-    receipts = Receipt

@@ -8,10 +8,11 @@ from typing import Protocol
 
 from ...pbft import Authentication, Config, DurableState, Effects, Execution, Message, Outcome, PbftCore, Snapshot
 from ...pbft.inputs import Executed, Input, Receipt, Tick, give
+from ..byzantine.node import ReplicaNode
 from ..byzantine.service import ChainService
 from ..clock import Clock
-from ..network import Envelope, Network
-from ..node import Node, Observer
+from ..network import Network
+from ..node import Observer
 from .scenarios import PbftScenario
 
 
@@ -23,7 +24,7 @@ class CoreFactory(Protocol):
     ) -> PbftCore: ...
 
 
-class PbftNode(Node[PbftCore, Input, Effects, Snapshot, Message, DurableState]):
+class PbftNode(ReplicaNode[PbftCore, Input, Effects, Snapshot, Message, DurableState]):
     """A correct replica that runs the core from `make_core`."""
 
     def __init__(
@@ -49,16 +50,16 @@ class PbftNode(Node[PbftCore, Input, Effects, Snapshot, Message, DurableState]):
         return self._make_core(self.authentication.keyring.member, self.config, self.authentication, durable)
 
     def give(self, core: PbftCore, cause: Input) -> Effects:
-        return give(core, cause)
+        effects = give(core, cause)
+        if isinstance(cause, Receipt):
+            self.report(cause, effects.refused)
+        return effects
 
     def snapshot(self, core: PbftCore) -> Snapshot:
         return core.snapshot()
 
     def tick(self) -> Input:
         return Tick()
-
-    def receipt(self, envelope: Envelope[Message]) -> Input:
-        return Receipt(envelope.payload, envelope.message_id)
 
     def is_idle(self, cause: Input, effects: Effects) -> bool:
         return effects.refused is not None or (isinstance(cause, Tick) and effects == _NOTHING)

@@ -5,6 +5,8 @@ validity      every executed request was sent by the client that it names
 exactly once  no replica executes a request twice, or a client's requests out of order
 order         sequence numbers are executed consecutively, except after a state transfer
 bounds        a replica stores data only for sequence numbers between its water marks
+durability    a restarted replica has the view, the checkpoints, the votes and the batches of its last step, and regains
+              the state of each checkpoint that it has voted for before it handles a message: others may rely on it
 
 The checks that all Byzantine protocols share are in `comitia.impl.simulator.byzantine`.
 """
@@ -13,7 +15,7 @@ from __future__ import annotations
 
 from ...pbft import Effects, PbftCore, Request, Snapshot
 from ...pbft.encoding import Digest
-from ...pbft.inputs import Executed, Input
+from ...pbft.inputs import Executed, Input, Receipt
 from ...pbft.log import MAX_BODIES
 from ..byzantine.oracles import History
 from ..violations import Finding
@@ -28,6 +30,7 @@ class Oracles:
         self._states: dict[int, tuple[str, bytes]] = {}
         self._asked: set[Request] = set()
         self._timestamps: dict[str, dict[str, int]] = {}
+        self._latest: dict[str, Snapshot] = {}
 
     @property
     def decided(self) -> int:
@@ -38,16 +41,22 @@ class Oracles:
         """Record that a client has signed `request`."""
         self._asked.add(request)
 
-    def restored(self, node: str, after: Snapshot) -> None:
-        """Record that a replica has loaded a checkpoint, after a restart or a state transfer."""
+    def restarted(self, node: str, after: Snapshot) -> Finding | None:
+        """Check what a replica has recovered from its disk."""
         self._timestamps[node] = dict(after.timestamps)
+        kept, recovered = _durable(node, self._latest.get(node, after)), _durable(node, after)
+        self._latest[node] = after
+        return None if kept == recovered else Finding("durability", f"{node} had {kept}, and recovers {recovered}")
 
     def stepped(
         self, node: str, core: PbftCore, cause: Input, before: Snapshot, effects: Effects, after: Snapshot
     ) -> Finding | None:
         """Check a step of a correct replica."""
+        self._latest[node] = after
+        if isinstance(cause, Receipt) and max(before.executed, before.low) < before.last_checkpoint:
+            return Finding("durability", f"{node} has lost the state of its checkpoint {before.last_checkpoint}")
         if effects.restore is not None:
-            self.restored(node, after)
+            self._timestamps[node] = dict(after.timestamps)
         if isinstance(cause, Executed):
             return self._check_outcome(node, core, cause, after) or self._check_order(node, before, after)
         return self._check_execution(node, effects, before) or self._check_bounds(node, core)
@@ -92,3 +101,14 @@ class Oracles:
             if len(slot.bodies) > MAX_BODIES or not len(slot.commits) <= len(core.config.replicas):
                 return Finding("bounds", f"{node} stores too much at {slot.sequence}")
         return None
+
+
+def _durable(node: str, state: Snapshot) -> tuple[object, ...]:
+    """Return the part of a replica's state that must survive a crash."""
+    slots = [
+        (slot.sequence, slot.digest, slot.prepared, slot.has_body)
+        + ((slot.prepares.get(node), slot.commits.get(node)) if state.is_active else ())
+        for slot in state.slots.values()
+        if slot.digest or slot.prepared
+    ]
+    return state.view, state.is_active, state.low, state.last_checkpoint, state.view_changes.get(node), slots

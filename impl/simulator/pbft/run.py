@@ -10,12 +10,23 @@ from typing import Any
 from ...pbft import Authentication, ClientCore, Effects, PbftCore, Refusal, Request, Scheme, Snapshot
 from ...pbft.authentication import Keyring, SymmetricKeyring
 from ...pbft.inputs import Input
-from ...pbft.messages import Commit, Prepare, StateBody, fault_of
+from ...pbft.messages import (
+    Checkpoint,
+    Commit,
+    NewView,
+    Prepare,
+    Proposal,
+    Signed,
+    StableCheckpoint,
+    StateBody,
+    fault_of,
+)
 from ...pbft.tracing import Tracer, make_header
 from ...trace import Header
 from .. import simulation
-from ..byzantine import AttackSimulation
+from ..byzantine import AttackSimulation, Budget, Theme
 from ..byzantine.service import entries_of
+from ..measure import expected_pbft
 from ..rounds import RoundFaults
 from .behaviours import BEHAVIOURS
 from .byzantine import Collusion, FaultyNode
@@ -70,6 +81,8 @@ def simulate(
 class _PbftSimulation(AttackSimulation):
     collusion = Collusion
     behaviours = BEHAVIOURS
+    outage_kinds = (*[(Checkpoint, StableCheckpoint)] * 3, (Commit,), (NewView,), (Proposal, StateBody))
+    first_leader = 0
 
     def __init__(
         self,
@@ -83,7 +96,7 @@ class _PbftSimulation(AttackSimulation):
     ) -> None:
         self._scenario, self._config = scenario, scenario.config
         self._make_core, self._make_client = make_core, make_client
-        self._make_keyring, self._scheme = make_keyring, scheme
+        self._make_keyring, self._scheme = make_keyring, Scheme.AUTHENTICATORS if scenario.has_macs else scheme
         super().__init__(seed, scenario, judge)
         self._twins = twins_scenario(seed, scenario.replica_ids, scenario.faulty)
         self._oracles = Oracles(self.history)
@@ -157,9 +170,20 @@ class _PbftSimulation(AttackSimulation):
             after.last_checkpoint,
         )
 
-    def restarted(self, node: str, after: Snapshot) -> None:
+    def check_restart(self, node: str, after: Snapshot) -> None:
         self.recorder.record([self._tracer.restart_event(self.correct[node].core)])
-        self._oracles.restored(node, after)
+        self.object(self._oracles.restarted(node, after))
+
+    def claim_in(self, core: Any, message: Any) -> Signed[Any] | None:
+        return message.pre_prepare if isinstance(message, Proposal) else None
+
+    def budget(self) -> Budget:
+        """If the primary is down, the first command waits for the client's timeout and then for the replicas'."""
+        cost = expected_pbft(self.scenario.replicas, self._scheme)
+        if self._config.primary(0) not in self.faulty:
+            return Budget(cost.delays, cost.messages)
+        ticks = self._config.client_timeout_ticks + self._config.request_timeout_ticks
+        return Budget(cost.delays, waits=1, wait_ticks=(ticks - 2, ticks + 1))
 
     def signed(self, request: Request) -> None:
         super().signed(request)
@@ -180,8 +204,12 @@ class _PbftSimulation(AttackSimulation):
         return max(len(Refusal), len(self._config.replicas) * (self._config.window + 1))
 
     def goal(self) -> Callable[[PbftNode], bool]:
-        """Require the stable checkpoint. A replica that alone has asked for a new view catches up only that far."""
-        stable = max(self.correct[name].core.low for name in self.quorum)
+        """Require the stable checkpoint. A replica that alone has asked for a new view catches up only that far.
+
+        Without timeouts there is no such replica, and all must execute what any has executed.
+        """
+        cores = [self.correct[name].core for name in self.quorum]
+        stable = max(core.executed if self.scenario.theme is Theme.PATIENCE else core.low for core in cores)
         return lambda node: node.core is not None and node.core.executed >= stable
 
     def describe(self, core: PbftCore) -> str:

@@ -6,7 +6,7 @@ from dataclasses import dataclass, field, replace
 from enum import Enum
 
 from ...pbft import Config
-from ..byzantine import AttackScenario, vary_attack
+from ..byzantine import NEVER_TICKS, AttackScenario, Theme, vary_attack
 from ..scenarios import LinkConditions, parameters_of
 
 
@@ -38,6 +38,7 @@ class PbftScenario(AttackScenario):
     """The parameters of a PBFT run; see `AttackScenario` and `comitia.impl.pbft.Config`.
 
     Attack.CLIENTS and Attack.MIXED add a faulty client. For `has_round_faults` see `comitia.impl.simulator.rounds`.
+    With `has_macs`, members use `Scheme.AUTHENTICATORS`.
     """
 
     attack: Attack = Attack.NONE
@@ -49,6 +50,7 @@ class PbftScenario(AttackScenario):
     has_round_faults: bool = False
     max_batch: int = field(default=3, kw_only=True)
     max_in_flight: int = field(default=3, kw_only=True)
+    has_macs: bool = field(default=False, kw_only=True)
 
     @property
     def has_faulty_client(self) -> bool:
@@ -100,8 +102,8 @@ def draw_scenario(seed: int) -> PbftScenario:
     """Return a scenario whose attack, faults and configuration are drawn from `seed`."""
     random = parameters_of(seed)
     interval = random.choice((1, 2, 2, 4))
-    scenario = vary_attack(list(ATTACKS.values()), random)
-    return replace(
+    scenario = vary_attack(list(ATTACKS.values()), seed, random, without=Theme.SPLIT)
+    scenario = replace(
         scenario,
         # A primary can ignore one client unnoticed only while it serves another.
         load_interval_ms=(20, 60) if scenario.attack is Attack.CENSORSHIP else scenario.load_interval_ms,
@@ -110,7 +112,11 @@ def draw_scenario(seed: int) -> PbftScenario:
         request_timeout_ticks=random.choice((4, 8, 12, 20)),
         status_ticks=random.choice((3, 4, 8)),
         client_timeout_ticks=random.choice((3, 8)),
-        has_round_faults=random.random() < 0.3,
+        has_round_faults=scenario.theme in (Theme.CHAOS, Theme.PATIENCE) and random.random() < 0.3,
         max_batch=random.choice((1, 3)),
         max_in_flight=random.choice((1, 3)),
+        has_macs=random.random() < 0.2,
     )
+    if scenario.theme is Theme.PATIENCE:
+        return replace(scenario, request_timeout_ticks=NEVER_TICKS)
+    return replace(scenario, status_ticks=NEVER_TICKS) if scenario.has_budget else scenario

@@ -2,15 +2,19 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable
-from typing import Any
+from collections.abc import Iterable, Sequence
+from contextlib import suppress
+from dataclasses import replace
+from typing import Any, cast
 
 from ...certificates import is_certified
-from ...evidence import Statement
-from ...signing import Signed
+from ...evidence import Evidence, Statement, has_signed_both, is_convincing
+from ...signing import Signed, Votes
 from ...tendermint import TendermintCore, investigate
+from ...tendermint.accountability import Amnesia
 from ...tendermint.messages import MAX_MISSED_ROUNDS, Certified, Precommit, Prevote, Proposal
 from .. import agreement
+from ..violations import Finding
 
 
 class Oracles(agreement.Oracles):
@@ -25,10 +29,48 @@ class Oracles(agreement.Oracles):
     def is_proven(self, core: Any, decided: Certified) -> bool:
         return is_certified(self.authentication, self.config, decided.certificate)
 
-    def culprits(self, one: Certified, other: Certified, cores: Iterable[TendermintCore]) -> frozenset[str]:
+    def evidence(self, one: Certified, other: Certified, cores: Iterable[TendermintCore]) -> Sequence[Any]:
         polkas = [polka for core in cores for polka in core.polkas(one.height)]
-        proofs = investigate(self.authentication, self.config, one.certificate, other.certificate, polkas)
-        return frozenset(proof.culprit for proof in proofs)
+        return investigate(self.authentication, self.config, one.certificate, other.certificate, polkas)
+
+    def is_convincing(self, proof: Evidence | Amnesia) -> bool:
+        """Amnesia rests on the absence of a polka, so a third party can verify only its two votes."""
+        if isinstance(proof, Evidence):
+            return is_convincing(self.authentication, proof)
+        first, second = proof.first.content, proof.second.content
+        return (
+            isinstance(first, Precommit)
+            and isinstance(second, Prevote)
+            and first.place < second.place
+            and first.digest != second.digest
+            and has_signed_both(self.authentication, proof.first, proof.second)
+        )
+
+    def can_prove(self, core: TendermintCore, height: int) -> bool:
+        """Require valid polkas of that height, among them one for each value that the replica has precommitted."""
+        polkas = core.polkas(height)
+        shown = {(polka.vote.place, polka.vote.digest) for polka in polkas}
+        precommits = [
+            cast(Precommit, vote)
+            for (node, kind, place), vote in self._signed.items()
+            if node == core.replica_id and kind is Precommit and place[0] == height
+        ]
+        return all(
+            polka.vote.height == height and is_certified(self.authentication, self.config, polka) for polka in polkas
+        ) and all(vote.digest is None or (vote.place, vote.digest) in shown for vote in precommits)
+
+    def check_blame(self, cores: Sequence[Any]) -> Finding | None:
+        """Also check that incomplete input accuses no correct replica: it must be refused, or suffice."""
+        for one, other in self.forks[:1]:
+            unsigned = replace(other.certificate, votes=Votes(0, ()))
+            polkas = [polka for core in cores for polka in core.polkas(one.height)]
+            later = [polka for polka in polkas if polka.vote.digest == other.certificate.vote.digest]
+            for commit, shown in ((other.certificate, []), (other.certificate, later), (unsigned, polkas)):
+                with suppress(ValueError):
+                    proofs = investigate(self.authentication, self.config, one.certificate, commit, shown)
+                    if commit is unsigned or not {proof.culprit for proof in proofs} <= self._faulty:
+                        return Finding("blame", f"incomplete evidence leads to {proofs}")
+        return super().check_blame(cores)
 
     def excess(self, core: TendermintCore) -> str | None:
         votes = core.votes_stored

@@ -6,11 +6,14 @@ from collections.abc import Sequence
 from typing import Any, ClassVar
 
 from ...signing import Signed
+from ...snapshots import Checkpoint
 from ...tendermint import DurableState, Effects, Position, TendermintCore
 from ...tendermint.messages import Certified, Precommit, Prevote, Proposal, fault_of
 from ...tendermint.tracing import derive_events, make_header, restart_event
 from ...trace import Event, Header
 from ..agreement import CLUSTER, INVALID, AgreementSimulation, CoreFactory, Run
+from ..agreement.measure import expected_tendermint
+from ..byzantine import Budget
 from .behaviours import BEHAVIOURS, Collusion
 from .oracles import Oracles
 from .scenarios import SCENARIOS, TendermintScenario
@@ -43,9 +46,25 @@ class _TendermintSimulation(AgreementSimulation):
     collusion = Collusion
     behaviours = BEHAVIOURS
     deaf_shares: ClassVar = {Prevote: 0.4, Precommit: 0.7}
+    outage_kinds = ((Proposal,), (Prevote,), (Precommit,), (Certified,), (Checkpoint,))
+    first_leader = 1
 
     def make_header(self, faulty: Sequence[str]) -> Header:
         return make_header(self.config, faulty, [INVALID])
+
+    def claim_in(self, core: TendermintCore, message: Any) -> Signed[Any] | None:
+        return message.propose if isinstance(message, Proposal) else None
+
+    def budget(self) -> Budget:
+        """Each turn of a proposer that is down costs the timeouts for a proposal and for a commit."""
+        scenario, config = self.scenario, self.config
+        cost = expected_tendermint(scenario.replicas)
+        if not self.faulty:
+            return Budget(cost.delays, cost.messages)
+        heights = range(1, scenario.commands + scenario.last_commands + 1)
+        waits = sum(config.proposer(height, 0) in self.faulty for height in heights)
+        ticks = config.propose_ticks + config.vote_ticks
+        return Budget(cost.delays, waits=waits, wait_ticks=(ticks, ticks + 3))
 
     def fault_of(self, message: Any) -> str | None:
         return fault_of(message, self.config)

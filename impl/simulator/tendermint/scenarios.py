@@ -10,6 +10,7 @@ from typing import Self
 from ...tendermint import Config
 from .. import agreement
 from ..agreement import AgreementScenario, Attack, attacks_of, calm_scenario, vary_agreement
+from ..byzantine import NEVER_TICKS, Theme, without_faults
 
 
 @dataclass(frozen=True, slots=True)
@@ -51,20 +52,18 @@ class TendermintScenario(AgreementScenario):
             status_ticks=random.choice((4, 8, 16)),
             max_decisions_sent=random.choice((1, 8)),
         )
+        if self.theme is Theme.PATIENCE:
+            return replace(varied, propose_ticks=NEVER_TICKS)
+        if self.has_budget:
+            return replace(varied, status_ticks=NEVER_TICKS)
+        if self.attack is Attack.STAGGERING and random.random() < 0.6:
+            # Lost messages would undo the order of votes that this attack arranges. Only the crashes stay.
+            quiet = replace(without_faults(varied), other_attacks=(), has_round_faults=False)
+            return replace(quiet, is_leader_faulty=True, crash_at_milestone_share=0.7)
         if self.attack is not Attack.OLD_PROOFS or random.random() < 0.2:
             return varied
         # This attack takes many rounds and drops messages itself. Random faults would only disturb it.
-        return replace(
-            varied,
-            other_attacks=(),
-            link=self.link.healed(),
-            crash_interval_ms=None,
-            crash_before_sending_share=0.0,
-            crash_at_milestone_share=0.0,
-            partition_interval_ms=None,
-            has_round_faults=False,
-            safety_phase_ms=1200,
-        )
+        return replace(without_faults(varied), other_attacks=(), has_round_faults=False, safety_phase_ms=1200)
 
 
 def attack_scenario(attack: Attack, replicas: int = 4, faulty: int | None = None) -> TendermintScenario:

@@ -9,7 +9,7 @@ from collections.abc import Callable, Collection
 from dataclasses import replace
 from typing import Any
 
-from comitia.impl import tendermint
+from comitia.impl import pbft, tendermint
 from comitia.impl.encoding import digest_of
 from comitia.impl.hotstuff import HotStuffCore, Refusal
 from comitia.impl.hotstuff import core as hotstuff_module
@@ -35,6 +35,57 @@ class SendsStateEveryTime(PbftCore):
 
     def _may_send_state(self, peer: str, sequence: int) -> bool:
         return self._may_answer(f"{peer} state")
+
+
+class AnyExecutionRestartsTimer(PbftCore):
+    """Restarts its timer with every execution, so the primary can ignore one client by serving another."""
+
+    def _restarts_timer(self, oldest: Any) -> bool:
+        return True
+
+
+class AnswersReplayedStatus(PbftCore):
+    """Answers the first status of a peer in each period, even a replayed one."""
+
+    def _status_to_answer(self, peer: str, status: Any) -> Any:
+        return status if self._may_answer(peer) else None
+
+
+class LosesCheckpoint(PbftCore):
+    """Does not restore, after a restart, the state of a checkpoint that it has voted for."""
+
+    def __init__(self, *arguments: Any) -> None:
+        super().__init__(*arguments)
+        self._is_recovering = any(slot.is_committed for slot in self.log)
+
+    def _execute_next(self) -> None:
+        slot = self.log.get(self.executed + 1)
+        if slot is not None and slot.is_committed:
+            super()._execute_next()
+
+
+class RefusesOvertakenState(PbftCore):
+    """Refuses a state if a later checkpoint has become stable while it was in transit."""
+
+    def _on_state_body(self, message: Any) -> Any:
+        wanted = self._checkpoints.wanted
+        is_overtaken = wanted is not None and message.certificate.sequence < wanted.sequence
+        return pbft.Refusal.NOT_WANTED if is_overtaken else super()._on_state_body(message)
+
+
+class AnswersReplayedHeight(TendermintCore):
+    """Has one rate limit for all statuses of a peer, which replayed ones can use up."""
+
+    def _on_status(self, message: Any, status: Any) -> Refusal | None:
+        self._reported.clear()
+        return super()._on_status(message, status)
+
+
+class NeverSkips(HotStuffCore):
+    """Waits for a whole timeout in each view of a leader that is down."""
+
+    def _seems_down(self, replica: str) -> bool:
+        return False
 
 
 class ForgetsEntry(TendermintCore):
@@ -157,19 +208,25 @@ def _bug(protocol: str, make_core: type, seed: int, failure: str, suits: Callabl
 
 
 _VARIANTS = (
-    _bug("pbft", CountsOnlyThisView, 9, "progress"),
-    _bug("pbft", SendsStateEveryTime, 4, "transfer", lambda one: one.state_bytes > 200 * one.link.bytes_per_ms > 0),
-    _bug("tendermint", ForgetsEntry, 151, "progress", under("staggering")),
-    _bug("tendermint", KeepsEmptyRounds, 101, "memory", under("flooding")),
-    _bug("tendermint", AnyPolkaUnlocks, 3, "trace", _has_old_polkas),
+    _bug("pbft", CountsOnlyThisView, 15, "progress"),
+    _bug("pbft", SendsStateEveryTime, 115, "transfer", lambda one: one.state_bytes > 200 * one.link.bytes_per_ms > 0),
+    _bug("pbft", AnyExecutionRestartsTimer, 71, "progress", under("censorship")),
+    _bug("pbft", AnswersReplayedStatus, 358, "progress", under("nagging")),
+    _bug("pbft", LosesCheckpoint, 8, "durability"),
+    _bug("pbft", RefusesOvertakenState, 302, "transfer", lambda one: one.state_bytes > 0 < one.link.bytes_per_ms),
+    _bug("tendermint", AnswersReplayedHeight, 34, "progress", under("nagging")),
+    _bug("hotstuff", NeverSkips, 1, "failover", lambda one: one.has_budget),
+    _bug("tendermint", ForgetsEntry, 67, "progress", under("staggering")),
+    _bug("tendermint", KeepsEmptyRounds, 33, "memory", under("flooding")),
+    _bug("tendermint", AnyPolkaUnlocks, 192, "trace", _has_old_polkas),
     _bug(
-        "tendermint", TwoThirdsAreAQuorum, 10, "certificates", lambda one: (sum(one.weights) or one.replicas) % 3 == 0
+        "tendermint", TwoThirdsAreAQuorum, 45, "certificates", lambda one: (sum(one.weights) or one.replicas) % 3 == 0
     ),
-    _bug("tendermint", PolkaOfAnyRound, 116, "trace", _has_old_polkas),
-    _bug("tendermint", TrustsCertifiedValue, 4, "agreement", under("mutation", "mixed")),
-    _bug("hotstuff", DropsLateVotes, 117, "progress", under("early-timeouts")),
-    _bug("hotstuff", IgnoresEntry, 116, "progress", under("old-proofs")),
-    _bug("hotstuff", TrustsFetchedValues, 210, "agreement", under("mutation", "mixed")),
-    _bug("hotstuff", TrustsNewView, 30, "certificates", under("mutation", "mixed")),
+    _bug("tendermint", PolkaOfAnyRound, 318, "trace", _has_old_polkas),
+    _bug("tendermint", TrustsCertifiedValue, 272, "agreement", under("mutation", "mixed")),
+    _bug("hotstuff", DropsLateVotes, 371, "progress", under("early-timeouts")),
+    _bug("hotstuff", IgnoresEntry, 246, "progress", under("old-proofs")),
+    _bug("hotstuff", TrustsFetchedValues, 302, "agreement", under("mutation", "mixed")),
+    _bug("hotstuff", TrustsNewView, 32, "acceptance", under("garbling", "mutation")),
 )
 BUGS = {bug.make_core.__name__: bug for bug in _VARIANTS if bug.make_core}

@@ -151,9 +151,9 @@ def test_a_block_certified_after_the_lock_unlocks() -> None:
     fork = child(5, b"fork")  # The others have certified it.
     after = child(6, b"after", fork)
     assert voted(core.step(propose(after))) == []
-    wanted = core.tick().send[0].message
-    assert isinstance(wanted, Signed)
-    assert wanted.content == Fetch(0, fork.digest)
+    sent = [send.message for _ in range(core.config.status_ticks + 1) for send in core.tick().send]
+    asked = [message.content for message in sent if isinstance(message, Signed)]
+    assert asked == [Fetch(2, fork.digest), Fetch(0, fork.digest)], "first above its own blocks, then from the root"
     assert voted(core.step(Chain((fork,)))) == [after.digest]
 
 
