@@ -235,6 +235,12 @@ def _catalog_model(name: str) -> CatalogModel | None:
     return None
 
 
+def seeded_bug(name: str) -> str | None:
+    """Return the description of the deliberate bug in the bundled model with this name, if it has one."""
+    model = _catalog_model(name) if "/" in name else None
+    return None if model is None else model.bug
+
+
 def _near(text: str, pattern: str) -> str | None:
     """Return a "did you mean" hint for the mistyped path `text`, or None if no file in its folder is similar."""
     folder = Path(text).parent

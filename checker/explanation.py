@@ -106,15 +106,13 @@ class FairnessNote(Struct, eq=True):
 
 
 class Departure(Struct, eq=True):
-    """A point at which a counterexample depends on a guard that a seeded bug drops.
+    """The step to `state`, which the intact protocol cannot take: it needs a guard that a seeded bug drops.
 
-    If `is_taken`, the intact protocol cannot take the step to `state`. Otherwise it could take a step of `action` from
-    `state` that the seeded bug prevents. `reason` is evaluated in the intact protocol.
+    `reason` is evaluated in the intact protocol.
     """
 
     state: int
     action: str
-    is_taken: bool
     bindings: tuple[Binding, ...]
     reason: Reason
     comment: str | None = None

@@ -11,7 +11,7 @@ import click
 from ...model.diagnostics import InternalError, SpecError
 from ...model.structs import replace
 from ..api import Request, generate_cpp, run_check
-from ..catalog import Settings, Target, find_target
+from ..catalog import Settings, Target, find_target, seeded_bug
 from ..engine import Interrupted
 from ..report.progress import ProgressLine
 from ..result import CheckResult, StateGraph, Stats, Verdict
@@ -97,7 +97,7 @@ def _report(result: CheckResult, name: str, parsed: CheckOptions) -> None:
     if parsed.json != STANDARD_OUTPUT and (result.error is None or result.stats.generated):
         from ..report.terminal import print_result
 
-        print_result(sys.stdout, result, name, changes_only=parsed.changes_only)
+        print_result(sys.stdout, result, name, changes_only=parsed.changes_only, bug=seeded_bug(name))
     if parsed.request.watches and result.counterexample is None:
         click.echo("there is no trace to watch; `--simulate --show` gives one", err=True)
     elif parsed.request.watches and result.counterexample is not None and parsed.json != STANDARD_OUTPUT:

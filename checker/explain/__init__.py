@@ -8,8 +8,7 @@ evaluator: evaluates subexpressions, enters calls and enumerates quantifiers, wi
 operands: the values that a formula reads, and the part of a value that breaks a relation.
 predicates: why a formula is TRUE or FALSE in a state or on a step.
 actions: why an action is disabled, or refuses a step.
-temporal: why a behaviour violates a temporal property.
-fairness: why the loop of that behaviour is fair.
+temporal: why a behaviour violates a temporal property, and why its loop is fair.
 departures: where a counterexample depends on a guard that a seeded bug drops.
 violations: the entry points, which combine these parts for each verdict.
 """

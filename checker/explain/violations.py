@@ -16,10 +16,12 @@ from ..interpreted.failures import prepared_interpreter
 from ..interpreted.program import Program, State
 from ..result import CheckResult, Verdict, Violation
 from .actions import split, statuses
+from .departures import departures
 from .evaluator import MAX_SECONDS, BudgetExhausted, Evaluator, Scope
 from .operands import observed
 from .predicates import explain
 from .quoting import comment_above
+from .temporal import Behaviour
 
 MAX_EXPLAINED = 10
 """The most violations of one check that are explained."""
@@ -96,8 +98,11 @@ def explain_violation(program: Program, violation: Violation) -> Explanation:
     states = [tuple(step.state.values()) for step in violation.counterexample.steps]
     found, progress = Explanation(len(states) - 1), _Progress()
     with _limited(progress):
-        for found in _stages(Evaluator(program), violation, states):  # noqa: B007
+        evaluator = Evaluator(program)
+        for found in _stages(evaluator, violation, states):  # noqa: B007
             pass
+        for departure in departures(evaluator, violation.counterexample.steps, states):
+            found = replace(found, departures=(*found.departures, departure))
     return replace(found, is_complete=found.is_complete and progress.is_complete)
 
 
@@ -115,6 +120,15 @@ def _stages(evaluator: Evaluator, violation: Violation, states: Sequence[State])
         yield from _false_predicate(evaluator, violation, problem.action_properties, scope)
     elif violation.counterexample.loop is None and not violation.is_of_prefix:
         yield from _false_predicate(evaluator, violation, problem.initial_properties, scope)
+    else:
+        behaviour, start = Behaviour(evaluator, states, violation.counterexample.loop), Scope(states[0])
+        named = (one.expr for one in problem.temporal_properties if one.name == violation.violated)
+        expr = next((one for one in named if behaviour.truth(one, start, 0) is False), None)
+        found = Explanation(0, () if expr is None else tuple(behaviour.reasons(expr, start, 0, False)))
+        yield found
+        for note in behaviour.fairness_notes():
+            found = replace(found, fairness=(*found.fairness, note))
+            yield found
 
 
 def _false_predicate(

@@ -78,7 +78,6 @@ def _departure_object(departure: Departure) -> dict[str, object]:
     return {
         "state": departure.state,
         "action": departure.action,
-        "taken": departure.is_taken,
         "bindings": list(map(_binding_object, departure.bindings)),
         "reason": reason_object(departure.reason),
         "comment": departure.comment,

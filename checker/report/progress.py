@@ -1,4 +1,7 @@
-"""Shows a running search's statistics on one line that is updated in place. Prints nothing unless on a terminal."""
+"""Shows a running search's statistics on one line that is updated in place.
+
+Outside a terminal, a long search prints a separate line now and then.
+"""
 
 from __future__ import annotations
 
@@ -8,10 +11,12 @@ from typing import TextIO
 from ..result import Stats
 
 ERASE_LINE = "\r\x1b[2K"
+LOG_SECONDS = 30.0
+"""The time between two progress lines outside a terminal."""
 
 
 class ProgressLine:
-    """An Observer that keeps the latest statistics, and shows them on `stream` if that is a terminal."""
+    """An Observer that keeps the latest statistics, and shows them on `stream`."""
 
     def __init__(self, stream: TextIO) -> None:
         self.last: Stats | None = None
@@ -24,12 +29,15 @@ class ProgressLine:
     def progress(self, stats: Stats) -> None:
         """Show `stats`, with the rate measured since the previous call."""
         self.last = stats
-        if not self._is_terminal:
-            return
         now = time.monotonic()
         then, generated = self._previous
+        if not self._is_terminal and now - then < LOG_SECONDS:
+            return
         rate = (stats.generated - generated) / (now - then) if now > then else 0.0
         self._previous = (now, stats.generated)
+        if not self._is_terminal:
+            print(f"progress: {progress_text(stats, rate, now - self._start)}", file=self._stream, flush=True)
+            return
         import shutil  # slow to import
 
         width = shutil.get_terminal_size().columns - 1

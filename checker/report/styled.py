@@ -29,6 +29,15 @@ class Text:
         """Append another Text, keeping its styles."""
         self._pieces += text._pieces
 
+    def part(self, start: int, end: int, margin: int = 0) -> Text:
+        """Return the characters from `start` to `end` with their styles, after `margin` blanks."""
+        found = Text(" " * margin)
+        for text, style in self._pieces:
+            if piece := text[max(start, 0) : max(end, 0)]:
+                found.append(piece, style)
+            start, end = start - len(text), end - len(text)
+        return found
+
     @property
     def plain(self) -> str:
         """Return the text without styles."""

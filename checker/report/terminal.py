@@ -12,7 +12,9 @@ from ...model import values
 from ...model.diagnostics import excerpt
 from ...model.values.text import brief
 from ..difference import Change, state_changes
+from ..explanation import Explanation
 from ..result import CheckResult, Counterexample, Fingerprints, Stats, Step, Verdict
+from .layout import short_place, width_of, wrapped
 from .styled import Printer, Style, Text
 
 HEADLINES = {
@@ -42,22 +44,30 @@ MAX_CHANGES = 40
 UNNAMED = "(unnamed)"
 
 
-def print_result(stream: TextIO, result: CheckResult, model: str, *, changes_only: bool = False) -> None:
+def print_result(
+    stream: TextIO, result: CheckResult, model: str, *, changes_only: bool = False, bug: str | None = None
+) -> None:
     """Print the result of checking `model`. An error in the result is not printed, as it belongs on standard error.
 
     With `changes_only`, each counterexample step shows the full values of the variables that changed.
     """
     printer = Printer(stream)
     printer.print(Text(f"{model}: {headline(result)}", style=VERDICT_STYLES.get(result.verdict, VIOLATION_STYLE)))
+    if bug is not None and result.violations:
+        for line in wrapped(Text(f"seeded bug: {bug}"), width_of(stream)):
+            printer.print(line)
     if result.violated_at is not None:
         printer.print("\n".join(excerpt(result.violated_at)))
-    _print_counterexample(printer, result.counterexample, changes_only)
+    width = width_of(stream)
+    _print_counterexample(printer, result.counterexample, changes_only, width)
+    _print_explanation(printer, result.explanation, width)
     for other in result.violations:
         if other.counterexample is result.counterexample:
             continue
         title = HEADLINES[other.verdict].format(violated=other.violated or UNNAMED)
         printer.print(Text(f"{model}: {title}", style=VIOLATION_STYLE))
-        _print_counterexample(printer, other.counterexample, changes_only)
+        _print_counterexample(printer, other.counterexample, changes_only, width)
+        _print_explanation(printer, other.explanation, width)
     printer.print(statistics_line(result.stats, result.engine, result.seed))
     if result.stats.fingerprints is not None:
         printer.print(collision_line(result.stats.fingerprints))
@@ -91,13 +101,26 @@ def headline(result: CheckResult) -> str:
     return HEADLINES[result.verdict].format(violated=result.violated or UNNAMED)
 
 
-def _print_counterexample(printer: Printer, counterexample: Counterexample | None, changes_only: bool) -> None:
+def _print_counterexample(
+    printer: Printer, counterexample: Counterexample | None, changes_only: bool, width: int
+) -> None:
     if counterexample is None:
         return
     printer.print()
     for line in counterexample_lines(counterexample, changes_only=changes_only):
-        printer.print(line)
+        for part in wrapped(line, width):
+            printer.print(part)
     printer.print()
+
+
+def _print_explanation(printer: Printer, explanation: Explanation | None, width: int) -> None:
+    if explanation is None:
+        return
+    from .explanation_text import explanation_lines
+
+    lines = [part for line in explanation_lines(explanation) for part in wrapped(line, width)]
+    for line in [*lines, ""] if lines else ():
+        printer.print(line)
 
 
 def statistics_line(stats: Stats, engine: str, seed: int | None = None) -> str:
@@ -134,7 +157,10 @@ def counterexample_lines(counterexample: Counterexample, *, changes_only: bool =
     """Yield the initial state in full, then each step's action and changes."""
     previous: Step | None = None
     for number, step in enumerate(counterexample.steps, 1):
-        yield _step_line(number, step)
+        line = _step_line(number, step)
+        if counterexample.loop == number - 1 and not counterexample.is_stuttering:
+            line.append("  <- the loop starts here", style=ACTION_STYLE)
+        yield line
         if previous is None:
             yield from _aligned([(name, Text(values.show(value))) for name, value in step.state.items()])
         elif changes_only:
@@ -156,7 +182,7 @@ def _loop_line(counterexample: Counterexample, loop: int) -> Text:
     assert counterexample.closing_action is not None
     line.append(f" by {called(counterexample.closing_action, counterexample.closing_arguments)}")
     if counterexample.closing_span is not None:
-        line.append(f"  {counterexample.closing_span.place}", style=PLACE_STYLE)
+        line.append(f"  {short_place(counterexample.closing_span)}", style=PLACE_STYLE)
     return line
 
 
@@ -164,7 +190,7 @@ def _step_line(number: int, step: Step) -> Text:
     line = Text(f"{number:>3}  ")
     line.append(called(step.action, step.arguments) if step.action else "initial state", style=ACTION_STYLE)
     if step.span is not None:
-        line.append(f"  {step.span.place}", style=PLACE_STYLE)
+        line.append(f"  {short_place(step.span)}", style=PLACE_STYLE)
     return line
 
 

@@ -1,0 +1,197 @@
+"""Explains why a behaviour violates a temporal property, and which enabled actions its loop never takes.
+
+The property is evaluated directly on the behaviour, independently of the tableau that found it. If the behaviour is a
+finite prefix, whatever depends on its continuation is unknown.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Iterator, Sequence
+
+from ...model.semantics import ir
+from ...model.structs import replace
+from ...model.values.text import brief
+from ..explanation import FairnessNote, Reason
+from ..interpreted.program import State
+from .actions import why_refused
+from .evaluator import Evaluator, Scope, attempt, operands_of
+from .operands import chosen
+from .predicates import explain
+from .quoting import formula_text, quantifier_text, source_text
+
+MAX_NOTES = 12
+CONTEXT_SIZE = 8
+
+
+def _any(truths: Iterable[bool | None]) -> bool | None:
+    found: bool | None = False
+    for truth in truths:
+        if truth:
+            return True
+        found = None if truth is None else found
+    return found
+
+
+def _not(truth: bool | None) -> bool | None:
+    return None if truth is None else not truth
+
+
+class Behaviour:
+    """A counterexample on which temporal formulas are evaluated. `loop` is None for a finite prefix."""
+
+    def __init__(self, evaluator: Evaluator, states: Sequence[State], loop: int | None) -> None:
+        self.evaluator, self.states, self.loop = evaluator, states, loop
+
+    def _at(self, scope: Scope, index: int) -> Scope:
+        following = index + 1 if index + 1 < len(self.states) else self.loop
+        successor = None if following is None else self.states[following]
+        return scope._replace(current=self.states[index], next=successor, history=self.states[:index])
+
+    def _future(self, index: int) -> range:
+        return range(index if self.loop is None else min(index, self.loop), len(self.states))
+
+    def _parts(self, expr: ir.Expr, scope: Scope) -> list[tuple[ir.Expr, Scope]] | None:
+        """Return the operands of a junction, or the instances of a quantifier."""
+        if isinstance(expr, ir.Junction):
+            return [(item, scope) for item in expr.items]
+        found = self.evaluator.instances(expr.bounds, scope) if isinstance(expr, ir.Quantifier) else None
+        return [(expr.body, one) for one in found] if found and isinstance(expr, ir.Quantifier) else None
+
+    def _is_temporal(self, expr: ir.Expr) -> bool:
+        return self.evaluator.problem.levels.level_of(expr) == ir.Level.TEMPORAL
+
+    def _sometimes(self, expr: ir.Expr, scope: Scope, index: int, holds: bool) -> bool | None:
+        truths = (self.truth(expr, scope, later) for later in self._future(index))
+        found = _any(truths if holds else map(_not, truths))
+        return None if self.loop is None and not found else found
+
+    def _unanswered(self, expr: ir.LeadsTo, scope: Scope, index: int) -> bool | None:
+        left = self.truth(expr.left, scope, index)
+        return left is not False and _not(_any([_not(left), self._sometimes(expr.right, scope, index, True)]))
+
+    def truth(self, expr: ir.Expr, scope: Scope, index: int) -> bool | None:
+        """Evaluate a formula on the suffix that starts at state `index`. Return None if its value is unknown."""
+        scope = self._at(scope, index)
+        if not self._is_temporal(expr):
+            return self.evaluator.truth(expr, scope)
+        expr, scope = self.evaluator.unfold(expr, scope)
+        if isinstance(expr, ir.Box):
+            return _not(self._sometimes(expr.expr, scope, index, False))
+        if isinstance(expr, ir.Diamond):
+            return self._sometimes(expr.expr, scope, index, True)
+        if isinstance(expr, ir.LeadsTo) and self.loop is not None:
+            return _not(_any(self._unanswered(expr, scope, later) for later in self._future(index)))
+        if sides := operands_of(expr, "=>"):
+            return _any([_not(self.truth(sides[0], scope, index)), self.truth(sides[1], scope, index)])
+        if sides := operands_of(expr, r"\lnot"):
+            return _not(self.truth(sides[0], scope, index))
+        if (parts := self._parts(expr, scope)) is None:
+            return None
+        truths = (self.truth(*part, index) for part in parts)
+        return _not(_any(map(_not, truths))) if _is_universal(expr) else _any(truths)
+
+    def reasons(self, expr: ir.Expr, scope: Scope, index: int, holds: bool) -> list[Reason]:
+        """Explain a formula whose truth value at state `index` is known to be `holds`."""
+        scope = self._at(scope, index)
+        if not self._is_temporal(expr):
+            return [replace(one, state=index) for one in explain(self.evaluator, expr, scope, holds, CONTEXT_SIZE)]
+        expr, scope = self.evaluator.unfold(expr, scope)
+        whole = Reason(expr.span, formula_text(expr), holds, state=index)
+        if isinstance(expr, ir.Box | ir.Diamond):
+            note = None
+            if isinstance(expr, ir.Box) == holds:
+                later = len(self.states) - 1
+                note = f"{source_text(expr.expr.span)} is {str(holds).upper()} in every state from {index + 1} on"
+            else:
+                later = next(one for one in self._future(index) if self.truth(expr.expr, scope, one) is holds)
+            return [replace(whole, note=note, because=tuple(self.reasons(expr.expr, scope, later, holds)))]
+        if isinstance(expr, ir.LeadsTo) and not holds:
+            later = next(one for one in self._future(index) if self._unanswered(expr, scope, one))
+            because = self.reasons(expr.left, scope, later, True)
+            because += self.reasons(expr.right, scope, len(self.states) - 1, False)
+            note = f"the left side is TRUE in state {later + 1}, and the right side is never TRUE from then on"
+            return [replace(whole, note=note, because=tuple(because))]
+        if not holds and (sides := operands_of(expr, "=>")):
+            return [*self.reasons(sides[0], scope, index, True), *self.reasons(sides[1], scope, index, False)]
+        if _is_universal(expr) != holds and (parts := self._parts(expr, scope)):
+            part, inner = next(one for one in parts if self.truth(*one, index) is holds)
+            because = self.reasons(part, inner, index, holds)
+            if not isinstance(expr, ir.Quantifier):
+                return because
+            bindings = chosen(self.evaluator, expr.bounds, inner)
+            return [replace(whole, text=quantifier_text(expr), bindings=bindings, because=tuple(because))]
+        return [whole]
+
+    # --- fairness -----------------------------------------------------------------------------------------------------
+
+    def _conditions(self, expr: ir.Expr, scope: Scope) -> Iterator[tuple[ir.Fairness | None, Scope]]:
+        """Yield each instance of WF and SF in a conjunction, and None for a conjunct of any other form."""
+        expr, scope = self.evaluator.unfold(expr, scope)
+        parts = self._parts(expr, scope) if _is_universal(expr) else None
+        if parts is None:
+            yield expr if isinstance(expr, ir.Fairness) else None, scope
+        for part in parts or ():
+            yield from self._conditions(*part)
+
+    def _allows(self, condition: ir.Fairness | None, scope: Scope, state: State, successor: State) -> bool | None:
+        if condition is None:
+            return None
+        step = self.evaluator.build(ir.ActionSubscript, condition.span, True, condition.action, condition.subscript)
+        return self.evaluator.truth(step, scope._replace(current=state, next=successor))
+
+    def fairness_notes(self) -> Iterator[FairnessNote]:
+        """Say of each action that is enabled in the loop, but never taken, why fairness does not force it."""
+        evaluator, relation = self.evaluator, self.evaluator.problem.next
+        if self.loop is None or relation is None or evaluator.program.analysis.facts(relation).impure:
+            return
+        start = Scope(self.states[0])
+        conditions = [one for expr in evaluator.problem.fairness for one in self._conditions(expr, start)]
+        loop = [self._at(start, index) for index in range(self.loop, len(self.states))]
+        untaken = self._untaken(relation, loop)
+        for name, steps in list(untaken.items())[:MAX_NOTES]:
+            covers = [(one, _any(self._allows(*one, *step[1:]) for step in steps)) for one in conditions]
+            enabled = f"is enabled in state {steps[0][0] + 1} and never taken in the loop"
+            if all(truth is False for _, truth in covers):
+                yield FairnessNote("unfair", name, None, f"{enabled}; it is not fair: no WF or SF covers it")
+            for condition, scope in [one for one, truth in covers if truth][:1]:
+                assert condition is not None
+                taken = _any(self._allows(condition, scope, one.current, one.next or ()) for one in loop)
+                text = source_text(condition.span)
+                if taken:
+                    yield FairnessNote("shared", name, condition.span, f"{enabled}; other steps satisfy {text}")
+                elif taken is False and not condition.is_strong and self._is_interrupted(condition, scope, loop):
+                    why = f"{text} does not force it, because it is not enabled all the time"
+                    yield FairnessNote("weak", name, condition.span, f"{enabled}; {why}")
+        for condition, scope in conditions[:MAX_NOTES] if len(loop) == 1 else ():
+            if condition is not None and self._is_interrupted(condition, scope, loop):
+                reasons = why_refused(evaluator, condition.action, scope._replace(current=loop[0].current))
+                text = "does not apply: its action is disabled" + ("" if reasons else " or changes nothing")
+                yield FairnessNote("disabled", source_text(condition.span), condition.span, text, reasons)
+
+    def _is_interrupted(self, condition: ir.Fairness, scope: Scope, loop: Sequence[Scope]) -> bool:
+        """Test whether a fairness condition is disabled in some state of the loop."""
+        step = self.evaluator.build(ir.ActionSubscript, condition.span, True, condition.action, condition.subscript)
+        enabled = self.evaluator.build(ir.Enabled, condition.span, step, frozenset(condition.own))
+        return any(self.evaluator.truth(enabled, scope._replace(current=one.current)) is False for one in loop)
+
+    def _untaken(self, relation: ir.Expr, loop: Sequence[Scope]) -> dict[str, list[tuple[int, State, State]]]:
+        """Return the steps that leave the states of the loop, for each action that matches no step of the loop."""
+        program = self.evaluator.program
+        successors = program.compile_steps(relation)
+        steps: dict[str, list[tuple[int, State, State]]] = {}
+        taken: set[str] = set()
+        for scope in loop:
+            found: list[tuple[State, int, tuple[object, ...]]] = []
+            attempt(lambda: successors(scope.current, found.append))  # noqa: B023
+            for successor, label, arguments in found:
+                self.evaluator.spend()
+                name = program.labels[label].name or "Next"
+                name += f"({', '.join(map(brief, arguments))})" if arguments else ""
+                if successor != scope.current:
+                    steps.setdefault(name, []).append((len(scope.history), scope.current, successor))
+                    taken.update([name] if successor == scope.next else [])
+        return {name: found for name, found in steps.items() if name not in taken}
+
+
+def _is_universal(expr: ir.Expr) -> bool:
+    return (isinstance(expr, ir.Junction) and expr.is_and) or (isinstance(expr, ir.Quantifier) and expr.is_forall)

@@ -1,0 +1,82 @@
+"""Formats explanations as indented text, with one formula per line and its truth value in front."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Iterator
+
+from ..explanation import ActionStatus, Binding, Explanation, Reason
+from .layout import short_place
+from .styled import PLAIN, Style, Text
+
+HEADING: Style = {"bold": True}
+DIM: Style = {"dim": True}
+TRUTHS: dict[bool, Style] = {True: {"fg": "green"}, False: {"fg": "red", "bold": True}}
+STEP = "  "
+
+
+def explanation_lines(explanation: Explanation) -> Iterator[Text]:
+    """Yield the lines of an explanation; none if it has nothing to say."""
+    if explanation.reasons or explanation.actions:
+        is_temporal = any(reason.state is not None for reason in explanation.reasons)
+        yield Text("why:" if is_temporal else f"why, in state {explanation.state + 1}:", HEADING)
+    for one in explanation.mapping:
+        before = "" if one.before is None or one.before.text == one.after.text else f"{one.before.text} -> "
+        yield Text(f"{STEP}{one.name} = {before}{one.after.text}")
+    yield from reason_lines(explanation.reasons)
+    if explanation.actions:
+        yield Text(f"{STEP}no action {'allows the next step' if explanation.reasons else 'is enabled'}:")
+    yield from action_lines(explanation.actions)
+    for note in explanation.fairness:
+        yield Text(f"{STEP}{note.name} {note.text}")
+        yield from reason_lines(note.reasons, 2)
+    for departure in explanation.departures:
+        title = f"with no guard dropped, step {departure.state + 1} ({departure.action}) is impossible:"
+        yield Text(title, HEADING)
+        if departure.comment:
+            yield Text(f"{STEP}(* {departure.comment} *)", DIM)
+        yield from _binding_lines(departure.bindings, 1, "for ")
+        yield from reason_lines([departure.reason])
+    if not explanation.is_complete:
+        yield Text(f"{STEP}the explanation was cut short by a limit on its time or size", DIM)
+    for hint in explanation.hints:
+        yield Text(f"hint: {hint}")
+
+
+def reason_lines(reasons: Iterable[Reason], depth: int = 1) -> Iterator[Text]:
+    """Yield each formula with its values, and below it the formulas that decide it."""
+    for reason in reasons:
+        line = Text(STEP * depth)
+        line.append(str(reason.holds).upper().ljust(6), TRUTHS[reason.holds])
+        line.append(reason.text, PLAIN)
+        line.append("" if reason.state is None else f"  in state {reason.state + 1}")
+        line.append(f"  {short_place(reason.span)}", DIM)
+        yield line
+        if reason.comment and not reason.holds:
+            yield Text(f"{STEP * (depth + 1)}(* {reason.comment} *)", DIM)
+        yield from _binding_lines(reason.values, depth + 3)
+        if reason.note:
+            yield Text(f"{STEP * (depth + 3)}{reason.note}")
+        yield from _binding_lines(reason.bindings, depth + 1, "for ")
+        yield from reason_lines(reason.because, depth + 1)
+
+
+def action_lines(statuses: Iterable[ActionStatus]) -> Iterator[Text]:
+    """Yield each action with its arguments and the guards that refuse it."""
+    for status in statuses:
+        line = Text(STEP)
+        line.append(status.name, HEADING)
+        if status.bindings:
+            line.append(f" for {', '.join(f'{one.name} = {one.text}' for one in status.bindings)}")
+        if status.others:
+            line.append(f" (the closest; {status.others:,} more refused)")
+        line.append(" is enabled" if status.is_enabled else "")
+        line.append(f"  {short_place(status.span)}", DIM)
+        yield line
+        yield from reason_lines(status.reasons, 2)
+
+
+def _binding_lines(bindings: Iterable[Binding], depth: int, prefix: str = "") -> Iterator[Text]:
+    for one in bindings:
+        line = Text(f"{STEP * depth}{prefix}{one.name} = {one.text}")
+        line.append("" if one.since is None else f"  (since step {one.since + 1})", DIM)
+        yield line

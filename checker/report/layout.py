@@ -1,0 +1,56 @@
+"""Fits reports to the width of the terminal: short source locations, and lines that wrap at the gaps in values."""
+
+from __future__ import annotations
+
+import os
+import re
+from bisect import bisect_right
+from collections.abc import Iterator
+from pathlib import PurePath
+from typing import TextIO
+
+from ...model.source import Span
+from .styled import Text
+
+DEFAULT_WIDTH = 120
+"""The width of output that does not go to a terminal, unless the variable COLUMNS is set."""
+MIN_WIDTH = 40
+HANGING = 8
+STRING_OR_GAP = re.compile(r'"(?:[^"\\]|\\.)*"| ')
+
+
+def width_of(stream: TextIO) -> int:
+    """Return the number of columns that lines on `stream` may take."""
+    columns = os.environ.get("COLUMNS", "")
+    if columns.isdecimal() and len(columns) < 10 and int(columns):
+        return max(MIN_WIDTH, int(columns))
+    try:
+        return max(MIN_WIDTH, os.get_terminal_size(stream.fileno()).columns or DEFAULT_WIDTH)
+    except (OSError, ValueError):  # the stream is not a terminal
+        return DEFAULT_WIDTH
+
+
+def short_place(span: Span) -> str:
+    """Format a location as `Raft.tla:12:3`. A relative path is kept, so that terminals can still open the file."""
+    name = span.source.name
+    return f"{PurePath(name).name if os.path.isabs(name) else name}:{span.line}:{span.column}"
+
+
+def wrapped(line: Text, width: int) -> Iterator[Text]:
+    """Break a line at blanks outside strings, preferably after a comma. Continuation lines are indented further."""
+    plain = line.plain
+    indent = min(len(plain) - len(plain.lstrip(" ")) + HANGING, width // 2)
+    gaps = [match.start() for match in STRING_OR_GAP.finditer(plain) if match[0] == " " and match.start() > indent]
+    start, margin = 0, 0
+    while len(plain) - start + margin > width:
+        first, last = bisect_right(gaps, start), bisect_right(gaps, start + width - margin)
+        fitting = gaps[first:last] or gaps[first : first + 1]
+        if not fitting:
+            break
+        commas = [gap for gap in fitting if plain[gap - 1] in ",@" and gap - start > width // 2]
+        end = (commas or fitting)[-1]
+        yield line.part(start, len(plain[:end].rstrip(" ")), margin)
+        start, margin = end + 1, indent
+        while plain[start : start + 1] == " ":
+            start += 1
+    yield line.part(start, len(plain), margin)
