@@ -5,6 +5,7 @@ from __future__ import annotations
 import itertools
 import time
 from collections.abc import Callable, Iterator, Mapping, Sequence
+from functools import partial
 from typing import NamedTuple, TypeVar
 
 from ...model.diagnostics import SpecError
@@ -145,7 +146,7 @@ class Evaluator:
         choices: list[Sequence[tuple[tuple[ir.Local, Value], ...]]] = []
         for bound in bounds:
             elements = self.elements(bound.set, scope)
-            rows = None if elements is None else attempt(lambda: _choices(bound, elements))  # noqa: B023
+            rows = None if elements is None else attempt(partial(_choices, bound, elements))
             if rows is None:
                 return None
             choices += rows

@@ -203,7 +203,7 @@ def _mapping(evaluator: Evaluator, expr: ir.Expr, scope: Scope) -> Iterator[Mapp
     for variable in sorted(references, key=lambda one: (one.span.line, one.span.column) if one.span else (0, 0)):
         name = variable.name
         now = observed(evaluator, name, references[variable], scope)
-        then = scope.next and observed(evaluator, name, references[variable], Scope(scope.next))
+        then = observed(evaluator, name, references[variable], Scope(scope.next)) if scope.next else None
         if now and scope.next is None:
             yield MappedVariable(name, None, now)
         elif now and then:
