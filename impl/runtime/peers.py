@@ -244,6 +244,9 @@ class Peers:
         if seen is None or seen.run.id != lineage.runs[-1].id:
             self._member.results.forget(sender)
         members = self._member.members
+        if seen is not None and seen.is_retired and seen.mark == lineage.mark:
+            # A late report from the removed folder must not shut out the new one, which has joined as a learner.
+            members = self._member.voters
         self._roster.sight(sender, lineage, is_member=sender in members or not members)
 
     def _compare(self) -> None:

@@ -456,7 +456,7 @@ class Replica(Receiver):
                 await self._round()
                 self._keeper.pauses.end()
             self._report()
-            self._roster.save()
+            self._roster.end_run()
         except Exception as error:
             reason = str(error)
             self.log.critical("stopped", extra={"reason": reason}, exc_info=not isinstance(error, ServiceError))
@@ -643,4 +643,6 @@ class Replica(Receiver):
     async def _finish_checkpoint(self) -> None:
         if self._checkpointing is not None:
             await asyncio.wait([self._checkpointing])
+            if not self._checkpointing.cancelled() and (error := self._checkpointing.exception()) is not None:
+                self.log.error("cannot write a checkpoint", extra={"reason": str(error)})
             self._checkpointing = None

@@ -75,7 +75,7 @@ class Notebook(Protocol):
 
     @property
     def location(self) -> str:
-        """A value that changes when the storage is copied."""
+        """A value that changes when the storage is copied. Its first word stays if only the owner changes."""
         ...
 
     def read_note(self, name: str) -> bytes | None:

@@ -49,6 +49,8 @@ class _Note(msgspec.Struct):
     origin: Origin
     lineage: Lineage
     sightings: dict[str, Sighting]
+    is_open: bool = False
+    """True from the moment when the member may vote until it has stopped cleanly."""
 
 
 class Roster:
@@ -67,7 +69,7 @@ class Roster:
         self.is_upgraded = bool(origin.state) or (notebook is not None and notebook.read_note(UPGRADED) is not None)
         self._notebook = notebook
         self._lineage: Lineage | None = None
-        self._is_changed = False
+        self._is_changed = self._is_open = False
         if notebook is None:
             return
         for name in (REPLACED, STOPPED):
@@ -84,7 +86,15 @@ class Roster:
         # Members that have met count on each other, even if this one has not voted yet.
         self.origin, self.sightings = origin if is_new and not note.sightings else note.origin, note.sightings
         self._lineage = note.lineage.restarted(notebook.recovered_writes)
-        self.is_copy = notebook.read_note(LOCATION) not in (None, notebook.location.encode())
+        before, now = notebook.read_note(LOCATION), notebook.location.encode()
+        self.is_copy, self._is_open = before not in (None, now), note.is_open
+        # Others store each new run at once, but learn of progress within a run late, and may forget it in a crash.
+        if note.is_open and before is not None and before.split()[:1] != now.split()[:1]:
+            raise StorageRefused(
+                "the folder was copied while its member ran, or after a crash, so no other member can confirm that it"
+                " has all of its votes. Put back the current folder, or replace the member. If this is its latest"
+                f" data, delete {self.location_note} and start again; {MANUAL}"
+            )
 
     @property
     def lineage(self) -> Lineage | None:
@@ -98,9 +108,15 @@ class Roster:
 
     def begin_run(self) -> None:
         """Store the new run. This must precede the first report."""
+        self._is_open |= not self.is_copy
         self._write()
         if not self.is_copy:
             self.accept_location()
+
+    def end_run(self) -> None:
+        """Store that the member has stopped cleanly, and will cast no further vote in this run."""
+        self._is_open &= self.is_copy
+        self._write()
 
     def accept_location(self) -> None:
         """Stop treating the folder as a copy."""
@@ -108,6 +124,9 @@ class Roster:
         notebook = self._notebook
         if notebook is not None and notebook.read_note(LOCATION) != notebook.location.encode():
             notebook.write_note(LOCATION, notebook.location.encode())
+        if not self._is_open:
+            self._is_open = True
+            self._write()
 
     def sight(self, peer: str, lineage: Lineage, *, is_member: bool) -> None:
         """Remember how far a peer has come. A new run is stored at once, and mere progress by the next `save`."""
@@ -151,7 +170,7 @@ class Roster:
     def _write(self) -> None:
         self._is_changed = False
         if self._notebook is not None and (lineage := self.lineage) is not None:
-            note = _Note(FORMAT, self.origin, lineage, self.sightings)
+            note = _Note(FORMAT, self.origin, lineage, self.sightings, self._is_open)
             self._notebook.write_note(MEMBER, msgspec.json.encode(note) + b"\n")
 
 

@@ -52,8 +52,9 @@ def test_a_restored_member_waits_for_a_witness_and_is_refused(tmp_path):
         async with deployed(tmp_path, "raft") as cluster:
             await cluster.client.submit(b"1")
             await cluster.level(1)
-            await cluster.stop("n3")
+            await cluster.stop("n3", "n2")
             shutil.copytree(tmp_path / "n2", tmp_path / "backup")
+            await cluster.start("n2")
             await cluster.client.submit(b"1")
             await cluster.level(2)
             written = cluster.replicas["n2"]._storage.writes
@@ -91,6 +92,19 @@ def test_a_raft_member_is_replaced_while_another_is_away(tmp_path):
             await cluster.start("n5")
             assert await cluster.client.submit(b"1") == b"2"
             await cluster.level(2)
+
+    run(main)
+
+
+def test_a_copy_of_a_running_member_is_refused_until_the_operator_vouches_for_it(tmp_path):
+    async def main():
+        async with deployed(tmp_path, "raft") as cluster:
+            shutil.copytree(tmp_path / "n2", tmp_path / "copy")
+            await cluster.stop("n2")
+            with pytest.raises(StorageRefused, match="copied while its member ran"):
+                await cluster.start("n2", folder=tmp_path / "copy")
+            (tmp_path / "copy" / "location").unlink()
+            await cluster.start("n2", folder=tmp_path / "copy")
 
     run(main)
 

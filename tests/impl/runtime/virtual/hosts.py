@@ -98,6 +98,13 @@ class Host:
             shutil.copytree(other, self.folder)
         self._world.disks["operator"].flush()
 
+    def vouch_for_folder(self) -> None:
+        """Declare a copy of a crashed member's folder to be its latest data, as the manual says."""
+        note = self.folder / "member.json"
+        if note.exists() and json.loads(note.read_bytes())["is_open"]:
+            (self.folder / "location").unlink(missing_ok=True)
+            self._world.disks["operator"].flush()
+
     async def _serve(self) -> None:
         runtime, process = self.release.runtime, self.process
         try:

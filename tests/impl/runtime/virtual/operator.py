@@ -107,6 +107,7 @@ class Operator:
         async with self._stopped(host):
             aside = host.home / "moved"
             host.swap_folder(aside, aside)
+            host.vouch_for_folder()
             self._world.count("folder moved", host.name)
         await self._wait(1, 2)
 
@@ -151,6 +152,9 @@ class Operator:
         """Replace a lost member with `replace_member`, which must lose nothing."""
         cluster, host = self._cluster, self._accidents.victim()
         async with self._calm():
+            # A moved folder waits for the others, and could not be confirmed once one of them is lost.
+            hosts = cluster.hosts.values()
+            await until(lambda: all(one.status() and "waits_for" not in one.status() for one in hosts), 30)
             async with self._stopped(host):
                 host.swap_folder(None, host.home / "lost")
                 if cluster.protocol == "raft":
@@ -261,6 +265,7 @@ class Operator:
                 self._world.count("folder refused", host.name)
                 async with self._stopped(host):
                     host.swap_folder(aside, host.home / "refused")
+                    host.vouch_for_folder()
             host.may_refuse = False
 
     async def _shorten_list(self) -> None:
