@@ -257,6 +257,8 @@ def main(
     """Run the benchmark, and print the medians over all rounds."""
     if shared and (not alone or etcd is not None):
         raise click.UsageError("--shared needs --alone, and no --etcd")
+    if (folder / "store").exists():
+        raise click.UsageError(f"{folder / 'store'} exists, perhaps from an interrupted run; delete it")
     stores: dict[str, Callable | str] = {}
     for protocol in protocols.split(","):
         if protocol not in PROTOCOLS:
