@@ -21,7 +21,7 @@ import msgspec  # pyright: ignore[reportMissingImports]
 
 from .machine import StateMachine
 
-MICROSECONDS = 1_000_000
+MICROSECONDS = 1e6
 OFFSET_SAMPLES = 32
 """A delayed report makes a clock seem late, so the highest of this many samples counts."""
 NOT_UPGRADED = "the agreed time starts once every member has run this version"

@@ -176,9 +176,13 @@ class Sessions:
         checksums = self.results.fresh
         if index % DIGEST_INTERVAL == 0 and self._is_ordered and index not in checksums:
             self.results.note_digest(self.machine, index)
-        result = session.results[number] = apply_command(self.clock.apply, enveloped[ENVELOPE_BYTES:])
-        agreed = split_failure(result.result)[0] if result.verdict else result.result
-        checksums[index] = zlib.crc32(agreed, checksums.get(index, 0) + result.verdict)
+        result = _attempt(self.clock.apply, enveloped[ENVELOPE_BYTES:])
+        if result.verdict is _APPLIED:
+            checksums[index] = zlib.crc32(result.result, checksums.get(index, 0))
+        else:
+            kind, _ = split_failure(_deterministic(result).result)
+            checksums[index] = zlib.crc32(kind, checksums.get(index, 0) + result.verdict)
+        session.results[number] = result
         return result
 
     def _take_stamp(self, stamped: bytes) -> bytes:
@@ -224,7 +228,11 @@ def apply_command(apply: Callable[[bytes], bytes], command: bytes) -> Applied:
 
     Raises MachineFailed for a MemoryError, which depends on the computer and would make the replicas diverge.
     """
-    applied = _attempt(apply, command)
+    return _deterministic(_attempt(apply, command))
+
+
+def _deterministic(applied: Applied) -> Applied:
+    """Return `applied`. Raises MachineFailed if it is a failure that other replicas may not have."""
     if applied is _OUT_OF_MEMORY:
         raise MachineFailed(
             "the state machine ran out of memory, which other members may not; give it more and start again"
