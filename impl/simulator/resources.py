@@ -51,4 +51,6 @@ def _collections(value: Any, path: str, seen: set[int]) -> Iterator[tuple[int, s
             yield from _collections(item, f"{path}[]", seen)
     else:
         for name in _field_names(type(value)) or getattr(value, "__dict__", None) or getattr(value, "__slots__", ()):
-            yield from _collections(getattr(value, name, None), f"{path}.{name}", seen)
+            # The keyring also belongs to the driver, and limits its own cache of verified signatures.
+            if name != "keyring":
+                yield from _collections(getattr(value, name, None), f"{path}.{name}", seen)

@@ -5,7 +5,7 @@ from __future__ import annotations
 import random
 from collections.abc import Callable, Iterable
 from dataclasses import dataclass
-from typing import Any, Protocol, TypeAlias
+from typing import Any, Protocol, TypeAlias, cast
 
 from ...agreement import Application, DurableState, Effects, Replica
 from ...pbft.inputs import Receipt, Tick
@@ -87,8 +87,9 @@ class AgreementNode(ReplicaNode[AnyCore, Input, AnyEffects, Any, Any, AnyState])
             case Tick():
                 return core.tick()
             case Receipt(Signed(_, Request()) as message):
-                if self._is_genuine(message):
-                    self.ledger.request(message)
+                request = cast(Signed[Request], message)
+                if self._is_genuine(request):
+                    self.ledger.request(request)
                 return core.got_work()
             case Receipt(message):
                 effects = core.step(message)
