@@ -12,7 +12,7 @@ import io
 import itertools
 import os
 import sys
-from collections.abc import Iterable, Iterator, Mapping
+from collections.abc import Callable, Iterable, Iterator, Mapping
 from contextlib import contextmanager
 from pathlib import Path
 
@@ -228,14 +228,19 @@ def scenarios(
     return Scenarios(found, None if mapping is None else Path(mapping), tuple(without))
 
 
-def run_check(target: Target, request: Request, observer: Observer | None = None) -> CheckResult:
-    """Load a model and check it. Raise SpecError if it cannot be loaded.
+def run_check(
+    target: Target, request: Request, observer: Observer | None = None, loaded: Callable[[Problem], None] | None = None
+) -> CheckResult:
+    """Load a model, pass it to `loaded`, and check it. Raise SpecError if it cannot be loaded.
 
     The TLA+ values in the result are valid only until the next check starts. If the target is a model bundled with
     Comitia whose entry asks for simulation, it is simulated even without `request.simulation`.
     """
     with ORDER_LOCK:
-        return _run(_load(target, request), target, request, observer)
+        problem = _load(target, request)
+        if loaded is not None:
+            loaded(problem)
+        return _run(problem, target, request, observer)
 
 
 def _run(problem: Problem, target: Target, request: Request, observer: Observer | None) -> CheckResult:

@@ -40,14 +40,15 @@ LAYERS = (
     ("checker/interpreted", "checker/symbolic"),
     ("checker/explain",),
     ("checker/compiled",),
-    ("checker/runs", "checker/catalog"),
+    ("checker/runs", "checker/catalog", "checker/page"),
     ("checker/commands/interrupts",),
     ("checker/commands/output", "checker/commands/target_options", "checker/commands/workers_option"),
+    ("checker/commands/page_options",),
     ("checker/conformance",),
     ("checker/report", "checker/settings", "checker/seeded_bugs"),
     ("checker/loading", "checker/tlc"),
     ("checker/histories", "checker/scenarios", "checker/interactive"),
-    ("checker/api",),
+    ("checker/api", "checker/explore"),
     ("checker/commands", "model/comitia"),
     ("checker/cli",),
     ("checker/start",),
@@ -79,8 +80,12 @@ PURE_IMPL_LAYERS = 7
 They get time, randomness and I/O from their callers. These are the layers below the simulator and the runtime.
 """
 IMPURE_MODULES = frozenset({"time", "random", "asyncio", "socket", "os", "threading", "secrets", "subprocess"})
-IMPL_EXCEPTION = ("impl/commands/simulation", "model/writing")
-"""The only import allowed between `impl` and the checker. It lets all commands write files in the same way."""
+IMPL_EXCEPTIONS = (
+    ("impl/commands/simulation", "model/writing"),
+    ("checker/commands/simulate", "impl/commands"),
+    ("checker/commands/simulate", "impl/commands/simulation"),
+)
+"""The only imports allowed between `impl` and the checker: for writing files, and for `simulate --html`."""
 
 ENTRY_POINTS = (
     "model/comitia/__main__",
@@ -94,6 +99,8 @@ ENTRY_POINTS = (
     "checker/commands/check",
     "checker/commands/compare",
     "checker/commands/export",
+    "checker/commands/explore",
+    "checker/commands/simulate",
     "checker/commands/kills",
     "checker/commands/linearize",
     "checker/commands/list_models",
@@ -142,7 +149,7 @@ def layer_of(module):
 
 
 def may_import(module, imported):
-    if imported in SOURCE_FOLDERS or (module, imported) == IMPL_EXCEPTION:
+    if imported in SOURCE_FOLDERS or (module, imported) in IMPL_EXCEPTIONS:
         return True
     ours, theirs = layer_of(module), layer_of(imported)
     return is_in(module, "impl") == is_in(imported, "impl") and (theirs[0] < ours[0] or theirs == ours)

@@ -9,10 +9,12 @@ from pathlib import Path
 import click
 
 from ...model.diagnostics import InternalError, SpecError
+from ...model.problem import Problem
 from ...model.structs import replace
 from ..api import Request, generate_cpp, run_check
 from ..catalog import Settings, Target, find_target, seeded_bug
 from ..engine import Interrupted
+from ..page.options import DiagramOptions
 from ..report.progress import ProgressLine
 from ..result import CheckResult, StateGraph, Stats, Verdict
 from .check_options import CheckOptions, check_options, parse_check_options
@@ -26,6 +28,7 @@ from .output import (
     write_json,
     write_output,
 )
+from .page_options import diagram_options, html_option, parse_diagram_options, write_page
 from .target_options import settings_options, target_options
 
 
@@ -33,6 +36,8 @@ from .target_options import settings_options, target_options
 @target_options
 @settings_options
 @check_options
+@html_option
+@diagram_options
 @click.pass_context
 def check(
     ctx: click.Context,
@@ -42,12 +47,18 @@ def check(
     constants: tuple[str, ...],
     invariants: tuple[str, ...],
     properties: tuple[str, ...],
+    html_file: str | None,
+    processes: tuple[str, ...],
+    messages: tuple[str, ...],
     **given: object,
 ) -> None:
     """Check TARGET: a .tla file, or a name from `comitia list`."""
     find = lambda: find_target(target, config, library, Settings(constants, invariants, properties))  # noqa: E731
     parsed = parse_check_options(given)
-    outputs = (parsed.emit_cpp, parsed.json, parsed.itf, parsed.graph)
+    diagram = parse_diagram_options(html_file, processes, messages)
+    if html_file is not None and parsed.emit_cpp is not None:
+        raise click.UsageError("--html cannot be used with --emit-cpp")
+    outputs = (html_file, parsed.emit_cpp, parsed.json, parsed.itf, parsed.graph)
     require_distinct(outputs)
     if any(outputs):
         protect_named_files(target)
@@ -58,15 +69,39 @@ def check(
     if parsed.emit_cpp is not None:
         write_output(parsed.emit_cpp, [generate_cpp(find(), parsed.request)])
         return
+    page = None if html_file is None or diagram is None else _Page(html_file, diagram)
     with STOP_REQUESTS.stopping(parsed.interruption, parsed.seconds):
-        result, name = _run(target, find, parsed.request)
+        result, name = _run(target, find, parsed.request, page)
         STOP_REQUESTS.report()
         _report(result, name, parsed)
+        if page is not None:
+            page.write(result, name)
     stopped = STOP_REQUESTS.exit_code if result.verdict is Verdict.INCOMPLETE else None
     ctx.exit(result.exit_code if stopped is None else stopped)
 
 
-def _run(name: str, find: Callable[[], Target], request: Request) -> tuple[CheckResult, str]:
+class _Page:
+    """The page of `--html`, which needs the loaded model for its source and its diagram."""
+
+    def __init__(self, file: str, diagram: DiagramOptions) -> None:
+        self._file, self._diagram = file, diagram
+        self._problem: Problem | None = None
+
+    def accept(self, problem: Problem) -> None:
+        """Keep the model. Raise SpecError before the search begins if the settings of the diagram are invalid."""
+        from ..page.description import describe
+
+        describe(problem, self._diagram)
+        self._problem = problem
+
+    def write(self, result: CheckResult, name: str) -> None:
+        from ..page.data import run_data
+        from ..report.page import check_runs
+
+        write_page(self._file, [run_data(run, self._diagram) for run in check_runs(result, name, self._problem)])
+
+
+def _run(name: str, find: Callable[[], Target], request: Request, page: _Page | None) -> tuple[CheckResult, str]:
     """Run the check, and return its result and the model's name. Errors and interrupts become results too.
 
     If the model is not found, the name returned is `name`, which is what the user typed.
@@ -75,7 +110,7 @@ def _run(name: str, find: Callable[[], Target], request: Request) -> tuple[Check
     try:
         found = find()
         name = found.name
-        result = run_check(found, request, progress)
+        result = run_check(found, request, progress, page and page.accept)
     except SpecError as error:
         result = CheckResult(Verdict.ERROR, progress.last or Stats(), request.engine, error=error)
     except Interrupted as interrupt:

@@ -20,8 +20,8 @@ STANDARD_OUTPUT = "-"
 INPUT_SUFFIXES = (".tla", ".cfg", ".checkpoint")
 RECORDING_SUFFIXES = (".ndjson", ".jsonl", ".edn", ".gz", ".itf.json", ".log", ".txt", ".toml")
 """The suffixes of traces, histories, logs and mappings."""
-REPORT_START = re.compile(rb'\s*(?:<\?xml|\{\s*"(?:exit_code|format)"\s*:|\Z)')
-"""Matches the start of a JSON, JUnit or coverage report, or an empty file."""
+REPORT_START = re.compile(rb'\s*(?:<\?xml|<!doctype html>|\{\s*"(?:exit_code|format)"\s*:|\Z)')
+"""Matches the start of a JSON, JUnit, HTML or coverage report, or an empty file."""
 
 
 def require_output(destination: str | Path | None, inputs: Iterable[str | Path] = ()) -> None:

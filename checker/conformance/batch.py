@@ -8,21 +8,24 @@ from __future__ import annotations
 import glob
 import os
 import signal
+from collections import Counter
 from collections.abc import Callable, Iterable, Iterator, Sequence
 from contextlib import suppress
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
 from ...model.diagnostics import InputError, InternalError, MemoryExhausted, SpecError, TraceError
 from ...model.files import is_folder
 from ..commands.interrupts import STOP_REQUESTS
+from ..page.options import DiagramOptions
 from .follow import follow
 from .logs.live import live_run
 from .logs.runs import read_run, runs
 from .logs.table import Log
 from .mapping import Mapping, mapping_beside, read_mapping
 from .mutation import mutation_score
+from .replay.search import Search
 from .reports.text import error_object, printable, result_object, text_report
 from .validation import (
     EXIT_CODES,
@@ -42,6 +45,8 @@ if TYPE_CHECKING:
     from multiprocessing.connection import Connection
     from multiprocessing.process import BaseProcess
 
+MAX_PAGE_TRACES = 10
+"""The number of traces that the HTML page shows. Failing ones come first."""
 STOP_SECONDS = 5.0
 """How long an interrupted `--follow` waits for the summaries of its processes."""
 TRACE_EXTENSIONS = (".ndjson", ".jsonl", ".ndjson.gz", ".jsonl.gz", ".itf.json")
@@ -68,6 +73,8 @@ class Judgement:
     """Coverage data. Empty unless coverage was requested and the trace conforms."""
     unread: tuple[str, ...] = ()
     """The warnings about reading the run, such as a part of it that was left out."""
+    page: dict[str, Any] | None = None
+    """The data for the HTML page, if it was requested."""
 
     @property
     def title(self) -> str:
@@ -88,6 +95,11 @@ class Judge:
     mutations: int = 0
     """Number of mutants (slightly altered copies) to make of each conforming trace, to test that they are refused."""
     hint_seconds: float = HINT_SECONDS
+    diagram: DiagramOptions | None = None
+    """The settings for the HTML page. If they are given, judgements get the data for it."""
+    _pages: Counter[bool] = field(default_factory=Counter)
+    """The number of pages made so far, for failing traces (True) and for the others."""
+    _searched: tuple[Result, Search] | None = None
     _mapping: Mapping | None = None
     _validators: dict[Path, Validator] = field(default_factory=dict)
     _errors: dict[Path, SpecError] = field(default_factory=dict)
@@ -97,7 +109,13 @@ class Judge:
 
         If the trace is refused, `announce` receives the start of the report before the diagnosis is computed.
         """
-        return self._guarded(path, lambda path: self._judged(path, announce))
+        judgement = self._guarded(path, lambda path: self._judged(path, announce))
+        searched, self._searched = self._searched, None
+        is_failing = judgement.exit_code != 0
+        if self.diagram is None or self._pages[is_failing] >= MAX_PAGE_TRACES:
+            return judgement
+        self._pages[is_failing] += 1
+        return replace(judgement, page=_page_data(judgement, searched, self.diagram))
 
     def follow(self, path: Path) -> Judgement:
         """Validate a trace that is still being written, until it ends or an event decides the verdict."""
@@ -143,7 +161,9 @@ class Judge:
             validator = self._validator("")
             trace = validator.read(path)
         early = None if announce is None else lambda result: announce(text_report(result))
-        result = validator.validate(trace, covering=self.covering, announce=early)
+        searches: list[Search] = []
+        result = validator.validate(trace, covering=self.covering, announce=early, searched=searches.append)
+        self._searched = result, searches[-1]
         judgement = self._judgement(path, result)
         if self.mutations and result.verdict is Verdict.CONFORMS:
             judgement.data["mutations"] = mutation_score(validator, trace, self.mutations)
@@ -200,6 +220,18 @@ class Judge:
                 self._errors[module] = error
                 raise
         return self._validators[module]
+
+
+def _page_data(judgement: Judgement, searched: tuple[Result, Search] | None, diagram: DiagramOptions) -> dict[str, Any]:
+    from ..page.data import run_data
+    from ..page.run import Run
+    from .reports.page import trace_run
+
+    outcome = "pass" if not judgement.exit_code else "open" if judgement.verdict is Verdict.INCONCLUSIVE else "fail"
+    # The page shows the state before a refused event as a tree, so the end of the text report is left out.
+    text = judgement.text.partition("\n\n  The state before event")[0] if judgement.exit_code else ""
+    run = Run(judgement.name, str(judgement.verdict), outcome, explanation=text, warnings=judgement.warnings)
+    return run_data(run if searched is None else trace_run(run, *searched), diagram)
 
 
 def _failure(name: str, error: SpecError) -> Judgement:

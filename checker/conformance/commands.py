@@ -12,10 +12,11 @@ import click
 
 from ...model.diagnostics import SpecError
 from ..commands import interrupts
-from ..commands.output import STANDARD_OUTPUT, require_report, write_json, write_output
+from ..commands.output import STANDARD_OUTPUT, require_distinct, require_report, write_json, write_output
+from ..commands.page_options import diagram_options, html_option, parse_diagram_options, write_page
 from ..commands.target_options import library_option
 from ..commands.workers_option import workers_option_with
-from .batch import Judge, Judgement, followed, judgements, traces_of
+from .batch import MAX_PAGE_TRACES, Judge, Judgement, followed, judgements, traces_of
 from .coverage_command import BELOW_MINIMUM, is_too_low
 from .logs.files import STANDARD_INPUT
 from .replay.coverage import coverage_object, merged, percentage
@@ -83,6 +84,8 @@ INCONCLUSIVE = 3
     metavar="S",
     help="CPU time for finding hints about a refused trace. 0 turns them off.",
 )
+@html_option
+@diagram_options
 @click.pass_context
 def validate(
     ctx: click.Context,
@@ -101,6 +104,7 @@ def validate(
     workers: int,
     max_steps: int,
     hint_seconds: float,
+    **page: Any,
 ) -> None:
     """Replay recorded runs against a specification.
 
@@ -109,16 +113,15 @@ def validate(
     The exit code is 0 if every trace conforms, 1 if one does not, 2 if one is malformed, empty or checks nothing, and 3
     if a limit stopped the search. If several apply, 1 wins, then 2, then other errors, then 3.
     """
-    for file in (json_file, junit_file, coverage_file):
-        require_report(file, traces, mapping)
+    html_file, diagram = (
+        page["html_file"],
+        parse_diagram_options(page["html_file"], page["processes"], page["messages"]),
+    )
+    _require_reports((json_file, junit_file, coverage_file), html_file, traces, mapping)
     is_covering = coverage_file is not None or min_coverage is not None
-    judge = Judge(target, mapping, library, max_steps, strict, is_covering, mutations, hint_seconds)
-    if follow and (is_covering or mutations):
-        raise click.UsageError("--follow cannot be combined with --coverage, --min-coverage or --mutations")
-    if follow and len(traces) > 1 and STANDARD_INPUT in traces:
-        raise click.UsageError("--follow cannot read standard input together with other traces")
-    if follow and len(traces) > 1 and (log := judge.log()) is not None and log.is_folder:
-        raise click.UsageError("--follow takes each file for a run, but the mapping says that a folder is one run")
+    judge = Judge(target, mapping, library, max_steps, strict, is_covering, mutations, hint_seconds, diagram)
+    if follow:
+        _require_followable(judge, traces)
     paths = list(map(Path, traces)) if follow else list(traces_of(traces, judge.log()))
     summary = Summary(len(paths), is_quiet=json_file == STANDARD_OUTPUT)
     found: list[Judgement] = []
@@ -144,7 +147,32 @@ def validate(
         _write_reports(found, code, json_file, junit_file, github)
     if coverage_file is not None:
         write_json(coverage_file, coverage_object(coverage))
+    if html_file is not None:
+        pages = [one.page for one in sorted(found, key=lambda one: not one.exit_code) if one.page][:MAX_PAGE_TRACES]
+        if len(pages) < len(found):
+            click.echo(f"warning: the page shows {len(pages)} of {len(found)} traces, failing ones first", err=True)
+        write_page(html_file, pages)
     ctx.exit(code)
+
+
+def _require_reports(
+    reports: tuple[str | None, ...], html_file: str | None, traces: tuple[str, ...], mapping: Path | None
+) -> None:
+    for file in reports:
+        require_report(file, traces, mapping)
+        require_distinct([file, html_file])
+    require_report(html_file, traces, mapping)
+
+
+def _require_followable(judge: Judge, traces: tuple[str, ...]) -> None:
+    if judge.covering or judge.mutations:
+        raise click.UsageError("--follow cannot be combined with --coverage, --min-coverage or --mutations")
+    if judge.diagram is not None:
+        raise click.UsageError("--follow cannot be combined with --html, as it keeps no earlier states")
+    if len(traces) > 1 and STANDARD_INPUT in traces:
+        raise click.UsageError("--follow cannot read standard input together with other traces")
+    if len(traces) > 1 and (log := judge.log()) is not None and log.is_folder:
+        raise click.UsageError("--follow takes each file for a run, but the mapping says that a folder is one run")
 
 
 def _write_reports(

@@ -9,6 +9,7 @@ from collections.abc import Callable, Sequence
 from contextlib import suppress
 from dataclasses import dataclass, field, replace
 from enum import StrEnum
+from functools import partial
 from importlib.resources import files
 from pathlib import Path
 from typing import Any
@@ -182,12 +183,14 @@ class Validator:
         hinted: bool = True,
         covering: bool = False,
         announce: Callable[[Result], None] | None = None,
+        searched: Callable[[Search], None] | None = None,
     ) -> Result:
         """Replay `trace` and return the result.
 
         If the trace does not conform, `explained` adds the reasons and `hinted` also adds suggested fixes. `announce`
         receives the result before that diagnosis starts. `covering` adds coverage data. `initial` gives the start
         states for a trace that is only a part of a run; invariants are then not checked.
+        `searched` receives the search.
 
         Raises:
             TraceError: the trace does not match the specification's names, or checks nothing.
@@ -221,14 +224,15 @@ class Validator:
                 observer=observe if recorder is not None or trace.loop else None,
                 invariants=self.invariants_of(subject) if initial is None else None,
             )
+            if searched is not None:
+                searched(search)
             result = run_result(_searched(search, trace), subject, warnings, absent_events(self.mapping, trace))
             result = replace(result, seconds=time.perf_counter() - started)
             if result.verdict is Verdict.CONFORMS and trace.loop and not closes_loop(trace.loop, states):
                 if trace.loop.start < len(trace.events) < trace.loop.start + MAX_UNROLLED_EVENTS:
                     longer = unrolled(trace, trace.loop)
-                    return self.validate(
-                        longer, explained=explained, hinted=hinted, covering=covering, announce=announce
-                    )
+                    again = partial(self.validate, explained=explained, hinted=hinted, covering=covering)
+                    return again(longer, announce=announce, searched=searched)
                 warning = "the loop may not go on for ever: the variables that the trace leaves out do not repeat"
                 return replace(result, verdict=Verdict.INCONCLUSIVE, warnings=(*result.warnings, warning))
             if result.verdict is Verdict.CONFORMS:

@@ -5,7 +5,7 @@ from __future__ import annotations
 import time
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from contextlib import contextmanager
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from functools import partial
 from pathlib import Path
 from types import ModuleType
@@ -36,6 +36,7 @@ class Outcome:
 
     exit_code: int
     text: str
+    trace_lines: Sequence[str] = field(default=(), repr=False, compare=False)
 
 
 PICTURES = ("svg", "png", "pdf")
@@ -66,13 +67,14 @@ def run_simulation(protocol: str, seed: int, scenario: str, out: Path | None = N
         if out is not None:
             write_trace(out, violation.trace_lines)
         is_liveness = violation.oracle in ("liveness", "progress")
-        return Outcome(LIVENESS_VIOLATION if is_liveness else SAFETY_VIOLATION, str(violation))
+        return Outcome(LIVENESS_VIOLATION if is_liveness else SAFETY_VIOLATION, str(violation), violation.trace_lines)
     if out is not None:
         write_trace(out, run.trace_lines)
     return Outcome(
         0,
         f"seed {seed}, scenario {scenario}: {len(run.trace_lines) - 1} events in {run.time_ms} ms of simulated time, "
         f"{run.summary}, {run.messages} messages",
+        run.trace_lines,
     )
 
 
@@ -112,6 +114,11 @@ def simulate(ctx: click.Context, protocol: str, seed: int, scenario: str | None,
 
     The trace can be held against the specification with `comitia validate`.
     """
+    ctx.exit(simulate_and_print(protocol, seed, scenario, out).exit_code)
+
+
+def simulate_and_print(protocol: str, seed: int, scenario: str | None, out: Path | None) -> Outcome:
+    """Run the command `simulate`, and return its outcome instead of exiting."""
     scenarios, default = SIMULATORS[protocol].scenario_names, SIMULATORS[protocol].default
     if scenario is not None and scenario not in scenarios:
         raise click.BadParameter(f"{scenario!r} is not one of {', '.join(scenarios)}.", param_hint="--scenario")
@@ -119,7 +126,7 @@ def simulate(ctx: click.Context, protocol: str, seed: int, scenario: str | None,
     with _told(out):
         outcome = run_simulation(protocol, seed, scenario or default, out)
     click.echo(outcome.text, err=outcome.exit_code != 0)
-    ctx.exit(outcome.exit_code)
+    return outcome
 
 
 @click.command(short_help="Attack simulated clusters and judge them.")

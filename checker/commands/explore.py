@@ -1,0 +1,51 @@
+"""`comitia explore`: serves a page on which the user walks through a model."""
+
+from __future__ import annotations
+
+from pathlib import Path
+
+import click
+
+from ...model.diagnostics import InputError
+from ..catalog import Settings, find_target
+from ..page.options import DiagramOptions
+from .page_options import diagram_options
+from .target_options import constant_option, target_options
+
+
+@click.command(short_help="Walk through a model in the browser.")
+@target_options
+@constant_option
+@diagram_options
+@click.option("--port", type=click.IntRange(0, 65535), default=0, help="The port on 127.0.0.1.  [default: a free one]")
+def explore(
+    target: str,
+    config: Path | None,
+    library: tuple[Path, ...],
+    constants: tuple[str, ...],
+    processes: tuple[str, ...],
+    messages: tuple[str, ...],
+    port: int,
+) -> None:
+    """Serve a page for TARGET, a .tla file or a name from `comitia list`, and print its address.
+
+    On the page you can take steps, evaluate expressions, search for states and ask why an action is disabled.
+    """
+    from ..explore.explorer import Explorer
+    from ..explore.server import HOST, ExplorerServer
+    from ..interactive.session import Session
+    from ..page.description import describe
+
+    session = Session.open(find_target(target, config, library, Settings(constants)))
+    diagram = DiagramOptions(processes, messages)
+    with session.active():
+        describe(session.problem, diagram)
+    explorer = Explorer(session, diagram)
+    try:
+        server = ExplorerServer(explorer, port)
+    except OSError as error:
+        raise InputError(f"cannot listen on {HOST}:{port}: {error.strerror}", hint="choose another --port") from None
+    with server:
+        click.echo(f"Open {server.address}")
+        click.echo("Press Ctrl-C to stop.", err=True)
+        server.serve_forever()

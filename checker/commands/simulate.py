@@ -1,0 +1,48 @@
+"""Adds `--html` to `comitia simulate`. The page needs the specification's states, so the run is validated for it."""
+
+from __future__ import annotations
+
+import tempfile
+from pathlib import Path
+
+import click
+
+from ...impl.commands import simulation
+from .output import require_distinct, require_report
+from .page_options import html_option, write_page
+
+
+@click.command(
+    params=list(simulation.simulate.params), help=simulation.simulate.help, short_help=simulation.simulate.short_help
+)
+@html_option
+@click.pass_context
+def simulate(
+    ctx: click.Context, protocol: str, seed: int, scenario: str | None, out: Path | None, html_file: str | None
+) -> None:
+    if html_file is not None:
+        require_distinct([out, html_file])
+        require_report(html_file, [], None)
+    outcome = simulation.simulate_and_print(protocol, seed, scenario, out)
+    if html_file is not None:
+        _write_page(html_file, protocol, outcome)
+    ctx.exit(outcome.exit_code)
+
+
+def _write_page(file: str, protocol: str, outcome: simulation.Outcome) -> None:
+    from ..conformance.batch import Judge
+    from ..page.options import DiagramOptions
+
+    with tempfile.TemporaryDirectory() as folder:
+        trace = Path(folder, "trace.ndjson")
+        simulation.write_trace(trace, outcome.trace_lines)
+        judgement = Judge(protocol, diagram=DiagramOptions())(trace)
+    assert judgement.page is not None
+    run = judgement.page | {"name": protocol}
+    if judgement.exit_code:
+        click.echo(f"warning: the page ends early: {judgement.title}", err=True)
+    if outcome.exit_code:
+        run |= {"verdict": "violation", "outcome": "fail", "explanation": f"{outcome.text}\n\n{run['explanation']}"}
+    else:
+        run["statistics"] = outcome.text
+    write_page(file, [run])

@@ -1,0 +1,1 @@
+"""`comitia explore`: a local server for the page of `checker.page`, with an open model behind it."""

@@ -1,0 +1,103 @@
+"""Serves the explorer's page and commands on the loopback interface.
+
+An expression can read and write files, so only the user who started the server may send one. Each request needs the
+token from the printed address. It must also name this server as its host, which defeats DNS rebinding, and must not
+come from another origin.
+"""
+
+from __future__ import annotations
+
+import json
+import secrets
+from http import HTTPStatus
+from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
+from urllib.parse import parse_qs
+
+from ...model.diagnostics import InternalError, SpecError
+from ..page.document import explorer_page
+from .explorer import Explorer
+
+HOST = "127.0.0.1"
+MAX_REQUEST_BYTES = 64_000_000
+HEADERS = {
+    "Cache-Control": "no-store",
+    "Content-Security-Policy": "frame-ancestors 'none'",
+    "Cross-Origin-Resource-Policy": "same-origin",
+    "X-Content-Type-Options": "nosniff",
+}
+
+
+class ExplorerServer(ThreadingHTTPServer):
+    """The server for one model. Port 0 selects a free port. Raises OSError if the port is taken."""
+
+    def __init__(self, explorer: Explorer, port: int = 0) -> None:
+        super().__init__((HOST, port), _Handler)
+        self.explorer = explorer
+        self.token = secrets.token_urlsafe(24)
+        self.host = HOST if self.server_port == 80 else f"{HOST}:{self.server_port}"
+        self.address = f"http://{self.host}/?token={self.token}"
+
+
+class _Handler(BaseHTTPRequestHandler):
+    server: ExplorerServer  # pyright: ignore[reportIncompatibleVariableOverride]
+    timeout = 60
+
+    def do_GET(self) -> None:
+        if not self._is_admitted():
+            return
+        if self.path.partition("?")[0] == "/":
+            self._send(HTTPStatus.OK, "text/html", explorer_page())
+        else:
+            self._refuse(HTTPStatus.NOT_FOUND, "there is no such page")
+
+    def do_POST(self) -> None:
+        if not self._is_admitted():
+            return
+        length = self.headers.get("Content-Length", "")
+        if not length.isdecimal() or len(length) > 12 or int(length) > MAX_REQUEST_BYTES:
+            self._refuse(
+                HTTPStatus.BAD_REQUEST, f"a request must state its length, at most {MAX_REQUEST_BYTES:,} bytes"
+            )
+            return
+        try:
+            request = json.loads(self.rfile.read(int(length)))
+        except (ValueError, RecursionError):
+            self._refuse(HTTPStatus.BAD_REQUEST, "the request is not JSON")
+            return
+        try:
+            reply = self.server.explorer.answer(self.path.partition("?")[0].removeprefix("/"), request)
+        except SpecError as error:
+            reply = {"error": str(error)}
+        except Exception as error:
+            reply = {"error": str(InternalError(error))}
+        self._send(HTTPStatus.OK, "application/json", json.dumps(reply))
+
+    def _is_admitted(self) -> bool:
+        """Check the host, origin and token of the request, and refuse it if one is wrong."""
+        server, origin = self.server, f"http://{self.server.host}"
+        token = parse_qs(self.path.partition("?")[2]).get("token", [""])[0]
+        if self.headers.get_all("Host") != [server.host] or self.headers.get("Origin", origin) != origin:
+            self._refuse(HTTPStatus.FORBIDDEN, f"this server answers only its own page at {origin}")
+        elif not secrets.compare_digest(token.encode(), server.token.encode()):
+            self._refuse(HTTPStatus.FORBIDDEN, "open the whole address that `comitia explore` printed, with its token")
+        else:
+            return True
+        return False
+
+    def _refuse(self, status: HTTPStatus, reason: str) -> None:
+        self._send(status, "application/json", json.dumps({"error": reason}))
+
+    def _send(self, status: HTTPStatus, kind: str, text: str) -> None:
+        body = text.encode()
+        headers = {**HEADERS, "Content-Type": f"{kind}; charset=utf-8", "Content-Length": str(len(body))}
+        try:
+            self.send_response(status)
+            for name, value in headers.items():
+                self.send_header(name, value)
+            self.end_headers()
+            self.wfile.write(body)
+        except ConnectionError:
+            self.close_connection = True  # The user has closed the page.
+
+    def log_message(self, format: str, *args: object) -> None:
+        """Log nothing, because each request line contains the token."""

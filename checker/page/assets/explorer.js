@@ -1,0 +1,128 @@
+// Starts the page of `comitia explore`. A path lists the index of an initial state, then that of each step taken.
+
+const explorer = { path: [], graph: null, queue: Promise.resolve() };
+const answer = html("output", { id: "answer" });
+const choices = html("div", { id: "choices" });
+const graphPane = html("section", { id: "graph", "aria-label": "State graph", hidden: "" });
+
+const selectedPath = () => explorer.path.slice(0, viewer.index + 1);
+const say = (text, style = "note") => replace(answer, html("pre", { class: `finding ${style}` }, text));
+
+/** Ask the server, and pass its reply to `use`. Requests run in order; `request` is called when its turn comes. */
+function ask(command, request, use) {
+  explorer.queue = explorer.queue.then(async () => {
+    let reply;
+    try {
+      const options = { method: "POST", headers: { "Content-Type": "application/json" }, body: JSON.stringify(request()) };
+      reply = await (await fetch(`/${command}${location.search}`, options)).json();
+    } catch (error) {
+      return say(`The server does not answer: ${error.message}`, "");
+    }
+    return reply.error === undefined ? use(reply) : say(reply.error, "");
+  }).catch(reportError);
+}
+
+function showPath({ path, run, note }) {
+  explorer.path = path;
+  replace(answer);
+  if (note) say(note);
+  showRun(run);
+  if (!path.length) showChoices();
+}
+
+const goTo = (path) => ask("path", () => ({ path }), showPath);
+const goBack = () => ask("path", () => ({ path: selectedPath().slice(0, -1) }), showPath);
+
+function showChoices() {
+  ask("choices", () => ({ path: selectedPath() }), ({ path, steps, more, disabled, values, visited }) => {
+    const hadFocus = choices.contains(document.activeElement);
+    const stateText = (step) => step.state.map(([name, value]) => `${name} = ${valueText(values, value, 40)}`).join(";  ");
+    const choice = (step, index) =>
+      html(
+        "button",
+        { class: "choice", onclick: () => goTo([...path, index]) },
+        html("b", {}, step.action ?? "initial state"),
+        `${argumentsText(values, step, 40)}  `,
+        html("span", { class: "dim" }, clipped(path.length ? changesText(values, step, 40) : stateText(step), 200)),
+      );
+    const why = (action) => html("button", { class: "disabled", onclick: () => askWhy(action) }, action);
+    replace(
+      choices,
+      html("h3", {}, path.length ? `Enabled in state ${path.length}` : "Initial states"),
+      steps.length ? steps.map(choice) : html("p", { class: "dim" }, "None."),
+      more && html("p", { class: "dim" }, `${more} more are not listed. Use Find to reach a particular state.`),
+      disabled.length && [html("h3", {}, "Disabled: choose one to see why"), ...disabled.map(why)],
+    );
+    if (hadFocus) choices.querySelector("button")?.focus();
+    if (visited && !graphPane.hidden) showGraph(visited);
+  });
+}
+
+function askWhy(action) {
+  ask("why", () => ({ path: selectedPath(), text: action }), ({ text, marks, sources }) => {
+    say(text);
+    showPlaces(sources, marks.map((mark) => ({ ...mark, style: "cause" })));
+  });
+}
+
+function showGraph(visited) {
+  const hadFocus = graphPane.contains(document.activeElement);
+  replace(graphPane, drawGraph(explorer.graph, visited, goTo));
+  const current = graphPane.querySelector(".current");
+  current?.scrollIntoView({ block: "nearest", inline: "center" });
+  if (hadFocus) current?.focus();
+}
+
+function toggleGraph() {
+  ask("graph", () => ({}), (graph) => {
+    explorer.graph = graph;
+    graphPane.hidden = !graphPane.hidden;
+    byId("source").hidden = byId("places").hidden = !graphPane.hidden;
+    showChoices();
+  });
+}
+
+function savePath() {
+  ask("save", () => ({ path: explorer.path }), ({ text }) => {
+    const href = URL.createObjectURL(new Blob([text], { type: "application/json" }));
+    html("a", { href, download: "path.itf.json" }).click();
+  });
+}
+
+/** Build an input box with a button. The server parses the text, so large integers stay exact. */
+function expressionBar(command, label, placeholder, use) {
+  const submit = () => ask(command, () => ({ path: selectedPath(), text: box.value }), use);
+  const onkeydown = (event) => event.key === "Enter" && submit();
+  const box = html("input", { id: command, placeholder, "aria-label": label, spellcheck: "false", onkeydown });
+  return html("div", { class: "bar" }, box, html("button", { onclick: submit }, label));
+}
+
+const fileBox = html("input", { type: "file", hidden: "" });
+fileBox.addEventListener("change", async () => {
+  const text = await fileBox.files[0].text();
+  fileBox.value = "";
+  ask("load", () => ({ text }), showPath);
+});
+const tools = { Back: goBack, Graph: toggleGraph, Save: savePath, Load: () => fileBox.click() };
+replace(byId("tools"), Object.entries(tools).map(([name, onclick]) => html("button", { onclick }, name)), fileBox);
+const showValue = ({ values, value }) => replace(answer, valueTree(values, value, value, "answer"));
+byId("left").append(
+  html(
+    "section",
+    { id: "controls" },
+    expressionBar("evaluate", "Evaluate", "An expression  (e)", showValue),
+    expressionBar("find", "Find", "A condition on a state to reach from here  (f)", showPath),
+    answer,
+    choices,
+  ),
+);
+byId("right").append(graphPane);
+Object.assign(KEYS, {
+  a: () => choices.querySelector("button")?.focus(),
+  b: goBack,
+  e: () => byId("evaluate").focus(),
+  f: () => byId("find").focus(),
+  g: toggleGraph,
+});
+viewer.onSelect = showChoices;
+ask("start", () => ({}), showPath);

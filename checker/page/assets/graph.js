@@ -1,0 +1,52 @@
+// Draws a small state graph, with one row for each distance from the initial states.
+
+const NODE = { width: 132, line: 12, lines: 4, characters: 20, gapX: 16, gapY: 44 };
+
+/** Place the states. Within a row they are in order of discovery, which keeps them near their parents. */
+function graphLayout(nodes) {
+  const rows = [];
+  nodes.forEach((node, index) => (rows[node.path.length - 1] ??= []).push(index));
+  const height = Math.min(nodes[0].state.length, NODE.lines) * NODE.line + 10;
+  const step = NODE.width + NODE.gapX;
+  const width = Math.max(...rows.map((row) => row.length)) * step + 120;
+  const centres = [];
+  rows.forEach((row, depth) =>
+    row.forEach((index, k) => {
+      centres[index] = [width / 2 + (k - (row.length - 1) / 2) * step, 36 + height / 2 + depth * (height + NODE.gapY)];
+    }),
+  );
+  return { centres, height, size: { width, height: rows.length * (height + NODE.gapY) + 20 } };
+}
+
+function graphEdge([origin, target, action], { centres, height }, isTaken) {
+  const [[x1, y1], [x2, y2]] = [centres[origin], centres[target]];
+  const [half, side] = [height / 2, NODE.width / 2];
+  let points = [x1, y1 + half, x1, y1 + half + 18, x2 + (x1 - x2) / 4, y2 - half - 18, x2, y2 - half];
+  if (y2 < y1) points = [x1 + side, y1, x1 + side + 50, y1, x2 + side + 50, y2, x2 + side, y2];
+  if (y2 === y1) points = [x1 - 12, y1 - half, x1 - 12, y1 - half - 30, x2 + 12, y2 - half - 30, x2 + 12, y2 - half];
+  const shaft = svg("path", { d: `M${points.slice(0, 2)}C${points.slice(2)}` });
+  return svg("g", { class: isTaken ? "edge taken" : "edge" }, svg("title", {}, action), shaft, arrowTip(...points.slice(4)));
+}
+
+/** Draw the graph and highlight `visited`, the states of the current path. `onChoose` gets the path to a state. */
+function drawGraph({ nodes, edges, values }, visited, onChoose) {
+  const layout = graphLayout(nodes);
+  const isTaken = ([origin, target]) => visited.some((state, k) => state === origin && visited[k + 1] === target);
+  const boxes = nodes.map(({ state, path, violated }, index) => {
+    const [x, y] = layout.centres[index];
+    const top = y - layout.height / 2;
+    const lines = state.map(([name, value]) => `${name} = ${valueText(values, value, 200)}`);
+    const styles = [path.length === 1 && "initial", violated && "violating", index === visited.at(-1) && "current"];
+    const choose = () => onChoose(path);
+    const onkeydown = (event) => event.key === "Enter" && choose();
+    const label = (line, k) => svg("text", { x, y: top + 14 + k * NODE.line }, clipped(line, NODE.characters));
+    return svg(
+      "g",
+      { class: ["node", ...styles.filter(Boolean)].join(" "), role: "button", tabindex: 0, onclick: choose, onkeydown },
+      svg("title", {}, lines.join("\n")),
+      svg("rect", { x: x - NODE.width / 2, y: top, width: NODE.width, height: layout.height, rx: 6 }),
+      lines.slice(0, NODE.lines).map(label),
+    );
+  });
+  return svg("svg", layout.size, edges.map((edge) => graphEdge(edge, layout, isTaken(edge))), boxes);
+}

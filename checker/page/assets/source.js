@@ -1,0 +1,74 @@
+// Shows a module with syntax colours and marked places. A place is [source, line, column, last line, last column].
+
+const TOKEN = /\(\*|\*\)|\\\*.*|"(?:[^"\\]|\\.)*"|\\[a-zA-Z]+|\/\\|\\\/|\w+|\s+|./gu;
+const KEYWORDS = new Set(
+  `ASSUME CASE CHOOSE CONSTANT CONSTANTS DOMAIN ELSE ENABLED EXCEPT EXTENDS IF IN INSTANCE LET LOCAL MODULE OTHER
+  RECURSIVE SUBSET THEN THEOREM UNCHANGED UNION VARIABLE VARIABLES WITH /\\ \\/`.split(/\s+/),
+);
+
+/** Split a text into lines, each a list of [token, style]. Block comments nest and may span lines. */
+function tokenised(text) {
+  let depth = 0;
+  return text.split("\n").map((line) =>
+    (line.match(TOKEN) ?? []).map((token) => {
+      if (token === "(*") depth++;
+      const isComment = depth > 0 || token.startsWith("\\*");
+      if (depth > 0 && token.endsWith("*)")) depth--;
+      if (isComment) return [token, "comment"];
+      if (token[0] === '"') return [token, "string"];
+      return [token, KEYWORDS.has(token) || /^\\\w/.test(token) ? "keyword" : ""];
+    }),
+  );
+}
+
+const covers = ([, line, column, lastLine, lastColumn], atLine, atColumn) =>
+  (atLine > line || (atLine === line && atColumn >= column)) &&
+  (atLine < lastLine || (atLine === lastLine && atColumn <= lastColumn));
+
+function paintLine(element, tokens, number, marks) {
+  const pieces = [];
+  let column = 1;
+  for (const [token, syntax] of tokens) {
+    const isIndent = column === 1 && !token.trim();
+    const mark = isIndent ? undefined : marks.findLast(({ place }) => covers(place, number, column));
+    const style = `${syntax} ${mark?.style ?? ""}`.trim();
+    if (pieces.at(-1)?.[1] === style) pieces.at(-1)[0] += token;
+    else pieces.push([token, style]);
+    column += [...token].length;
+  }
+  replace(element, pieces.map(([text, style]) => (style ? html("span", { class: style }, text) : text)));
+}
+
+const shownSource = { text: null, tokens: [], marked: [] };
+
+/** Show the source of the mark `focus`, scrolled to it. Each mark has a `place`, a `style` and a `label`. */
+function showSource(sources, marks, focus = marks.at(-1)) {
+  const pane = byId("source");
+  const file = focus?.place[0] ?? 0;
+  const text = sources[file]?.text ?? "";
+  if (text !== shownSource.text) {
+    Object.assign(shownSource, { text, tokens: tokenised(text), marked: [] });
+    replace(pane, shownSource.tokens.map((_, k) => html("div", { class: "line", "data-number": k + 1 })));
+    shownSource.tokens.forEach((tokens, k) => paintLine(pane.children[k], tokens, k + 1, []));
+  }
+  const here = marks.filter(({ place }) => place[0] === file);
+  const marked = here.flatMap(({ place }) => Array.from({ length: place[3] - place[1] + 1 }, (_, k) => place[1] + k));
+  for (const line of new Set([...shownSource.marked, ...marked])) {
+    if (line <= shownSource.tokens.length) paintLine(pane.children[line - 1], shownSource.tokens[line - 1], line, here);
+  }
+  shownSource.marked = marked;
+  if (focus) pane.scrollTop = (pane.children[focus.place[1] - 1]?.offsetTop ?? 0) - 54;
+}
+
+/** Show the source with a button for each mark. */
+function showPlaces(sources, marks) {
+  const button = (mark) =>
+    html(
+      "button",
+      { class: mark.style, onclick: () => showSource(sources, marks, mark) },
+      `${clipped(mark.label, 40)} `,
+      html("span", { class: "dim" }, `${sources[mark.place[0]].name}:${mark.place[1]}`),
+    );
+  replace(byId("places"), marks.length ? marks.map(button) : sources[0]?.name);
+  showSource(sources, marks);
+}

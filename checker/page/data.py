@@ -1,0 +1,138 @@
+"""Converts a run to the JSON data that the scripts of the page display."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from pathlib import PurePath
+from typing import Any
+
+from ...model.diagnostics import SpecError
+from ...model.source import Source, Span
+from ..difference import state_changes
+from ..interpreted.failures import prepared_interpreter
+from ..interpreted.program import Program
+from .description import Description, describe
+from .diagram import Diagram
+from .inference import RESTART, name_of
+from .options import DiagramOptions
+from .run import MAX_FRAMES, Frame, Run, Variables
+from .value_table import ValueTable
+
+MAX_CHANGES = 40
+"""The number of changes that are listed for one step. The state tree marks all of them."""
+
+Data = dict[str, Any]
+
+
+class Encoder:
+    """Encodes steps and places. They refer to values and source files by index, and `tables` returns those."""
+
+    def __init__(self) -> None:
+        self.values = ValueTable()
+        self._sources: dict[Source, int] = {}
+
+    def tables(self) -> Data:
+        sources = [{"name": PurePath(source.name).name, "text": source.text} for source in self._sources]
+        return {"values": self.values.rows, "sources": sources}
+
+    def source(self, source: Source) -> int:
+        return self._sources.setdefault(source, len(self._sources))
+
+    def place(self, span: Span | None) -> list[int] | None:
+        """Encode a span as [source, line, column, last line, last column]."""
+        return span and [self.source(span.source), span.line, span.column, span.end_line, span.end_column]
+
+    def named(self, values: Variables) -> list[tuple[str, int]]:
+        return [(name, self.values.index(value)) for name, value in values.items()]
+
+    def step(self, before: Variables | None, frame: Frame) -> Data:
+        """Encode a frame, with its changes from the state `before` as (path, old value, new value)."""
+        changes = [] if before is None else state_changes(before, frame.state)[0]
+        index = self.values.index
+        return {
+            "number": frame.number,
+            "kind": frame.kind,
+            "action": frame.action,
+            "arguments": self.named(frame.arguments),
+            "place": self.place(frame.span),
+            "origin": frame.origin,
+            "state": self.named(frame.state),
+            "changes": [
+                (change.path, *(None if value is None else index(value) for value in (change.before, change.after)))
+                for change in changes[:MAX_CHANGES]
+            ],
+            "moreChanges": max(0, len(changes) - MAX_CHANGES),
+        }
+
+
+def run_data(run: Run, options: DiagramOptions) -> Data:
+    """Return the data of one run. If the diagram cannot be computed, `problems` in the result says why."""
+    encoder = Encoder()
+    cut = max(0, len(run.frames) - MAX_FRAMES)
+    frames = run.frames[cut:]
+    problems: list[str] = []
+    with prepared_interpreter():
+        if run.problem is not None and run.problem.module.sources:
+            encoder.source(run.problem.module.sources[0])
+        steps = [encoder.step(frames[k - 1].state if k else None, frame) for k, frame in enumerate(frames)]
+        try:
+            diagram = _diagram_data(run, frames, options, encoder.values, problems) if frames else None
+        except SpecError as error:
+            diagram = None
+            problems.append(f"the page has no diagram: {error}")
+    return {
+        "name": run.name,
+        "verdict": run.verdict,
+        "outcome": run.outcome,
+        "statistics": run.statistics,
+        "explanation": run.explanation,
+        "warnings": list(run.warnings),
+        "problems": problems,
+        "marks": [{"label": mark.label, "place": encoder.place(mark.span)} for mark in run.marks],
+        "steps": steps,
+        "omitted": run.omitted + cut,
+        "loop": None if run.loop is None else run.loop - cut,
+        "diagram": diagram,
+        **encoder.tables(),
+    }
+
+
+def _diagram_data(
+    run: Run, frames: Sequence[Frame], options: DiagramOptions, values: ValueTable, problems: list[str]
+) -> Data | None:
+    description, program = Description(), None
+    if run.problem is not None:
+        variables = [variable.name for variable in run.problem.module.variables]
+        if all(list(frame.state) == variables for frame in frames):
+            description, program = describe(run.problem, options), Program(run.problem, checked=True)
+        elif describe(run.problem, options) != description:
+            problems.append("the diagram is inferred, because ALIAS replaces the variables that its settings read")
+    diagram = Diagram(frames, description, program)
+    if not diagram.processes:
+        if options.messages:
+            problems.append("the page has no diagram: no processes were found; name them with --processes")
+        return None
+    if diagram.necessity.is_cut_short:
+        problems.append("the diagram lacks the arrows to its later steps, which took too long to infer")
+    lines = [{"name": name_of(process), "value": values.index(process)} for process in diagram.processes]
+    if diagram.other in diagram.actors:
+        lines.append({"name": description.others, "value": None})
+    return {
+        "lines": lines,
+        "actors": diagram.actors,
+        "restarts": [step for step, frame in enumerate(frames) if RESTART.search(frame.action or "")],
+        "bands": list(diagram.bands()),
+        "messages": [
+            {
+                "type": message.type,
+                "value": values.index(message.value),
+                "step": message.step,
+                "sender": message.sender,
+                "addressee": message.addressee,
+                "receipts": message.receipts,
+                "lost": message.lost,
+            }
+            for message in diagram.messages
+            if message.sender is not None
+        ],
+    }

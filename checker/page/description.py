@@ -1,0 +1,136 @@
+"""Reads what the user says about a space-time diagram: `Module.diagram.toml`, `--processes` and `--messages`.
+
+Each setting is a TLA+ expression in the scope of the root module. docs/exploring.md describes the format.
+"""
+
+from __future__ import annotations
+
+import tomllib
+from collections.abc import Callable, Sequence
+from dataclasses import dataclass, field
+from pathlib import Path
+from typing import Any
+
+from ...model.diagnostics import ConfigError, SpecError, did_you_mean
+from ...model.files import is_file, read_source
+from ...model.problem import Problem
+from ...model.semantics import ir
+from ...model.semantics.ir import Level
+from ...model.source import Source
+from ...model.syntax.parser import parse_expression
+from ..interpreted.program import Program
+from .options import DiagramOptions
+
+SUFFIX = ".diagram.toml"
+BANDS = ("leader", "down", "faulty")
+ACTOR_NAMES = ("i", "sent")
+RECEIVED_NAMES = ("i", "sent", "action", "args", "m", "sender")
+BAND_NAMES = ("i", "own")
+
+
+@dataclass(frozen=True, slots=True)
+class Formula:
+    """A resolved expression, and the names that the diagram binds in it."""
+
+    text: str
+    body: ir.Expr
+    parameters: tuple[ir.Local, ...]
+
+    def as_value(self, program: Program) -> Callable[..., Any]:
+        """Compile the expression to a function of one state."""
+        return program.compile_value(self.body)
+
+    def as_test(self, program: Program) -> Callable[..., bool]:
+        """Compile the expression to a function of two states and of the values of the parameters."""
+        return program.compile_test(self.body, action=True, parameters=self.parameters)
+
+
+@dataclass(slots=True)
+class Description:
+    """The settings of a diagram. The diagram infers those that are empty."""
+
+    processes: list[Formula] = field(default_factory=list)
+    others: str = "other"
+    """The name of the line for steps that no process takes."""
+    actor: Formula | None = None
+    messages: dict[str, Formula] = field(default_factory=dict)
+    received: dict[str, Formula] = field(default_factory=dict)
+    bands: dict[str, Formula] = field(default_factory=dict)
+
+
+def describe(problem: Problem, options: DiagramOptions) -> Description:
+    """Return the settings of the module's diagram file, as overridden by options. Raise SpecError if one is invalid."""
+    path = _description_file(problem)
+    found = Description() if path is None else _read(problem, path)
+    if options.processes:
+        found.processes = [_formula(problem, "--processes", text) for text in options.processes]
+    if options.processes or options.messages:
+        # The file's conditions refer to its own processes and kinds of messages.
+        messages = {text: _formula(problem, "--messages", text) for text in options.messages}
+        return Description(found.processes, messages=messages)
+    return found
+
+
+def _description_file(problem: Problem) -> Path | None:
+    """Find the file of the root module, or else that of the first module that declares one of the variables."""
+    module = problem.module
+    declaring = {variable.span.source for variable in module.variables if variable.span is not None}
+    for source in module.sources:
+        if source.path is not None and (source is module.sources[0] or source in declaring):
+            path = source.path.with_name(source.path.stem + SUFFIX)
+            if is_file(path):
+                return path
+    return None
+
+
+def _read(problem: Problem, path: Path) -> Description:
+    try:
+        table = tomllib.loads(read_source(path).text)
+    except tomllib.TOMLDecodeError as error:
+        raise ConfigError(f"{path}: {error}") from None
+
+    def formula(key: str, text: object, names: Sequence[str] = ()) -> Formula:
+        if not isinstance(text, str):
+            raise ConfigError(f"{path}: `{key}` must be a string with a TLA+ expression")
+        return _formula(problem, f"{path}: {key}", text, names)
+
+    _require_keys(path, "the file", table, ("processes", "others", "actor", "messages", "bands"))
+    found = Description(others=str(table.get("others", Description().others)))
+    processes = table.get("processes", [])
+    found.processes = [formula("processes", one) for one in (processes if isinstance(processes, list) else [processes])]
+    if "actor" in table:
+        found.actor = formula("actor", table["actor"], ACTOR_NAMES)
+    for name, kind in _require_keys(path, "`messages`", table.get("messages", {})).items():
+        _require_keys(path, f"`messages.{name}`", kind, ("all", "received"))
+        found.messages[name] = formula(f"messages.{name}.all", kind.get("all"))
+        if "received" in kind:
+            found.received[name] = formula(f"messages.{name}.received", kind["received"], RECEIVED_NAMES)
+    for name, text in _require_keys(path, "`bands`", table.get("bands", {}), BANDS).items():
+        found.bands[name] = formula(f"bands.{name}", text, BAND_NAMES)
+    return found
+
+
+def _require_keys(path: Path, what: str, table: object, known: Sequence[str] = ()) -> dict[str, Any]:
+    """Return `table` after checking that it is a table, and that its keys are among `known` if any are given."""
+    if not isinstance(table, dict):
+        raise ConfigError(f"{path}: {what} must be a table")
+    for key in table:
+        if known and key not in known:
+            raise ConfigError(
+                f"{path}: unknown key `{key}` in {what}", expected=", ".join(known), hint=did_you_mean(key, known)
+            )
+    return table
+
+
+def _formula(problem: Problem, origin: str, text: str, names: Sequence[str] = ()) -> Formula:
+    """Resolve an expression. Only a condition, which has bound `names`, may use primes."""
+    parameters = tuple(ir.Local(name) for name in names)
+    try:
+        tree = parse_expression(Source(origin, text))
+        definition = problem.module.define("diagram", tree, {local.name: local for local in parameters})
+    except SpecError as error:
+        raise ConfigError(error.message, error.span, expected=error.expected, got=error.got, hint=error.hint) from None
+    if problem.levels.definition_level(definition) > (Level.ACTION if names else Level.STATE):
+        expected = "a condition on one step" if names else "an expression without primes"
+        raise ConfigError("the diagram cannot evaluate this expression", tree.span, expected=expected)
+    return Formula(text, definition.body, parameters)

@@ -1,0 +1,254 @@
+"""Computes the space-time diagram of a behaviour: who takes each step, which messages travel, and who has which role.
+
+A message is sent by the step that adds it to a set, bag or queue. Unless the description has a condition for it, it is
+received by a step that has it as an argument, that removes it, or that is impossible without it.
+"""
+
+from __future__ import annotations
+
+from collections import Counter
+from collections.abc import Callable, Iterator, Sequence
+from dataclasses import dataclass, field
+from itertools import groupby
+from typing import Any
+
+from ...model.diagnostics import ConfigError, SpecError
+from ...model.values import Value, brief, record
+from ...model.values.order import display_order
+from ..interpreted.program import Program
+from . import inference
+from .description import BANDS, Description, Formula
+from .inference import ADDRESSEE, SENDER, Mailbox, mailboxes, name_of, named_process
+from .necessity import Necessity
+from .run import Frame
+from .value_table import entries, explicit
+
+MAX_PROCESSES = 64
+
+Key = tuple[str, tuple[Value, ...], Value]
+"""Identifies a message: its kind, the keys that lead to its mailbox, and its value."""
+
+
+@dataclass(slots=True)
+class Message:
+    """One sending of a message. `sender` and `addressee` are indices of lines; the steps are indices of frames."""
+
+    type: str
+    value: Value
+    step: int
+    sender: int | None
+    addressee: int | None
+    receipts: list[int] = field(default_factory=list)
+    lost: int | None = None
+
+
+class Diagram:
+    """The lines, arrows and bands for a list of frames. The line after those of the processes is for other steps.
+
+    `program` evaluates the description, which must be empty without it. Raise SpecError if an evaluation fails.
+    """
+
+    def __init__(self, frames: Sequence[Frame], description: Description, program: Program | None) -> None:
+        self._frames, self._description, self._program = frames, description, program
+        self._states = [tuple(frame.state.values()) for frame in frames]
+        self.processes = self._described_processes() or inference.infer_processes(frames)
+        self._lines = {process: line for line, process in enumerate(self.processes)}
+        self.other = len(self.processes)
+        self.actors: list[int | None] = []
+        self.messages: list[Message] = []
+        self.necessity = Necessity()
+        self._channels = self._channel_readers()
+        self._conditions = {kind: self._test(formula) for kind, formula in description.received.items()}
+        self._actor = None if description.actor is None else self._test(description.actor)
+        self._bands = {role: self._test(formula) for role, formula in description.bands.items()}
+        self._boxes: dict[tuple[str, tuple[Value, ...]], Mailbox] = {}
+        self._pending: dict[Key, list[Message]] = {}
+        """The messages in the network. Each has its sendings, oldest first."""
+        self._own = [dict.fromkeys(self._channels, frozenset[Value]()) for _ in self.processes]
+        self._roles: list[list[set[str]]] = []
+        for step in range(len(frames) if self.processes else 0):
+            self._take(step)
+
+    def bands(self) -> Iterator[tuple[int, str, int, int]]:
+        """Yield (line, role, first step, last step) for each stretch of states in which a process has a role."""
+        for line in range(len(self.processes)):
+            for role in BANDS:
+                first = 0
+                for has_role, group in groupby(role in roles[line] for roles in self._roles):
+                    length = len(list(group))
+                    if has_role:
+                        yield line, role, first, first + length - 1
+                    first += length
+
+    # --- the description ----------------------------------------------------------------------------------------------
+
+    def _test(self, formula: Formula) -> Callable[..., bool]:
+        assert self._program is not None
+        return self._locating(formula.as_test(self._program), formula)
+
+    def _value(self, formula: Formula) -> Callable[..., Value]:
+        assert self._program is not None
+        return self._locating(formula.as_value(self._program), formula)
+
+    @staticmethod
+    def _locating(function: Callable[..., Any], formula: Formula) -> Callable[..., Any]:
+        def call(*arguments: object) -> Any:
+            try:
+                return function(*arguments)
+            except SpecError as error:
+                raise error.located(formula.body.span) from None
+
+        return call
+
+    def _described_processes(self) -> list[Value]:
+        found: dict[Value, None] = {}
+        for formula in self._description.processes:
+            value = explicit(self._value(formula)(self._states[-1]))
+            if type(value) is not frozenset or not 0 < len(value) <= MAX_PROCESSES:
+                expected = f"a set of 1 to {MAX_PROCESSES} processes"
+                raise ConfigError("these are no processes", formula.body.span, expected=expected, got=brief(value))
+            found |= dict.fromkeys(display_order(value))
+        return list(found)
+
+    def _channel_readers(self) -> dict[str, Callable[[int], Value]]:
+        """Return, for each kind of message, the function from a step to the value that holds the messages after it."""
+        compiled = {kind: self._value(formula) for kind, formula in self._description.messages.items()}
+        if compiled:
+            return {kind: lambda step, value=value: value(self._states[step]) for kind, value in compiled.items()}
+        names = inference.infer_channels(self._frames, self._lines)
+        return {name: lambda step, name=name: self._frames[step].state.get(name) for name in names}
+
+    # --- one step -----------------------------------------------------------------------------------------------------
+
+    def _take(self, step: int) -> None:
+        added, removed = self._traffic(step)
+        sent = record({kind: frozenset(key[2] for key in added if key[0] == kind) for kind in self._channels})
+        actor = None
+        if step:
+            handled = self._handled(step, removed)
+            actor = self._find_actor(step, sent, handled, added)
+            if actor is not None:
+                self._receive(step, actor, sent, handled)
+        self.actors.append(actor)
+        for key in removed:
+            message = self._pending[key].pop(0)
+            if not self._pending[key]:
+                del self._pending[key]
+            if not message.receipts and key[0] not in self._conditions:
+                message.lost = step
+        for key in added:
+            self._send(step, actor, key)
+        self._roles.append([self._roles_of(step, line) for line in range(len(self.processes))])
+
+    def _traffic(self, step: int) -> tuple[list[Key], list[Key]]:
+        """Return the messages that a step adds and those that it removes."""
+        old = self._boxes
+        new = self._boxes = {
+            (kind, path): box
+            for kind, read in self._channels.items()
+            for path, box in mailboxes(read(step), self._lines)
+        }
+        added = [(*place, value) for place, box in new.items() for value in _surplus(box, old.get(place))]
+        return added, [(*place, value) for place, box in old.items() for value in _surplus(box, new.get(place))]
+
+    def _handled(self, step: int, removed: list[Key]) -> list[Key]:
+        """Return the messages that the step names, removes or needs, of the kinds that have no condition."""
+        before, frame = self._frames[step - 1], self._frames[step]
+        kinds = [kind for kind in self._channels if kind not in self._conditions or frame.kind == "refused"]
+        arguments = [value for value in map(explicit, frame.arguments.values()) if type(value) is tuple]
+        places = [place for place in self._boxes if place[0] in kinds]
+        found = [key for key in removed if key[0] in kinds]
+        named = [(*place, value) for place in places for value in arguments if (*place, value) in self._pending]
+        if found or named:
+            return list(dict.fromkeys([*found, *named[: not found]]))
+        for kind, path in places:
+            if not path and all(type(explicit(one.state.get(kind))) is frozenset for one in (before, frame)):
+                values = [key[2] for key in self._pending if key[0] == kind]
+                found += [(kind, path, value) for value in self.necessity.needed(before, frame, kind, values)]
+        return found
+
+    def _find_actor(self, step: int, sent: Value, handled: list[Key], added: list[Key]) -> int | None:
+        """Return the line of the process that takes a step. Return None for a step of the network, or for no step."""
+        before, frame = self._frames[step - 1], self._frames[step]
+        if frame.node in self._lines:
+            return self._lines[frame.node]
+        if self._actor is not None:
+            for line, process in enumerate(self.processes):
+                if self._actor(self._states[step - 1], self._states[step], process, sent):
+                    return line
+        changed = self._changed_lines(before, frame)
+        if not changed and (frame.action is None or inference.NETWORK_FAULT.match(frame.action)):
+            return None
+        named = [self._lines[value] for value in frame.arguments.values() if value in self._lines]
+        if changed and (len(changed) == 1 or changed.intersection(named)):
+            return next((line for line in named if line in changed), min(changed))
+        addressees = [self._pending[key][0].addressee for key in handled]
+        senders = [self._line_in(key, SENDER) for key in added]
+        if named and handled and not added and all(self._pending[key][0].sender == named[0] for key in handled):
+            named = []  # As in `Receive(p)`, the argument says whose message is read, and not who reads it.
+        return next((line for line in (*named[:1], *addressees, *senders) if line is not None), self.other)
+
+    def _changed_lines(self, before: Frame, frame: Frame) -> set[int]:
+        """Return the lines of the processes whose entries in a variable the step changes."""
+        changed: set[int] = set()
+        for name, value in frame.state.items():
+            old = before.state.get(name)
+            if old is not value and name not in self._channels:
+                was, now = entries(old), entries(value)
+                if was.keys() == now.keys() and now.keys() <= self._lines.keys():
+                    changed.update(self._lines[process] for process in now if was[process] != now[process])
+        return changed
+
+    def _receive(self, step: int, actor: int, sent: Value, handled: list[Key]) -> None:
+        for key in handled:
+            message = self._pending[key][0]
+            if self._line_in(key, ADDRESSEE) in (None, actor):
+                message.receipts.append(step)
+        if not self._conditions:
+            return
+        frame, states = self._frames[step], self._states[step - 1 : step + 1]
+        context = (*states, self._process(actor), sent, frame.action or "", record(dict(frame.arguments)))
+        for (kind, _, value), (message, *_) in self._pending.items():
+            condition = self._conditions.get(kind)
+            if condition is None or message.sender in (None, actor):
+                continue
+            if condition(*context, value, self._process(message.sender)) and not self._has(actor, step, message):
+                message.receipts.append(step)
+
+    def _has(self, line: int, step: int, message: Message) -> bool:
+        return any(earlier == step or self.actors[earlier] == line for earlier in message.receipts)
+
+    def _send(self, step: int, actor: int | None, key: Key) -> None:
+        kind, path, value = key
+        sender = self._line_in(key, SENDER) if actor is None else actor
+        addressee = self._line_in(key, ADDRESSEE)
+        if addressee is None:
+            addressee = next((self._lines[p] for p in reversed(path) if self._lines.get(p, sender) != sender), None)
+        label = inference.field_value(value, inference.TYPE)
+        message = Message(kind if label is None else name_of(label), value, step, sender, addressee)
+        self.messages.append(message)
+        self._pending.setdefault(key, []).append(message)
+        if self._bands and sender is not None and sender != self.other:
+            self._own[sender][kind] |= {value}
+
+    def _line_in(self, key: Key, field: Any) -> int | None:
+        return self._lines.get(named_process(key[2], field, self._lines))
+
+    def _process(self, line: int | None) -> Value:
+        return self._description.others if line is None or line == self.other else self.processes[line]
+
+    def _roles_of(self, step: int, line: int) -> set[str]:
+        process, state = self.processes[line], self._states[step]
+        if not self._bands:
+            return inference.infer_roles(self._frames[step].state, process)
+        own = record(self._own[line])
+        return {role for role, holds in self._bands.items() if holds(state, state, process, own)}
+
+
+def _surplus(box: Mailbox, other: Mailbox | None) -> Sequence[Value]:
+    """Return the messages of `box` that `other` lacks, in a reproducible order."""
+    if box is other:
+        return ()
+    if isinstance(box, frozenset) and not isinstance(other, Counter):
+        return display_order(box - (other or frozenset()))
+    return list((Counter(box) - Counter(other)).elements())

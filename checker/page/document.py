@@ -1,0 +1,48 @@
+"""Assembles the page: one HTML text that holds its data, scripts and styles, and may load nothing else."""
+
+from __future__ import annotations
+
+import base64
+import hashlib
+import json
+from collections.abc import Sequence
+from importlib.resources import files
+from string import Template
+
+from .data import Data
+
+STYLES = ("theme.css", "layout.css", "timeline.css", "values.css", "source.css")
+SCRIPTS = ("dom.js", "values.js", "tree.js", "source.js", "diagram.js", "timeline.js", "details.js", "viewer.js")
+"""The scripts share one scope. Each may use the names of the earlier ones."""
+REPORT_SCRIPTS = (*SCRIPTS, "report.js")
+EXPLORER_SCRIPTS = (*SCRIPTS, "graph.js", "explorer.js")
+
+
+def report_page(runs: Sequence[Data]) -> str:
+    """Return the page that `--html` writes."""
+    return _page(STYLES, REPORT_SCRIPTS, runs, "'none'")
+
+
+def explorer_page() -> str:
+    """Return the page of `comitia explore`, which asks its own server for the data."""
+    return _page((*STYLES, "explorer.css"), EXPLORER_SCRIPTS, (), "'self'")
+
+
+def _page(styles: Sequence[str], scripts: Sequence[str], runs: Sequence[Data], may_connect_to: str) -> str:
+    style = "\n".join(map(_asset, styles))
+    script = "\n".join(['"use strict";', *map(_asset, scripts)])
+    policy = (
+        f"default-src 'none'; script-src {_digest(script)}; style-src {_digest(style)}; img-src data:; "
+        f"connect-src {may_connect_to}; base-uri 'none'; form-action 'none'; require-trusted-types-for 'script'"
+    )
+    # Without `<`, no string in the data can end the script element or open a comment in it.
+    data = json.dumps(list(runs), separators=(",", ":")).replace("<", "\\u003c")
+    return Template(_asset("page.html")).substitute(policy=policy, style=style, script=script, data=data)
+
+
+def _asset(name: str) -> str:
+    return files(__package__ or "").joinpath("assets", name).read_text(encoding="utf-8")
+
+
+def _digest(text: str) -> str:
+    return f"'sha256-{base64.b64encode(hashlib.sha256(text.encode()).digest()).decode()}'"

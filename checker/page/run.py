@@ -1,0 +1,67 @@
+"""The input of the page: a behaviour, its verdict, and the places in the source that explain the verdict."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Mapping, Sequence
+from dataclasses import dataclass, field
+from typing import Literal
+
+from ...model.problem import Problem
+from ...model.source import Span
+from ...model.values import Value
+
+MAX_FRAMES = 1_000
+"""The page shows only this many states of a longer behaviour: the last ones."""
+
+Variables = Mapping[str, Value]
+StepTest = Callable[[tuple[Value, ...], tuple[Value, ...]], bool]
+"""Tests whether a step between two states is possible. It may raise any of EVALUATION_FAILURES."""
+
+
+@dataclass(frozen=True, slots=True)
+class Frame:
+    """One row of the page: a state, and the step that led to it.
+
+    A `silent` step is missing from a trace. A `refused` event did not happen, so its state is the previous one. The
+    `loop` step of a lasso leads back to an earlier state.
+    """
+
+    number: str
+    state: Variables
+    action: str | None = None
+    arguments: Variables = field(default_factory=dict)
+    span: Span | None = None
+    kind: Literal["step", "silent", "refused", "loop"] = "step"
+    node: Value | None = None
+    """The process that logged the event."""
+    origin: str = ""
+    """The file and line of the event."""
+    allows: StepTest | None = None
+    """The action as a predicate on two states, from which the diagram infers the messages that the step needs."""
+
+
+@dataclass(frozen=True, slots=True)
+class Mark:
+    """A place in the source that explains the verdict, such as the false conjunct of an invariant."""
+
+    label: str
+    span: Span
+
+
+@dataclass(frozen=True, slots=True)
+class Run:
+    """A verdict and the behaviour that shows it. `frames` is empty if there is no such behaviour."""
+
+    name: str
+    verdict: str
+    outcome: Literal["pass", "fail", "open"]
+    problem: Problem | None = None
+    frames: Sequence[Frame] = ()
+    omitted: int = 0
+    """The number of earlier states that the caller left out of `frames`."""
+    loop: int | None = None
+    """The index in `frames` of the state to which the last frame returns."""
+    statistics: str = ""
+    explanation: str = ""
+    marks: Sequence[Mark] = ()
+    warnings: Sequence[str] = ()
