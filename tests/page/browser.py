@@ -62,7 +62,7 @@ def screenshot(browser, file):
     from PIL import Image
 
     write_page(file, "check", "raft/without-one-vote-per-term")
-    page = browser.new_page(viewport={"width": 1360, "height": 680})
+    page = browser.new_page(viewport={"width": 1360, "height": 600})
     page.goto(file.as_uri())
     picture = Image.open(io.BytesIO(page.screenshot())).convert("RGB").quantize(128, Image.Quantize.FASTOCTREE)
     picture.save(Path(__file__).parents[2] / "docs" / "counterexample.png", optimize=True)

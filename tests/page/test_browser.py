@@ -81,7 +81,7 @@ def walk_a_lasso(page, expect, ring):
     for key in ("Home", "j", "ArrowDown", "k"):
         page.keyboard.press(key)
     expect(selected.locator(".number")).to_have_text("2")
-    expect(page.locator("#source .action").first).to_contain_text("/\\")
+    expect(page.locator("#source .action").first).to_contain_text("Pass(p)")
     page.keyboard.type("/take\n")
     expect(selected).to_contain_text("Take")
     expect(page.locator("#matches")).to_have_text("2 found")
@@ -148,7 +148,7 @@ def explore_by_keyboard(page, expect, ring):
 def test_the_pages_in_a_browser(ring):
     from playwright.sync_api import expect
 
-    expect.set_options(timeout=30_000)
+    expect.set_options(timeout=15_000)
     with chromium() as browser:
         page, errors = browser.new_page(), []
         page.on("console", lambda message: errors.append(message.text))

@@ -58,10 +58,20 @@ function stateTables(run, index) {
   return [rows.length && html("table", { class: "processes" }, head, rows), html("table", {}, rest)];
 }
 
-function findings(run) {
-  const notes = [...run.problems, ...run.warnings].map((text) => html("pre", { class: "finding note" }, text));
-  return [run.explanation && html("pre", { class: "finding", tabindex: 0 }, run.explanation), ...notes];
+/** Show a part of the text report. A line that wraps keeps its indentation. */
+function finding(text, style = "") {
+  const lines = text.split("\n").map((line) => {
+    const element = html("div", {}, line.trimStart() || " ");
+    element.style.paddingLeft = `${line.length - line.trimStart().length + 4}ch`;
+    return element;
+  });
+  return html("div", { class: `finding ${style}`, tabindex: 0 }, lines);
 }
+
+const findings = (run) => [
+  run.explanation && finding(run.explanation),
+  ...[...run.problems, ...run.warnings].map((text) => finding(text, "note")),
+];
 
 function showDetails(run, index, onSelect) {
   const step = run.steps[index];

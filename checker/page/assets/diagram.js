@@ -35,7 +35,7 @@ function messageArrows(run, message, { x, gap }) {
     .filter((step) => run.diagram.actors[step] !== message.sender)
     .map((step) => [arrow(x1, y1, x(run.diagram.actors[step]), rowY(step), run.steps[step].kind), step]);
   if (message.receipts.length || message.addressee === message.sender) return arrows;
-  const lines = message.addressee === null ? (message.sender ? -0.7 : 0.7) : message.addressee - message.sender;
+  const lines = message.addressee === null ? 0.6 : message.addressee - message.sender;
   const style = message.lost === null ? "unread" : "unread lost";
   return [[arrow(x1, y1, x1 + lines * gap * 0.62, y1 + ROW * 0.55, style), message.lost]];
 }

@@ -6,7 +6,7 @@ const choices = html("div", { id: "choices" });
 const graphPane = html("section", { id: "graph", "aria-label": "State graph", hidden: "" });
 
 const selectedPath = () => explorer.path.slice(0, viewer.index + 1);
-const say = (text, style = "note") => replace(answer, html("pre", { class: `finding ${style}` }, text));
+const say = (text, style = "note") => replace(answer, finding(text, style));
 
 /** Ask the server, and pass its reply to `use`. Requests run in order; `request` is called when its turn comes. */
 function ask(command, request, use) {

@@ -5,29 +5,41 @@ function stepTitle(run, index) {
   return step.action ?? (index || run.omitted ? "stuttering" : "initial state");
 }
 
-function stepSummary(run, index) {
+/** Map each message that is too long for a row to a label such as `‹VoteRequest s1→s2›`. */
+function messageLabels({ values, diagram }) {
+  const name = (line) => clipped(diagram.lines[line].name, 12);
+  const label = ({ type, sender, addressee }) =>
+    `‹${clipped(type, 24)} ${name(sender)}${addressee === null ? "" : `→${name(addressee)}`}›`;
+  const long = (diagram?.messages ?? []).filter(({ value }) => valueText(values, value, 31).length > 30);
+  return new Map(long.map((message) => [message.value, label(message)]));
+}
+
+function stepSummary(run, index, labels) {
   const step = run.steps[index];
   if (step.kind === "refused") return "refused: the specification does not allow this event";
   if (step.kind === "loop") return `back to state ${run.omitted + run.loop + 1}, for ever`;
   if (!index) return run.omitted ? `${run.omitted} earlier states are not shown` : "";
-  return (step.kind === "silent" ? "not logged;  " : "") + clipped(changesText(run.values, step, 50), 200);
+  return (step.kind === "silent" ? "not logged;  " : "") + clipped(changesText(run.values, step, 50, labels), 200);
 }
 
 /** Fill the timeline, and return a function that highlights one step and scrolls to it. */
 function showTimeline(run, onSelect) {
   const layout = diagramLayout(run);
+  const labels = messageLabels(run);
+  const title = (index) => html("b", {}, clipped(stepTitle(run, index), 100));
+  const isQuiet = (step, index) => index && step.kind === "step" && run.diagram?.actors[index] === null;
   const rows = run.steps.map((step, index) =>
     html(
       "div",
       {
-        class: `row ${step.kind}${index && run.diagram?.actors[index] === null && step.kind === "step" ? " quiet" : ""}`,
+        class: `row ${step.kind}${isQuiet(step, index) ? " quiet" : ""}`,
         id: `step-${index}`,
         role: "option",
         onclick: () => onSelect(index),
       },
       html("span", { class: "number" }, step.number),
-      html("span", {}, html("b", {}, clipped(stepTitle(run, index), 100)), argumentsText(run.values, step, 50)),
-      html("span", { class: "summary" }, stepSummary(run, index)),
+      html("span", {}, title(index), argumentsText(run.values, step, 50, labels)),
+      html("span", { class: "summary" }, stepSummary(run, index, labels)),
     ),
   );
   const heads = (run.diagram?.lines ?? []).map(({ name }, line) => {

@@ -34,15 +34,17 @@ function valueText(values, index, limit) {
   return clipped(text, limit);
 }
 
-/** Format a step's arguments as `(n1, 2)`. */
-const argumentsText = (values, step, limit) =>
-  step.arguments.length ? `(${step.arguments.map(([, value]) => valueText(values, value, limit)).join(", ")})` : "";
+/** Format a step's arguments as `(n1, 2)`. `labels` may map values to short texts that replace them. */
+function argumentsText(values, step, limit, labels) {
+  const texts = step.arguments.map(([, value]) => labels?.get(value) ?? valueText(values, value, limit));
+  return texts.length ? `(${texts.join(", ")})` : "";
+}
 
 /** Summarise a step's changes on one line, with `limit` characters for each value. */
-function changesText(values, step, limit) {
+function changesText(values, step, limit, labels) {
   const change = ([path, before, after]) => {
     const sign = before === null ? "+" : after === null ? "−" : "=";
-    return `${clipped(path, limit)} ${sign} ${valueText(values, after ?? before, limit)}`;
+    return `${clipped(path, limit)} ${sign} ${labels?.get(after ?? before) ?? valueText(values, after ?? before, limit)}`;
   };
   return step.changes.map(change).join(";  ");
 }
