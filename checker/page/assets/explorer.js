@@ -13,7 +13,7 @@ function ask(command, request, use) {
   explorer.queue = explorer.queue.then(async () => {
     let reply;
     try {
-      const options = { method: "POST", headers: { "Content-Type": "application/json" }, body: JSON.stringify(request()) };
+      const options = { method: "POST", body: JSON.stringify(request()) };
       reply = await (await fetch(`/${command}${location.search}`, options)).json();
     } catch (error) {
       return say(`The server does not answer: ${error.message}`, "");
@@ -36,7 +36,8 @@ const goBack = () => ask("path", () => ({ path: selectedPath().slice(0, -1) }), 
 function showChoices() {
   ask("choices", () => ({ path: selectedPath() }), ({ path, steps, more, disabled, values, visited }) => {
     const hadFocus = choices.contains(document.activeElement);
-    const stateText = (step) => step.state.map(([name, value]) => `${name} = ${valueText(values, value, 40)}`).join(";  ");
+    const stateText = (step) =>
+      step.state.map(([name, value]) => `${name} = ${valueText(values, value, 40)}`).join(";  ");
     const choice = (step, index) =>
       html(
         "button",

@@ -25,7 +25,8 @@ function graphEdge([origin, target, action], { centres, height }, isTaken) {
   if (y2 < y1) points = [x1 + side, y1, x1 + side + 50, y1, x2 + side + 50, y2, x2 + side, y2];
   if (y2 === y1) points = [x1 - 12, y1 - half, x1 - 12, y1 - half - 30, x2 + 12, y2 - half - 30, x2 + 12, y2 - half];
   const shaft = svg("path", { d: `M${points.slice(0, 2)}C${points.slice(2)}` });
-  return svg("g", { class: isTaken ? "edge taken" : "edge" }, svg("title", {}, action), shaft, arrowTip(...points.slice(4)));
+  const tip = arrowTip(...points.slice(4));
+  return svg("g", { class: isTaken ? "edge taken" : "edge" }, svg("title", {}, action), shaft, tip);
 }
 
 /** Draw the graph and highlight `visited`, the states of the current path. `onChoose` gets the path to a state. */

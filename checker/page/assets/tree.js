@@ -16,7 +16,8 @@ function valueTree(values, index, before, path, label = "", width = INLINE_LENGT
   }
   const size = isAtom ? `${entry.length} characters` : `${entry[0]} of ${entry[1].length}`;
   const preview = html("span", { class: `preview${mark}` }, text);
-  const node = html("details", { class: "value" }, html("summary", {}, key, preview, html("span", { class: "size" }, size)));
+  const summary = html("summary", {}, key, preview, html("span", { class: "size" }, size));
+  const node = html("details", { class: "value" }, summary);
   function addChildren() {
     if (node.children.length > 1) return;
     const children = node.appendChild(html("div", { class: "children" }, isAtom && entry));
@@ -43,7 +44,7 @@ function addPage(parent, values, index, before, path, first) {
   for (let k = first; k < end; k++) {
     const name = keys ? valueText(values, keys[k], INLINE_LENGTH) : `${k + 1}`;
     const label = kind === "set" ? "" : `${kind === "record" ? name.replaceAll('"', "") : name}: `;
-    parent.append(valueTree(values, items[k], earlier.get(own[k]), `${path}/${keys || kind === "sequence" ? name : own[k]}`, label));
+    parent.append(valueTree(values, items[k], earlier.get(own[k]), `${path}/${label || own[k]}`, label));
   }
   if (end === items.length) return;
   const more = html("button", {}, `Show more of the other ${items.length - end}`);

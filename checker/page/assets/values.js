@@ -44,7 +44,8 @@ function argumentsText(values, step, limit, labels) {
 function changesText(values, step, limit, labels) {
   const change = ([path, before, after]) => {
     const sign = before === null ? "+" : after === null ? "−" : "=";
-    return `${clipped(path, limit)} ${sign} ${labels?.get(after ?? before) ?? valueText(values, after ?? before, limit)}`;
+    const value = after ?? before;
+    return `${clipped(path, limit)} ${sign} ${labels?.get(value) ?? valueText(values, value, limit)}`;
   };
   return step.changes.map(change).join(";  ");
 }

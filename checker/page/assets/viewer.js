@@ -31,7 +31,8 @@ function search() {
   const { run } = viewer;
   const query = byId("search").value.toLowerCase();
   const textOf = (step, index) =>
-    stepTitle(run, index) + argumentsText(run.values, step, SEARCHED_LENGTH) + changesText(run.values, step, SEARCHED_LENGTH);
+    stepTitle(run, index) + argumentsText(run.values, step, SEARCHED_LENGTH) +
+    changesText(run.values, step, SEARCHED_LENGTH);
   if (query) viewer.texts ??= run.steps.map((step, index) => textOf(step, index).toLowerCase());
   const found = run.steps.map((_, index) => query !== "" && viewer.texts[index].includes(query));
   found.forEach((isMatch, index) => byId(`step-${index}`).classList.toggle("match", isMatch));
