@@ -11,15 +11,16 @@ from collections.abc import Callable, Sequence
 from functools import cached_property, lru_cache
 from typing import Any
 
-from ...model.diagnostics import InputError, SpecError
-from ...model.values import ModelValue, from_itf, show
+from ...model.diagnostics import InputError
+from ...model.values import brief
+from ..difference import state_changes
 from ..explain.violations import why_disabled, why_false
+from ..interactive.saved import parse_states, replay
 from ..interactive.session import Session
 from ..interpreted.program import State
 from ..page.data import Data, Encoder, run_data
 from ..page.options import DiagramOptions
 from ..page.run import MAX_FRAMES, Run
-from ..page.value_table import entries, explicit
 from ..report.explanation_text import action_lines, reason_lines
 from ..report.itf import typed_itf
 from ..report.page import conjunct_marks, guard_marks, next_as_test, plain_text, step_frames
@@ -151,23 +152,16 @@ class Explorer:
 
     def _load(self, text: str) -> Data:
         """Follow a behaviour in the Informal Trace Format for as long as the model allows it."""
-        try:
-            states = json.loads(text.removeprefix("\ufeff"))["states"]
-            actions = [state.get("#meta", {}).get("action") for state in states]
-            wanted = [{name: _name(from_itf(state[name])) for name in self._session.variables} for state in states]
-        except (ValueError, TypeError, KeyError, AttributeError, RecursionError, SpecError) as error:
-            expected = "a file from Save or from `comitia check --itf`, with all variables of this model"
-            raise InputError("this is not a path", expected=expected, got=f"{type(error).__name__}: {error}") from None
+        states = parse_states(text.removeprefix("\ufeff"), "the file")
         path: list[int] = []
-        steps: list[Step] = []
-        for values, action in zip(wanted, actions, strict=True):
-            options = self._after(steps)
-            fits = [k for k, step in enumerate(options) if all(_name(step.state[v]) == values[v] for v in values)]
-            if not fits:
-                return self._show(path, f"State {len(path) + 1} of the file is not possible in this model.")
-            path.append(next((k for k in fits if options[k].action == action), fits[0]))
-            steps.append(options[path[-1]])
-        return self._show(path)
+        options = self._initial
+        for step in replay(self._session, states):
+            if step not in options:
+                return self._show(path, f"State {len(path) + 1} of the file is outside the constraints of the model.")
+            path.append(options.index(step))
+            options = self._after([step])
+        is_whole = len(path) == len(states)
+        return self._show(path, "" if is_whole else f"State {len(path) + 1} of the file is not possible in this model.")
 
     @cached_property
     def _graph(self) -> dict[State, list[int]]:
@@ -188,12 +182,23 @@ class Explorer:
             raise InputError("the model has no states")
         return paths
 
+    def _differences(self, state: State) -> list[str]:
+        """Describe a state by the entries in which it differs from the first initial state."""
+        changes, _ = state_changes(self._initial[0].state, self._session.initial_step(state).state)
+        return [
+            f"{change.path} − {brief(change.before)}"
+            if change.after is None
+            else f"{change.path} {'+' if change.before is None else '='} {brief(change.after)}"
+            for change in changes
+        ]
+
     def _graph_data(self) -> Data:
         session, encoder = self._session, Encoder()
         numbers = {state: number for number, state in enumerate(self._graph)}
         nodes = [
             {
                 "state": encoder.named(session.initial_step(state).state),
+                "label": self._differences(state),
                 "path": path,
                 "violated": bool(session.violated(state)),
             }
@@ -206,13 +211,3 @@ class Explorer:
             if _state(step) != state
         }
         return {"nodes": nodes, "edges": [(*ends, action) for ends, action in edges.items()], **encoder.tables()}
-
-
-def _name(value: Any) -> object:
-    """Return a key under which a value equals its reading from a file, where model values may have become strings."""
-    value = explicit(value)
-    if type(value) is frozenset:
-        return frozenset(map(_name, value))
-    if type(value) is tuple:
-        return "function", frozenset((_name(key), _name(item)) for key, item in entries(value).items())
-    return show(value.name if type(value) is ModelValue else value)

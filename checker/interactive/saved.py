@@ -15,9 +15,14 @@ from .session import Session
 
 def read_states(path: Path) -> list[dict[str, Any]]:
     """Return the states of a saved behaviour as JSON data. Raise SpecError if the file has none."""
+    return parse_states(read_source(path).text, str(path))
+
+
+def parse_states(text: str, path: str) -> list[dict[str, Any]]:
+    """Return the states in the text of a saved behaviour. Errors call the file `path`."""
     expected = "a file with a trace, from `comitia check --json` or `--itf`"
     try:
-        data = json.loads(read_source(path).text)
+        data = json.loads(text)
     except (ValueError, RecursionError) as error:
         raise TraceError(f"{path} is not JSON: {error}", expected=expected) from None
     trace = data.get("trace", data) if isinstance(data, dict) else None

@@ -57,6 +57,7 @@ class Encoder:
             "place": self.place(frame.span),
             "origin": frame.origin,
             "state": self.named(frame.state),
+            "watched": self.named(frame.watched),
             "changes": [
                 (change.path, *(None if value is None else index(value) for value in (change.before, change.after)))
                 for change in changes[:MAX_CHANGES]

@@ -36,6 +36,8 @@ class Frame:
     """The process that logged the event."""
     origin: str = ""
     """The file and line of the event."""
+    watched: Variables = field(default_factory=dict)
+    """The values of the expressions of `--watch`."""
     allows: StepTest | None = None
     """The action as a predicate on two states, from which the diagram infers the messages that the step needs."""
 

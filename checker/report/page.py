@@ -78,7 +78,7 @@ def next_as_test(problem: Problem) -> StepTest | None:
 def step_frames(steps: Sequence[Step], allows: StepTest | None) -> list[Frame]:
     """Convert the steps of a behaviour to frames, numbered from 1."""
     return [
-        Frame(str(number), step.state, step.action, step.arguments, step.span, allows=allows)
+        Frame(str(number), step.state, step.action, step.arguments, step.span, watched=step.watched, allows=allows)
         for number, step in enumerate(steps, 1)
     ]
 

@@ -62,7 +62,7 @@ def screenshot(browser, file):
     from PIL import Image
 
     write_page(file, "check", "raft/without-one-vote-per-term")
-    page = browser.new_page(viewport={"width": 1360, "height": 600})
+    page = browser.new_page(viewport={"width": 1360, "height": 680})
     page.goto(file.as_uri())
     picture = Image.open(io.BytesIO(page.screenshot())).convert("RGB").quantize(128, Image.Quantize.FASTOCTREE)
     picture.save(Path(__file__).parents[2] / "docs" / "counterexample.png", optimize=True)
@@ -76,7 +76,16 @@ def benchmark(browser, file):
     page.goto(file.as_uri())
     size = page.evaluate("valueText(viewer.run.values, viewer.run.steps[0].state[1][1], 1e9).length")
     page.locator("table.processes summary, #details > table:last-of-type summary").first.click()
+    session = page.context.new_cdp_session(page)
+    session.send("Performance.enable")
+
+    def cpu_seconds():
+        metrics = session.send("Performance.getMetrics")["metrics"]
+        return next(one["value"] for one in metrics if one["name"] == "ProcessTime")
+
+    start = cpu_seconds()
     times = [page.evaluate(TIME_KEY) for _ in range(100)]
+    print(f"CPU time of the renderer for a key: {(cpu_seconds() - start) * 1000 / len(times):.0f} ms")
     print(f"{len(run['steps'])} states of {size:,} characters in {file.stat().st_size:,} bytes")
     print(f"key to next frame: median {statistics.median(times):.0f} ms, maximum {max(times):.0f} ms")
 

@@ -41,7 +41,12 @@ function stateTables(run, index) {
   const state = run.steps[index].state;
   const before = new Map(run.steps[Math.max(index - 1, 0)].state);
   const lines = run.diagram?.lines ?? [];
-  const keysOf = (value) => (Array.isArray(values[value]) && values[value][2]) || [];
+  const isNumbered = lines.every((line, k) => line.value === null || values[line.value] === `${k + 1}`);
+  const processes = lines.map((line) => line.value).filter((value) => value !== null);
+  const keysOf = (value) => {
+    const [kind, items, keys = []] = Array.isArray(values[value]) ? values[value] : [];
+    return kind === "sequence" && isNumbered && items.length === processes.length ? processes : keys;
+  };
   const entry = (value, key) => values[value]?.[1]?.[keysOf(value).indexOf(key)];
   const isPerProcess = ([, value]) =>
     keysOf(value).length > 1 && keysOf(value).every((key) => lines.some((line) => line.value === key));
@@ -84,6 +89,7 @@ function showDetails(run, index, onSelect) {
     html("h2", {}, title, html("span", { class: "dim" }, step.origin)),
     isLast && findings(run),
     titledTable("Arguments", longArguments.map(argument)),
+    titledTable("Watched", step.watched.map(argument)),
     titledTable("Changes", changeRows(run, step)),
     html("h3", {}, step.kind === "refused" ? "State before the event" : "State"),
     stateTables(run, index),

@@ -68,7 +68,7 @@ function askWhy(action) {
 
 function showGraph(visited) {
   const hadFocus = graphPane.contains(document.activeElement);
-  replace(graphPane, drawGraph(explorer.graph, visited, goTo));
+  replace(graphPane, drawGraph(explorer.graph, visited, graphPane.clientWidth, goTo));
   const current = graphPane.querySelector(".current");
   current?.scrollIntoView({ block: "nearest", inline: "center" });
   if (hadFocus) current?.focus();

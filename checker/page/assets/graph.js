@@ -1,12 +1,13 @@
 // Draws a small state graph, with one row for each distance from the initial states.
 
-const NODE = { width: 132, line: 12, lines: 4, characters: 20, gapX: 16, gapY: 44 };
+const NODE = { width: 168, line: 12, lines: 4, characters: 26, gapX: 16, gapY: 44 };
+const MIN_SCALE = 0.75; // A wider graph scrolls, as smaller text is unreadable.
 
 /** Place the states. Within a row they are in order of discovery, which keeps them near their parents. */
 function graphLayout(nodes) {
   const rows = [];
   nodes.forEach((node, index) => (rows[node.path.length - 1] ??= []).push(index));
-  const height = Math.min(nodes[0].state.length, NODE.lines) * NODE.line + 10;
+  const height = Math.min(Math.max(1, ...nodes.map((node) => node.label.length)), NODE.lines) * NODE.line + 10;
   const step = NODE.width + NODE.gapX;
   const width = Math.max(...rows.map((row) => row.length)) * step + 120;
   const centres = [];
@@ -30,24 +31,28 @@ function graphEdge([origin, target, action], { centres, height }, isTaken) {
 }
 
 /** Draw the graph and highlight `visited`, the states of the current path. `onChoose` gets the path to a state. */
-function drawGraph({ nodes, edges, values }, visited, onChoose) {
+function drawGraph({ nodes, edges, values }, visited, room, onChoose) {
   const layout = graphLayout(nodes);
   const isTaken = ([origin, target]) => visited.some((state, k) => state === origin && visited[k + 1] === target);
-  const boxes = nodes.map(({ state, path, violated }, index) => {
+  const boxes = nodes.map(({ state, label, path, violated }, index) => {
     const [x, y] = layout.centres[index];
     const top = y - layout.height / 2;
     const lines = state.map(([name, value]) => `${name} = ${valueText(values, value, 200)}`);
     const styles = [path.length === 1 && "initial", violated && "violating", index === visited.at(-1) && "current"];
     const choose = () => onChoose(path);
     const onkeydown = (event) => event.key === "Enter" && choose();
-    const label = (line, k) => svg("text", { x, y: top + 14 + k * NODE.line }, clipped(line, NODE.characters));
+    const shown = label.length > NODE.lines ? [...label.slice(0, NODE.lines - 1), "…"] : label;
+    const text = (line, k) => svg("text", { x, y: top + 14 + k * NODE.line }, clipped(line, NODE.characters));
     return svg(
       "g",
       { class: ["node", ...styles.filter(Boolean)].join(" "), role: "button", tabindex: 0, onclick: choose, onkeydown },
       svg("title", {}, lines.join("\n")),
       svg("rect", { x: x - NODE.width / 2, y: top, width: NODE.width, height: layout.height, rx: 6 }),
-      lines.slice(0, NODE.lines).map(label),
+      (index ? shown : ["initial state"]).map(text),
     );
   });
-  return svg("svg", layout.size, edges.map((edge) => graphEdge(edge, layout, isTaken(edge))), boxes);
+  const { width, height } = layout.size;
+  const scale = Math.max(MIN_SCALE, Math.min(1, room / width));
+  const size = { viewBox: `0 0 ${width} ${height}`, width: width * scale, height: height * scale };
+  return svg("svg", size, edges.map((edge) => graphEdge(edge, layout, isTaken(edge))), boxes);
 }
