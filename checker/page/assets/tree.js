@@ -1,7 +1,7 @@
 // Shows a value as a tree that folds. Children are built only when a node is opened, and a page at a time.
 
 const INLINE_LENGTH = 60;
-const PAGE_LENGTH = 100;
+const PAGE_LENGTH = 40;
 const openPaths = new Set(); // The nodes that the user opened stay open in other steps.
 
 /** Build the tree of a value. It is marked if it differs from `before`; pass the value itself to mark nothing. */
