@@ -1,11 +1,11 @@
-"""The records of `comitia measure`, and a keyring that counts signatures and MACs."""
+"""The records of `comitia measure`, the expected cost of PBFT, and a keyring that counts signatures and MACs."""
 
 from __future__ import annotations
 
 from collections import Counter
 from dataclasses import dataclass
 
-from ..signing import SymmetricKeyring
+from ..signing import Scheme, SymmetricKeyring
 
 AUTHENTICATORS = ("signatures made", "signatures checked", "codes made", "codes checked")
 
@@ -33,6 +33,22 @@ class Measurement:
     cost: Cost
     expected: Cost
     kinds: dict[str, float]
+
+
+def expected_pbft(servers: int, scheme: Scheme) -> Cost:
+    """Return the expected cost of a PBFT decision.
+
+    n - 1 pre-prepares, (n - 1)^2 prepares and n(n - 1) commits are 2n(n - 1) messages. The client adds a request and n
+    replies, and waits 5 delays. Servers sign a pre-prepare, n - 1 prepares, n commits and n replies. With
+    authenticators, commits and replies carry a MAC per receiver instead. Each server verifies the request and every
+    message that it receives.
+    """
+    n = servers
+    messages = 2 * n * (n - 1)
+    if scheme is Scheme.SIGNATURES:
+        return Cost(messages, 1 + n, 1 + (n - 1) + n + n, messages + n, 0, 0, 5)
+    commits = n * (n - 1)
+    return Cost(messages, 1 + n, 1 + (n - 1), messages - commits + n, commits + n, commits, 5)
 
 
 class CountingKeyring(SymmetricKeyring):

@@ -21,7 +21,7 @@ from ..replication import Proposal as Command
 from .agreement.measure import measure_basic_hotstuff, measure_hotstuff, measure_pipeline, measure_tendermint
 from .byzantine.clients import Client
 from .clock import Clock
-from .costs import AUTHENTICATORS, Cost, CountingKeyring, Measurement
+from .costs import AUTHENTICATORS, Cost, CountingKeyring, Measurement, expected_pbft
 from .network import Envelope, Network
 from .pbft.node import PbftNode
 from .pbft.scenarios import PbftScenario
@@ -56,22 +56,6 @@ def expected_conflict(protocol: ReplicationProtocol, servers: int) -> Cost:
     """Return the expected cost of each of two concurrent commands."""
     assert protocol.conflict_messages is not None
     return Cost(protocol.conflict_messages(servers), 2, 0, 0, 0, 0, protocol.conflict_delays + 2)
-
-
-def expected_pbft(servers: int, scheme: Scheme) -> Cost:
-    """Return the expected cost of a PBFT decision.
-
-    n - 1 pre-prepares, (n - 1)^2 prepares and n(n - 1) commits are 2n(n - 1) messages. The client adds a request and n
-    replies, and waits 5 delays. Servers sign a pre-prepare, n - 1 prepares, n commits and n replies. With
-    authenticators, commits and replies carry a MAC per receiver instead. Each server verifies the request and every
-    message that it receives.
-    """
-    n = servers
-    messages = 2 * n * (n - 1)
-    if scheme is Scheme.SIGNATURES:
-        return Cost(messages, 1 + n, 1 + (n - 1) + n + n, messages + n, 0, 0, 5)
-    commits = n * (n - 1)
-    return Cost(messages, 1 + n, 1 + (n - 1), messages - commits + n, commits + n, commits, 5)
 
 
 def measure_raft(servers: int) -> Measurement:

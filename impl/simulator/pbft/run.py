@@ -26,7 +26,7 @@ from ...trace import Header
 from .. import simulation
 from ..byzantine import AttackSimulation, Budget, Theme
 from ..byzantine.service import entries_of
-from ..measure import expected_pbft
+from ..costs import expected_pbft
 from ..rounds import RoundFaults
 from .behaviours import BEHAVIOURS
 from .byzantine import Collusion, FaultyNode
