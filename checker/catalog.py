@@ -38,6 +38,8 @@ class Settings(Struct, eq=True):
     properties: tuple[str, ...] = ()
     is_alone: bool = False
     """True if `invariants` and `properties` replace the ones in the configuration file. False if they add to them."""
+    retranslates: bool = False
+    """True to check a PlusCal algorithm itself, even if its file has a translation."""
 
     def combined_with(self, other: Settings) -> Settings:
         """Merge these configuration changes with `other`. If both assign a constant, the value in `other` wins."""
@@ -46,6 +48,7 @@ class Settings(Struct, eq=True):
             self.invariants + other.invariants,
             self.properties + other.properties,
             self.is_alone or other.is_alone,
+            self.retranslates or other.retranslates,
         )
 
 

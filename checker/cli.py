@@ -25,6 +25,7 @@ SUBCOMMANDS = {
     "list": ".commands.list_models:list_models",
     "tlc": ".commands.compare:tlc",
     "types": ".commands.types:show_types",
+    "translate": ".commands.translate:translate",
     "export": ".commands.export:export",
     "explore": ".commands.explore:explore",
     "kills": ".commands.kills:kills",

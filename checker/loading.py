@@ -38,7 +38,7 @@ def is_plain(target: Target) -> bool:
 def load_root_module(target: Target) -> ResolvedModule:
     """Load the module of a target. If it uses a model value of the configuration as a name, say so in the error."""
     try:
-        return load_module(target.module, target.library)
+        return load_module(target.module, target.library, prefers_algorithm=target.settings.retranslates)
     except SemanticError as error:
         unknown = [one for one in (error, *error.others) if isinstance(one, UnknownName)]
         model_values = _model_values(target) if unknown else ()

@@ -10,6 +10,8 @@ from ..model.build import define
 from ..model.config import Assignment, ConfigName, Expression, ModelConfig, Replacement, read_config, read_constants
 from ..model.config.statements import LIST_STATEMENTS, SINGLE_STATEMENTS
 from ..model.diagnostics import ConfigError, InputError, did_you_mean
+from ..model.pluscal.algorithm import DEFAULT_VALUE, find_algorithm
+from ..model.pluscal.options import read_options
 from ..model.problem import NamedExpr, Problem
 from ..model.properties import add_property
 from ..model.semantics import ir
@@ -102,12 +104,16 @@ def default_configuration(name: str, module: ResolvedModule) -> Source:
     """
     if not module.variables:
         return Source(name, "")
+    root = module.sources[0]
+    if "Termination" in module.definitions and find_algorithm(root) and read_options(root).checks_termination:
+        return Source(name, "SPECIFICATION Spec\nPROPERTY Termination\n")
     return Source(name, "SPECIFICATION Spec\n" if "Spec" in module.definitions else "INIT Init\nNEXT Next\n")
 
 
 def require_default(target: Target, module: ResolvedModule) -> None:
     """Raise InputError if a module cannot be checked without a configuration."""
-    missing = [name for name in module.constants if name not in _assignments(target.settings.constants, module)]
+    given = {DEFAULT_VALUE, *_assignments(target.settings.constants, module)}
+    missing = [name for name in module.constants if name not in given]
     if module.variables and "Spec" not in module.definitions and not {"Init", "Next"} <= module.definitions.keys():
         hint = "define `Spec`, or `Init` and `Next`, or name a configuration with --config FILE"
     elif missing and target.settings == NO_SETTINGS:
@@ -124,6 +130,7 @@ def default_notice(target: Target, config: ModelConfig) -> str:
     if config.specification is None and config.init is None:
         return f"there is no {target.config}: only the assumptions are checked"
     used = "Spec" if config.specification else "Init and Next"
+    used += " and Termination" if config.properties else ""
     return f"there is no {target.config}: using {used}, and checking no invariant; name one with --invariant"
 
 

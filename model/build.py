@@ -8,10 +8,10 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 from typing import TypeGuard
 
-from .config import Assignment, ConfigName, Expression, ModelConfig, Replacement
+from .config import Assignment, ConfigName, Expression, ModelConfig, Replacement, read_constants
 from .config_warnings import config_warnings
 from .diagnostics import ConfigError, SemanticError, UnsupportedModelError, did_you_mean
-from .pluscal.algorithm import UNTRANSLATED, is_untranslated
+from .pluscal.algorithm import DEFAULT_VALUE, find_algorithm
 from .problem import NamedExpr, Possible, Problem
 from .properties import add_property, add_specification, primed_init
 from .semantics import ir
@@ -22,7 +22,7 @@ from .semantics.operators import BUILT_IN_MODULES, LANGUAGE_OPERATORS, exported_
 from .semantics.references import count
 from .semantics.resolved import ResolvedModule
 from .semantics.stand_ins import IMPORTED, as_arguments, as_definition
-from .source import Span
+from .source import Source, Span
 from .structs import replace
 from .tables import tabulated
 from .values import model_value
@@ -40,6 +40,7 @@ def build_problem(module: ResolvedModule, config: ModelConfig) -> Problem:
     """
     if stand_ins := _needed_stand_ins(module, config):
         module = module.with_stand_ins(stand_ins)
+    config = _with_default_value(module, config)
     strings = [*config.identifiers, *config.expression_names, *module.strings, *config.expression_strings]
     problem = Problem(module, strings=strings, warnings=[*module.warnings, *config.warnings])
     problem.model_values = frozenset(config.model_values)
@@ -79,6 +80,21 @@ def build_problem(module: ResolvedModule, config: ModelConfig) -> Problem:
 
         Verifier(problem).verify_problem()
     return problem
+
+
+def _with_default_value(module: ResolvedModule, config: ModelConfig) -> ModelConfig:
+    """Make PlusCal's constant for uninitialised variables a model value, unless the configuration assigns it."""
+    if DEFAULT_VALUE not in module.constants or not any(map(find_algorithm, module.sources)):
+        return config
+    if any(line.name == DEFAULT_VALUE for line in (*config.assignments, *config.replacements)):
+        return config
+    added = read_constants(Source("<default configuration>", f"{DEFAULT_VALUE} = {DEFAULT_VALUE}"))
+    return replace(
+        config,
+        assignments=[*config.assignments, *added.assignments],
+        identifiers=[*config.identifiers, *added.identifiers],
+        model_values=[*config.model_values, *added.model_values],
+    )
 
 
 def _needed_stand_ins(module: ResolvedModule, config: ModelConfig) -> list[tuple[str, str]]:
@@ -196,14 +212,12 @@ def _lookup(problem: Problem, name: str, span: Span, use: str, *, is_value: bool
             return as_definition(row, span)
         got = _kind(module, name)
         near = did_you_mean(name, module.definitions)
-        is_untranslated_root = got is None and module.sources and is_untranslated(module.sources[0])
         raise ConfigError(
             f"`{name}` is not defined in module {module.name}" if got is None else f"`{name}` is not a definition",
             span,
             expected=f"the name of a definition, for {use}",
             got=got,
             hint=f"name one of its definitions: `{name}!…`" if got == "an instance" else near,
-            notes=[(UNTRANSLATED, None)] if is_untranslated_root else (),
         )
     definition = module.definitions[name]
     replacement = problem.overrides.get(definition, definition)

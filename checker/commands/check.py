@@ -35,6 +35,7 @@ from .target_options import settings_options, target_options
 @click.command(short_help="Check a model.")
 @target_options
 @settings_options
+@click.option("--retranslate", is_flag=True, help="Check the PlusCal algorithm, not its translation in the file.")
 @check_options
 @html_option
 @diagram_options
@@ -50,10 +51,12 @@ def check(
     html_file: str | None,
     processes: tuple[str, ...],
     messages: tuple[str, ...],
+    retranslate: bool,
     **given: object,
 ) -> None:
     """Check TARGET: a .tla file, or a name from `comitia list`."""
-    find = lambda: find_target(target, config, library, Settings(constants, invariants, properties))  # noqa: E731
+    settings = Settings(constants, invariants, properties, retranslates=retranslate)
+    find = lambda: find_target(target, config, library, settings)  # noqa: E731
     parsed = parse_check_options(given)
     diagram = parse_diagram_options(html_file, processes, messages)
     if html_file is not None and parsed.emit_cpp is not None:

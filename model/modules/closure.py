@@ -14,11 +14,11 @@ from typing import Any
 
 from ..diagnostics import SemanticError, did_you_mean
 from ..files import read_source
+from ..pluscal.reading import read_module
 from ..semantics.operators import BUILT_IN_MODULES, EXPORTS, STANDARD, STANDARD_INSTANCES
 from ..source import Source
 from ..structs import Struct, field
 from ..syntax import tree
-from ..syntax.tree_cache import module_of
 from .library import STANDARD_FOLDER, SUFFIX, Library, standard_text
 
 MODULE_HEADER = re.compile(r"^-{4,}[ \t]*MODULE[ \t]+(\w+)", re.MULTILINE)
@@ -32,6 +32,9 @@ class Closure(Struct, frozen=False):
     """The modules read from files, in order of discovery, starting with the root."""
     names: list[str] = field(default_factory=list)
     """The names of all modules, including built-in ones, in order of discovery."""
+    texts: dict[str, str] = field(default_factory=dict)
+    """The text of each module whose PlusCal algorithm was translated in memory."""
+    warnings: list[str] = field(default_factory=list)
 
     def bundled_names(self) -> frozenset[str]:
         """Return the names of the modules that were read from Comitia's bundled .tla files."""
@@ -60,7 +63,7 @@ class Closure(Struct, frozen=False):
 _Dependencies = Callable[[Closure, str], list[tree.Ident]]
 
 
-def load_closure(path: Path, library: Library) -> Closure:
+def load_closure(path: Path, library: Library, *, prefers_algorithm: bool = False) -> Closure:
     """Read and parse the module at `path` and all its dependencies.
 
     Raises:
@@ -68,8 +71,18 @@ def load_closure(path: Path, library: Library) -> Closure:
         ParseError: a module has a syntax error.
         SemanticError: a module is not found, or depends on itself.
     """
-    root = _parse(read_source(path), path.stem)
-    closure = Closure(root, {root.name.name: root}, [root.name.name])
+    texts: dict[str, str] = {}
+    warnings: list[str] = []
+
+    def parse(source: Source, name: str) -> tree.Module:
+        read = read_module(source, name, prefers_algorithm=prefers_algorithm)
+        if read.text is not None:
+            texts[name] = read.text
+        warnings.extend(f"{span.place}: {text}" for span, text in read.warnings)
+        return _named(read.module, name)
+
+    root = parse(read_source(path), path.stem)
+    closure = Closure(root, {root.name.name: root}, [root.name.name], texts, warnings)
     while True:
         wanted = _next_missing(closure, _extended_by) or _next_missing(closure, _instanced_by)
         if wanted is None:
@@ -77,11 +90,11 @@ def load_closure(path: Path, library: Library) -> Closure:
         closure.names.append(wanted.name)
         file = None if wanted.name in STANDARD else library.find(wanted.name)
         if file is not None:
-            closure.modules[wanted.name] = _parse(read_source(file), wanted.name)
+            closure.modules[wanted.name] = parse(read_source(file), wanted.name)
         elif embedded := _embedded(root, wanted.name):
-            closure.modules[wanted.name] = _parse(embedded, wanted.name)
+            closure.modules[wanted.name] = parse(embedded, wanted.name)
         elif text := standard_text(wanted.name):
-            closure.modules[wanted.name] = _parse(read_source(text), wanted.name)
+            closure.modules[wanted.name] = parse(read_source(text), wanted.name)
         elif wanted.name not in BUILT_IN_MODULES:
             raise SemanticError(
                 f"there is no module `{wanted.name}`",
@@ -101,8 +114,7 @@ def _places(library: Library) -> str:
     return first + "".join(f", or in {folder}" for folder in folders)
 
 
-def _parse(source: Source, name: str) -> tree.Module:
-    module = module_of(source, name)
+def _named(module: tree.Module, name: str) -> tree.Module:
     if module.name.name != name:
         raise SemanticError(
             f"the file {name}{SUFFIX} holds module `{module.name.name}`",

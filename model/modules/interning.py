@@ -55,7 +55,7 @@ def strings_of(closure: Closure) -> list[str]:
     literals: dict[str, Sequence[str]] = {}
     for name in graph:
         if name in modules:
-            found = dict.fromkeys(tokens(_text_of(modules[name])))
+            found = dict.fromkeys(tokens(closure.texts.get(name) or _text_of(modules[name])))
             out += [text for kind, text in found if kind != "string"]
             strings = [text for kind, text in found if kind == "string"]
             literals[name] = [*_literals(modules[name]), *strings] if strings else ()

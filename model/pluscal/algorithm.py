@@ -1,21 +1,40 @@
-"""Finds the PlusCal algorithm in a TLA+ module. If there is none, as is usual, no other PlusCal code is imported."""
+"""Finds the PlusCal algorithm and its translation in a file."""
 
 from __future__ import annotations
 
 import re
 
-from ..source import Source
+from ..source import Source, Span
+from ..structs import Struct
+from ..syntax import tree
 
-ALGORITHM = re.compile(r"--(?:fair[ \t]+)?algorithm[ \t\n]+\w+")
-BEGIN = r"(?m)^[^\n]*\\\*+[ \t]*BEGIN[ \t]+TRANSLATION\b([^\n]*)\n"
-UNTRANSLATED = "the PlusCal algorithm of this module is not translated; run `java -cp tla2tools.jar pcal.trans`"
-"""A note added to errors about undefined names when the module's PlusCal algorithm has not been translated."""
+DEFAULT_VALUE = "defaultInitValue"
+"""The constant that a variable without an initial value starts with."""
+ALGORITHM = re.compile(r"--(?P<fair>fair\s+)?algorithm\s+(?P<name>\w+)")
+BODY = re.compile(r"\s*(?:\{|\(\*|\\\*|(?:variables?|define|macro|procedure|process|fair|begin)\b)")
+BEGIN = re.compile(r"^[^\n]*?\\\*+[ \t]*BEGIN[ \t]+TRANSLATION\b[^\n]*\n", re.MULTILINE)
+END = re.compile(r"^[^\n]*?\\\*+[ \t]*END[ \t]+TRANSLATION\b", re.MULTILINE)
 
 
-def has_algorithm(source: Source) -> bool:
-    return ALGORITHM.search(source.text) is not None
+class Translated(Struct):
+    module: tree.Module
+    text: str | None = None
+    """The text of the module with the translation in it, if that is not the text of the file."""
+    warnings: tuple[tuple[Span, str], ...] = ()
 
 
-def is_untranslated(source: Source) -> bool:
-    """Test whether a module contains a PlusCal algorithm but no translation."""
-    return has_algorithm(source) and re.search(BEGIN, source.text) is None
+def find_algorithm(source: Source) -> re.Match[str] | None:
+    """Return the first `--algorithm Name` of the file, except where a sentence or a line comment only mentions it."""
+    text = source.text
+    for match in ALGORITHM.finditer(text) if "algorithm" in text else ():
+        before = text[text.rfind("\n", 0, match.start()) + 1 : match.start()]
+        if "\\*" not in before and (not before.strip("(* \t") or BODY.match(text, match.end())):
+            return match
+    return None
+
+
+def find_markers(source: Source) -> tuple[re.Match[str], re.Match[str]] | None:
+    """Return the lines BEGIN TRANSLATION and END TRANSLATION, if the file has both."""
+    begin = BEGIN.search(source.text)
+    end = begin and END.search(source.text, begin.end())
+    return (begin, end) if begin and end else None

@@ -50,18 +50,21 @@ class UnexpectedToken(Exception):
 
 
 class Parser:
-    """The shift-reduce driver."""
+    """The shift-reduce driver. `builder` has a method for each rule of the grammar."""
 
-    def __init__(self, tables: Tables) -> None:
+    def __init__(self, tables: Tables, builder: object) -> None:
         self.tables = tables
-        builder = Builder()
         # The grammar rules that have no `Builder` method belong to proofs, which are discarded.
-        self._methods = [getattr(builder, method, builder.nothing) for _, _, method in tables.rules]
+        self._methods = [getattr(builder, method, _discard) for _, _, method in tables.rules]
 
-    def parse(self, tokens: Iterable[Token], start: str) -> Any:
-        """Parse the tokens into a tree. Raises UnexpectedToken, and passes on errors from `tokens` and `Builder`."""
+    def parse(self, tokens: Iterable[Token], start: str, states: list[int] | None = None) -> Any:
+        """Parse the tokens into a tree. Raises UnexpectedToken, and passes on errors from `tokens` and the builder.
+
+        An empty list `states` is used as the stack, so that the source of the tokens can call `accepts`.
+        """
         actions, rules, starts, ends = self.tables
-        states, values = [starts[start]], []
+        states, values = [] if states is None else states, []
+        states.append(starts[start])
         read: list[Token] = []
         for token in chain(tokens, (None,)):
             terminal = END if token is None else token.type
@@ -82,6 +85,10 @@ class Parser:
             values.append(token)
             read.append(token)
         raise AssertionError("the end of the text is either accepted or rejected")
+
+    def accepts(self, states: Sequence[int], terminal: str, start: str) -> bool:
+        """Test whether `terminal` may come next, given the stack of a running `parse`."""
+        return terminal in self.tables.actions[states[-1]] and bool(self._shifted(states, terminal, start))
 
     def _accepted(self, tokens: Sequence[Token], start: str) -> frozenset[str]:
         """Return the terminals that may follow `tokens`, for the message of a syntax error.
@@ -112,19 +119,27 @@ class Parser:
 
 @cache
 def parser() -> Parser:
-    """Return the TLA+ parser, loading its tables from the cache if possible."""
-    text = GRAMMAR.read_text("utf-8")
-    name = f"tables-{sys.version_info.major}.{sys.version_info.minor}"
-    return Parser(
-        Tables(*marshal.loads(cached(name, text.encode(), lambda: marshal.dumps(tuple(_generate_tables(text))))))
-    )
+    """Return the TLA+ parser."""
+    return Parser(tables_of(GRAMMAR, STARTS), Builder())
 
 
-def _generate_tables(grammar: str) -> Tables:
+def tables_of(grammar: Path, starts: Sequence[str]) -> Tables:
+    """Return the tables of a grammar, from the cache if possible."""
+    text = grammar.read_text("utf-8")
+    name = f"tables-{grammar.stem}-{sys.version_info.major}.{sys.version_info.minor}"
+    data = cached(name, text.encode(), lambda: marshal.dumps(tuple(_generate_tables(text, starts))))
+    return Tables(*marshal.loads(data))
+
+
+def _discard(_children: list[Any]) -> None:
+    return None
+
+
+def _generate_tables(grammar: str, starts: Sequence[str]) -> Tables:
     import lark
     from lark.parsers.lalr_analysis import Shift
 
-    generated: Any = lark.Lark(grammar, parser="lalr", lexer="basic", start=list(STARTS), maybe_placeholders=False)
+    generated: Any = lark.Lark(grammar, parser="lalr", lexer="basic", start=list(starts), maybe_placeholders=False)
     table = generated.parser.parser.parser.parse_table
     numbers: dict[Any, int] = {}
     actions: list[dict[str, int]] = [{} for _ in table.states]

@@ -11,15 +11,17 @@ import os
 import pickle
 import sys
 import zlib
+from collections.abc import Callable
 from functools import cache
 from pathlib import Path
-from typing import Any
+from typing import Any, TypeVar
 
 from ..caching import cached
 from ..source import Source
 from . import tree
 
 PARSER = Path(__file__).parent
+T = TypeVar("T")
 
 
 def module_of(source: Source, name: str) -> tree.Module:
@@ -27,16 +29,19 @@ def module_of(source: Source, name: str) -> tree.Module:
 
     `name` gives each module its own cache entry when one file holds several.
     """
+    return cached_tree(source, name, _parsed)
+
+
+def cached_tree(source: Source, name: str, parse: Callable[[Source], T], folder: Path | None = None) -> T:
+    """Return `parse(source)` from the cache entry `name` of the file. `folder` has further code of `parse`."""
     if source.path is None:
-        return _parsed(source)
+        return parse(source)
     location = f"{source.path.absolute()}!{name}".encode(errors="surrogateescape")
-    key = f"{_version()}\n{source.text}".encode(errors="surrogatepass")
+    key = f"{_version()}{_version(folder) if folder else ''}\n{source.text}".encode(errors="surrogatepass")
     try:
-        return _Reader(
-            cached(f"tree-{zlib.crc32(location):08x}", key, lambda: _pickled(_parsed(source))), source
-        ).load()
+        return _Reader(cached(f"tree-{zlib.crc32(location):08x}", key, lambda: _pickled(parse(source))), source).load()
     except RecursionError:  # the tree is too deep to pickle
-        return _parsed(source)
+        return parse(source)
 
 
 def _parsed(source: Source) -> tree.Module:
@@ -46,9 +51,10 @@ def _parsed(source: Source) -> tree.Module:
 
 
 @cache
-def _version() -> str:
+def _version(folder: Path | None = None) -> str:
     """Identify this parser by the Python version and by the times and sizes of its source files."""
-    stats = [entry.stat() for folder in (PARSER, PARSER.parent) for entry in os.scandir(folder) if entry.is_file()]
+    folders = (folder,) if folder else (PARSER, PARSER.parent)
+    stats = [entry.stat() for one in folders for entry in os.scandir(one) if entry.is_file()]
     return f"{sys.version_info[:2]} {sorted((stat.st_mtime_ns, stat.st_size) for stat in stats)}"
 
 
@@ -72,7 +78,7 @@ class _Reader(pickle.Unpickler):
         return (lambda: self._source) if found is Source else found
 
 
-def _pickled(module: tree.Module) -> bytes:
+def _pickled(module: object) -> bytes:
     data = io.BytesIO()
     _Writer(data, pickle.HIGHEST_PROTOCOL).dump(module)
     return data.getvalue()

@@ -1,0 +1,68 @@
+"""`comitia translate`: writes the translation of a PlusCal algorithm into its file."""
+
+from __future__ import annotations
+
+from pathlib import Path
+
+import click
+
+from ...model.diagnostics import InputError, SpecError
+from ...model.editable_file import EditableFile
+from ...model.files import read_data
+from ...model.pluscal.algorithm import find_algorithm
+from ...model.pluscal.options import read_options
+from ...model.pluscal.rewriting import rewrite
+from ...model.structs import replace
+
+STATES = {
+    "missing": "has no translation",
+    "current": "is up to date",
+    "outdated": "has an outdated translation",
+    "edited": "has a translation that was edited by hand",
+}
+
+
+@click.command(short_help="Translate a PlusCal algorithm to TLA+.")
+@click.argument("files", nargs=-1, required=True, type=click.Path(path_type=Path), metavar="FILE...")
+@click.option("--check", "only_checks", is_flag=True, help="Only report. Exit with 1 unless all are up to date.")
+@click.option("--force", is_flag=True, help="Also replace a translation that was edited by hand.")
+@click.option("--label", "adds_labels", is_flag=True, help="Add missing labels, like the option `label` in the file.")
+@click.option("--only-pluscal", is_flag=True, help="Skip the files that have no algorithm.")
+@click.pass_context
+def translate(ctx: click.Context, files: tuple[Path, ...], only_pluscal: bool, **options: bool) -> None:
+    """Write the translation of the PlusCal algorithm in each FILE into that file.
+
+    `comitia check` needs no translation, but TLC and the prover do.
+    """
+    if options["only_checks"] and options["force"]:
+        raise click.UsageError("--check writes nothing, so --force has no effect")
+    codes: list[int] = []
+    for path in files:
+        try:
+            file = EditableFile(path, read_data(path))
+            if not only_pluscal or find_algorithm(file.source):
+                codes.append(translate_file(file, **options))
+        except SpecError as error:
+            click.echo(str(error), err=True)
+            codes.append(error.exit_code)
+    ctx.exit(max(codes, default=0))
+
+
+def translate_file(file: EditableFile, *, only_checks: bool, force: bool, adds_labels: bool) -> int:
+    """Translate one file, report what happened, and return the exit code. Raises SpecError."""
+    options = read_options(file.source)
+    result = rewrite(file.source, replace(options, adds_labels=options.adds_labels or adds_labels))
+    for warning in result.warnings:
+        click.echo(f"warning: {warning}", err=True)
+    if only_checks or result.state == "current":
+        click.echo(f"{file.path} {STATES[result.state]}")
+        return int(result.state != "current")
+    if result.state == "edited" and not force:
+        click.echo(f"{file.path} {STATES[result.state]}; --force replaces it", err=True)
+        return 1
+    try:
+        file.replace_lines(result.lines, result.text)
+    except OSError as error:
+        raise InputError(f"cannot write {file.path}: {error.strerror}") from error
+    click.echo(f"{file.path} translated")
+    return 0

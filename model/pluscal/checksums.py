@@ -1,0 +1,221 @@
+"""Computes the two checksums of a BEGIN TRANSLATION line, which SANY verifies.
+
+Both are CRC-32. One covers the translation without its line ends. The other covers a text form of the official
+translator's syntax tree, printed after the translation. By then the translator has added the assignments to `pc` to
+nested statements, but not to those at the top of a step. This module prints the same text, down to its spaces.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Iterator
+from zlib import crc32
+
+from . import tree
+from .actions import in_order
+from .expressions import Expression, Word
+from .steps import Lowering, has_inner_labels, initial_value, is_endless, split
+from .translation import Translation
+
+RAW_BREAK = "\0"
+"""Stands for a line break that is not followed by indentation, as between the lines of an expression."""
+SIMPLE = {tree.Await: "when", tree.Print: "print", tree.Assert: "assert"}
+
+
+def translation_checksum(text: str) -> str:
+    return _checksum(text.replace("\n", ""))
+
+
+def algorithm_checksum(translation: Translation) -> str:
+    """Return the checksum of the algorithm. For a `--fair algorithm`, SANY expects that of the word "fair"."""
+    return _checksum("fair" if translation.algorithm.is_fair else _algorithm(translation))
+
+
+def _checksum(text: str) -> str:
+    return f"{crc32(text.replace(RAW_BREAK, chr(10)).encode()):x}"
+
+
+def _after(prefix: str, text: str) -> str:
+    """Indent the lines of `text` to the end of `prefix`."""
+    return prefix + text.replace("\n", "\n" + " " * len(prefix))
+
+
+def _sequence(items: Iterable[str], brackets: tuple[str, str] = ("<<", ">>")) -> str:
+    return _after(brackets[0], ", \n".join(items)) + brackets[1]
+
+
+def _strings(texts: Iterable[str]) -> str:
+    return "<<" + ", ".join(f'"{text}"' for text in texts) + ">>"
+
+
+def _record(head: str, *fields: tuple[str, str]) -> str:
+    return head + ",\n".join(_after(prefix, text) for prefix, text in fields) + "]"
+
+
+def _relation(is_choice: bool) -> str:
+    return '"\\\\in"' if is_choice else '"="'
+
+
+def _as_written(label: tree.Label) -> str:
+    return label.span.text.removesuffix(":").rstrip()
+
+
+def _word(word: Word) -> str:
+    if word.text.startswith('"'):
+        return f'"\\"", {word.text}, "\\""'
+    if word.text in ("/\\", "\\/"):
+        return f'"(col{word.column}) ' + word.text.replace("\\", "\\\\") + '"'
+    return f'"\\{word.text}"' if word.text.startswith("\\") else f'"{word.text}"'
+
+
+def _expression(expression: Expression) -> str:
+    lines = ("".join(f", {_word(word)}" for word in line) for line in expression)
+    return f"<< {RAW_BREAK.join(lines).removeprefix(', ')} >>"
+
+
+def _declarations(declarations: Iterable[tree.Declaration]) -> str:
+    return _sequence(
+        f'[var |-> "{one.name.text}", eqOrIn |-> {_relation(one.is_choice)}, val |-> {_expression(initial_value(one))}]'
+        for one in declarations
+    )
+
+
+def _algorithm(translation: Translation) -> str:
+    algorithm = translation.algorithm
+    printers = {one: _Printer(translation, one) for one in algorithm.routines}
+    values = (
+        _declarations(algorithm.variables),
+        _expression(algorithm.definitions),
+        _sequence(printers[one].procedure() for one in algorithm.procedures),
+    )
+    if algorithm.has_processes:
+        head, names = '[type    |-> "multiprocess", \n', (" decls |-> ", " defs  |-> ", " prcds |-> ")
+        last = " procs |-> ", _sequence(printers[one].process() for one in algorithm.processes)
+    else:
+        head, names = '[type     |-> "uniprocess", \n', (" decls  |-> ", " defs   |-> ", " prcds  |-> ")
+        last = " body  |-> ", printers[algorithm.processes[0]].body()
+    return _record(f'{head} name  |-> "{algorithm.name}", \n', *zip(names, values, strict=True), last)
+
+
+class _Printer:
+    """Prints one process or procedure."""
+
+    def __init__(self, translation: Translation, routine: tree.Routine) -> None:
+        self._routine, self._algorithm = routine, translation.algorithm
+        self._is_old = translation.options.always_has_pc
+        self._lowering = Lowering(translation.algorithm, routine, has_pc=translation.has_pc)
+        self._is_reached = True
+        """False behind a `while TRUE`. The official translator does not sort the assignments there."""
+
+    def procedure(self) -> str:
+        routine = self._routine
+        head = f'[name   |-> "{routine.name.text}", \n' + ("" if self._is_old else self._marks())
+        return _record(head, (" params |-> ", _declarations(routine.parameters)), *self._contents())
+
+    def process(self) -> str:
+        routine = self._routine
+        fairness = " \n" if self._is_old else f'\n fairness |-> "{routine.fairness or "unfair"}", {self._marks()}'
+        identity = f" eqOrIn |-> {_relation(routine.is_set)},\n id     |-> {_expression(routine.identity)},\n"
+        return _record(f'[name   |-> "{routine.name.text}",{fairness}{identity}', *self._contents())
+
+    def body(self) -> str:
+        return self._groups(split(self._routine.body, self._lowering.last_label)[2])
+
+    def _contents(self) -> tuple[tuple[str, str], ...]:
+        return (" decls  |-> ", _declarations(self._routine.variables)), (" body   |-> ", self.body())
+
+    def _marks(self) -> str:
+        algorithm, routines = self._algorithm, [self._routine]
+        if not algorithm.has_processes and self._routine is algorithm.procedures[-1]:
+            routines += algorithm.processes  # the official parser adds the main body's entries to these lists
+        labels = [label for routine in routines for label in tree.labels_of(routine.body)]
+        renamed = {_as_written(label): label.text for label in tree.labels_of(self._routine.body)}
+        marked = ([_as_written(label) for label in labels if label.mark == mark] for mark in "-+")
+        minus, plus = (_strings(renamed.get(name, name) for name in names) for names in marked)
+        direct = dict.fromkeys(name for routine in routines for name in routine.callees)
+        callees = _strings(algorithm.reachable_from(self._routine) if algorithm.has_processes else direct)
+        return f"minusLabels |-> {minus}, plusLabels |->{plus}, proceduresCalled |->{callees},\n"
+
+    def _groups(self, groups: list[tuple[tree.Body, str]]) -> str:
+        return _sequence(self._group(group, after) for group, after in groups)
+
+    def _group(self, group: tree.Body, after: str) -> str:
+        first, label = group[0], group[0].label
+        assert label is not None
+        statements: list[str] = []
+        was_reached = self._is_reached
+        if isinstance(first, tree.While):
+            head, following, groups = split(first.body, label.text)
+            fields = (" labDo   |-> ", self._groups(groups)), (" unlabDo |-> ", _sequence(self._top(head, following)))
+            statements.append(_record(f'[type    |-> "while", \n test    |-> {_expression(first.test)},\n', *fields))
+            self._is_reached &= not is_endless(first)
+            group = group[1:]
+        statements += self._top(group, after)
+        self._is_reached = was_reached
+        return _record(f'[label |-> "{label.text}",\n', (" stmts |-> ", _sequence(statements)))
+
+    def _top(self, body: tree.Body, after: str) -> Iterator[str]:
+        """Print the statements at the top of a step. Only those inside the last one are lowered."""
+        yield from map(self._statement, body[:-1])
+        for last in body[-1:]:
+            if has_inner_labels(last):
+                yield self._with_labels(last, after)
+            else:
+                yield self._statement(self._lowering.lowered((last,), after)[0][0] if tree.bodies_of(last) else last)
+
+    def _with_labels(self, statement: tree.Statement, after: str) -> str:
+        parts = [
+            (
+                self._list(self._lowering.closed(head, following, statement.span)[0] if head else ()),
+                self._groups(groups),
+            )
+            for head, following, groups in (split(branch, after) for branch in tree.bodies_of(statement))
+        ]
+        if isinstance(statement, tree.If):
+            names = (" unlabThen |-> ", " labThen   |-> ", " unlabElse |-> ", " labElse   |-> ")
+            head = f'[type      |-> "labelIf",\n test      |-> {_expression(statement.test)},\n'
+            return _record(head, *zip(names, (*parts[0], *parts[1]), strict=True)) + "\n"
+        clauses = (_record("", ("[unlabOr |-> ", first), (" labOr   |-> ", rest)) + "\n" for first, rest in parts)
+        return _record('[type    |-> "labelEither",\n', (" clauses |-> ", _sequence(clauses))) + "\n"
+
+    def _list(self, body: tree.Body) -> str:
+        return _sequence(map(self._statement, body))
+
+    def _statement(self, statement: tree.Statement) -> str:
+        match statement:
+            case tree.Assign():
+                parts = (
+                    f'[lhs |-> [var |-> "{one.variable.text}", sub |-> {_expression(one.path)}],\n'
+                    f" rhs |-> {_expression(one.value)}]"
+                    for one in (in_order(statement) if self._is_reached else statement.assignments)
+                )
+                return _record('[type |-> "assignment",\n', (" ass  |-> ", _sequence(parts)))
+            case tree.If():
+                head = f'[type    |-> "if", \n test    |-> {_expression(statement.test)},\n'
+                then, otherwise = map(self._list, tree.bodies_of(statement))
+                return _record(head, (" then |-> ", then), (" else |-> ", otherwise))
+            case tree.Either():
+                branches = _sequence(map(self._list, statement.branches), ("<< ", " >>"))
+                return _record('[type |-> "either", \n', (" ors  |-> ", branches))
+            case tree.With():
+                head = f'[type   |-> "with", \n var    |-> "{statement.name.text}",\n'
+                head += f" eqOrIn |-> {_relation(statement.is_choice)},\n exp    |-> {_expression(statement.value)},\n"
+                return _record(head, (" do     |-> ", self._list(statement.body)))
+            case tree.Await() | tree.Print() | tree.Assert():
+                return f'[type |-> "{SIMPLE[type(statement)]}", \n exp |-> {_expression(statement.value)}]'
+            case tree.Goto():
+                return f'[type |-> "goto",  to |-> "{statement.target.text}"]'
+            case tree.Return():
+                return f'[type |-> "return", from |-> "{self._routine.name.text}"]'
+            case tree.Call():
+                return self._call(statement)
+        return '[type |-> "skip"]'
+
+    def _call(self, call: tree.Call) -> str:
+        target, arguments = f' to       |-> "{call.procedure.text}",\n', _sequence(map(_expression, call.arguments))
+        if call.then is None:
+            return _record(f'[type     |-> "call",\n returnTo |-> "",\n{target}', (" args     |-> ", arguments))
+        if isinstance(call.then, tree.Goto):
+            head = f'[type     |-> "callGoto",\n after    |-> "{call.then.target.text}",\n'
+        else:
+            head = f'[type     |-> "callReturn",\n from     |-> "{self._routine.name.text}",\n'
+        return head + target + _after("args     |-> ", f"{arguments}]\n")

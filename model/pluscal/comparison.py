@@ -1,0 +1,103 @@
+"""Compares two translations by meaning.
+
+Layout, comments, the messages of assertions and the order of variables are ignored. So are the other ways in which
+versions of the official translator differ: `x' = x` for `UNCHANGED x`, and whether `Terminating` is a definition.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Hashable, Iterable, Iterator, Mapping
+from typing import Any
+
+from ..structs import Struct, names_of
+from ..syntax import tree
+
+Inlined = Mapping[str, tree.Expr]
+
+
+def declared_names(unit: tree.Unit) -> list[str]:
+    match unit:
+        case tree.Variables():
+            return [one.name for one in unit.names]
+        case tree.Constants() | tree.Recursive():
+            return [one.name for one in unit.declarations]
+        case tree.OperatorDefinition() | tree.FunctionDefinition() | tree.Instance() if unit.name is not None:
+            return [unit.name.name]
+    return []
+
+
+def differences(first: Iterable[tree.Unit], second: Iterable[tree.Unit]) -> list[str]:
+    """Return the names that only one list of units declares, or that differ in meaning, in the order of `first`."""
+    ours, theirs = _meanings(list(first)), _meanings(list(second))
+    return [name for name in ours | theirs if ours.get(name) != theirs.get(name)]
+
+
+def is_identical(first: tree.Unit, second: tree.Unit) -> bool:
+    """Test whether two units have the same syntax tree, apart from places and the messages of assertions."""
+    return _key(first, None) == _key(second, None)
+
+
+def _meanings(units: list[tree.Unit]) -> dict[str, Hashable]:
+    inlined = {
+        unit.name.name: unit.body
+        for unit in units
+        if isinstance(unit, tree.OperatorDefinition) and unit.name.name == "Terminating"
+    }
+    meanings: dict[str, Hashable] = {}
+    for unit in units:
+        for name in declared_names(unit) or [f"an {type(unit).__name__.lower()}"]:
+            if isinstance(unit, tree.Variables | tree.Constants | tree.Recursive):
+                meanings[name] = type(unit)
+            elif name == "vars" and isinstance(unit, tree.OperatorDefinition):
+                meanings[name] = frozenset(_key(one, inlined) for one in _elements(unit.body))
+            elif name not in inlined:
+                meanings[name] = (meanings.get(name), _key(unit, inlined))
+    return meanings
+
+
+def _key(node: Any, inlined: Inlined | None) -> Hashable:
+    """Return a value that is equal for equal trees. With `inlined`, also normalise as the module describes."""
+    match node:
+        case tuple():
+            return tuple(_key(one, inlined) for one in node)
+        case tree.Apply(operator=tree.Name(name="Assert"), args=(condition, tree.String(value=text))) if (
+            text.startswith("Failure of assertion at ")
+        ):
+            return "Assert", _key(condition, inlined)
+        case tree.Name(path=(), name=name) if inlined and name in inlined:
+            return _key(inlined[name], {})
+        case tree.Junction() if inlined is not None:
+            items = list(_items(node, node.operator))
+            unchanged = [_unchanged(one) if node.operator == "/\\" else None for one in items]
+            others = tuple(_key(one, inlined) for one, names in zip(items, unchanged, strict=True) if names is None)
+            names = frozenset(name for names in unchanged for name in names or ())
+            return others[0] if len(others) == 1 and not names else (node.operator, others, names)
+        case Struct():
+            return type(node), *(_key(getattr(node, name), inlined) for name in names_of(node) if name != "span")
+    return node
+
+
+def _items(node: tree.Expr, operator: str) -> Iterator[tree.Expr]:
+    if isinstance(node, tree.Junction) and (node.operator == operator or len(node.items) == 1):
+        for item in node.items:
+            yield from _items(item, operator)
+    else:
+        yield node
+
+
+def _elements(node: tree.Argument) -> tuple[tree.Argument, ...]:
+    return node.elements if isinstance(node, tree.Tuple) else (node,)
+
+
+def _unchanged(node: tree.Expr) -> list[str] | None:
+    """Return the variables that the conjunct `node` leaves unchanged, if it says nothing else."""
+    match node:
+        case tree.Apply(operator=tree.Name(name="UNCHANGED"), args=(operand,)):
+            names = [one.name for one in _elements(operand) if isinstance(one, tree.Name) and not one.path]
+            return names if len(names) == len(_elements(operand)) else None
+        case tree.Apply(
+            operator=tree.Name(name="="),
+            args=(tree.Apply(operator=tree.Name(name="'"), args=(tree.Name() as left,)), tree.Name() as right),
+        ) if left.name == right.name and not (left.path or right.path):
+            return [left.name]
+    return None

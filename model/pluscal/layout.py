@@ -1,0 +1,109 @@
+"""Blocks of generated text that remember which part of the algorithm each piece comes from."""
+
+from __future__ import annotations
+
+from bisect import bisect_right
+from collections.abc import Iterable, Iterator, Sequence
+
+from ..source import Span
+from ..structs import Struct
+from .expressions import Expression
+
+
+class Piece(Struct):
+    """Text on one line. `word` is the place of a copied word. `owners` are the constructs around it, outer first."""
+
+    text: str
+    word: Span | None = None
+    owners: tuple[Span, ...] = ()
+
+
+Block = list[list[Piece]]
+Part = Block | str
+
+
+def block_of(expression: Expression) -> Block:
+    lines: Block = []
+    for line in expression:
+        lines.append([])
+        end = 0
+        for word in line:
+            lines[-1] += (Piece(" " * (word.column - end)), Piece(word.text, word.span))
+            end = word.end
+    return lines
+
+
+def beside(*parts: Part) -> Block:
+    """Start each part where the one before it ends. The further lines of a part are indented to that column."""
+    lines: Block = [[]]
+    for part in filter(None, parts):
+        first, *others = [[Piece(part)]] if isinstance(part, str) else part
+        indent = Piece(" " * sum(len(piece.text) for piece in lines[-1]))
+        lines[-1] += first
+        lines += ([indent, *line] for line in others)
+    return lines
+
+
+def above(*parts: Part) -> Block:
+    return [line for part in parts for line in ([[Piece(part)]] if isinstance(part, str) else part)]
+
+
+def bulleted(bullet: str, items: Iterable[Part]) -> Block:
+    return above(*(beside(f"{bullet} ", item) for item in items))
+
+
+def filled(words: Sequence[str], separator: str, width: int) -> list[str]:
+    """Join the words into lines of at most `width` columns, where possible. No separator is put between lines."""
+    lines = list(words[:1])
+    for word in words[1:]:
+        if len(lines[-1]) + len(separator) + len(word) > width:
+            lines.append(word)
+        else:
+            lines[-1] += separator + word
+    return lines
+
+
+def listed(names: Sequence[str], width: int) -> Block:
+    """Separate the names by commas, on lines of at most `width` columns."""
+    *lines, last = filled(names, ", ", width)
+    return above(*(f"{line}," for line in lines), last)
+
+
+def owned(span: Span, part: Part) -> Block:
+    """Mark the text as the translation of the construct at `span`."""
+    return [[Piece(piece.text, piece.word, (span, *piece.owners)) for piece in line] for line in above(part)]
+
+
+def lines_of(block: Block) -> Iterator[str]:
+    return ("".join(piece.text for piece in line).rstrip() for line in block)
+
+
+class Origins:
+    """Maps places in the text of a block back to the algorithm."""
+
+    def __init__(self, block: Block, whole: Span) -> None:
+        self._whole = whole
+        self._starts: list[tuple[int, int]] = []
+        self._pieces: list[Piece] = []
+        for number, line in enumerate(block, 1):
+            column = 1
+            for piece in line:
+                if piece.text.strip():
+                    self._starts.append((number, column))
+                    self._pieces.append(piece)
+                column += len(piece.text)
+
+    def of(self, span: Span) -> Span:
+        """Return the user's words that `span` covers, or else the innermost construct that contains all of it."""
+        first, last = (
+            self._pieces[max(bisect_right(self._starts, place) - 1, 0)]
+            for place in ((span.line, span.column), (span.end_line, span.end_column))
+        )
+        common = [self._whole, *(a for a, b in zip(first.owners, last.owners, strict=False) if a is b)]
+        if first.word and last.word and first.owners == last.owners and _is_before(first.word, last.word):
+            return first.word.to(last.word)
+        return common[-1]
+
+
+def _is_before(first: Span, last: Span) -> bool:
+    return (first.line, first.column) <= (last.line, last.column)

@@ -1,0 +1,168 @@
+"""Puts the translation of an algorithm into the syntax tree of its module, with the places of the algorithm.
+
+A module without a translation gets one. A translation in the file is kept, because some are edited on purpose: it gets
+the algorithm's places where it is the same, and a warning where it means something else.
+"""
+
+from __future__ import annotations
+
+import re
+from typing import Any
+
+from ..diagnostics import ParseError, SemanticError, SpecError
+from ..source import Source, Span
+from ..structs import Struct, names_of, replace
+from ..syntax import tree
+from ..syntax.lexer import COMMENT_EDGE
+from ..syntax.parser import parse_module
+from .algorithm import Translated, find_algorithm, find_markers
+from .comparison import declared_names, differences, is_identical
+from .layout import Origins, above
+from .options import Options, read_options
+from .translation import Translation
+
+SHOWN_NAMES = 3
+
+
+class Site(Struct):
+    """The offsets in a file between which the translation stands or belongs. Both are at the start of a line."""
+
+    start: int
+    end: int
+    has_markers: bool
+
+    def lines(self, source: Source) -> range:
+        return range(source.place(self.start).line, source.place(self.end).line)
+
+
+def site_of(source: Source, header: re.Match[str]) -> Site:
+    """Find the place of the translation: between its markers, or else after the comment that holds the algorithm."""
+    if markers := find_markers(source):
+        return Site(markers[0].end(), markers[1].start(), True)
+    depth = 1
+    for edge in COMMENT_EDGE.finditer(source.text, header.end()):
+        depth += 1 if edge[0] == "(*" else -1
+        if depth == 0:
+            start = source.text.find("\n", edge.end()) + 1 or len(source.text)
+            return Site(start, start, False)
+    return Site(len(source.text), len(source.text), False)
+
+
+def parse_with_algorithm(source: Source, *, prefers_algorithm: bool = False) -> Translated:
+    """Parse a file that has an algorithm. Raises ParseError or SemanticError.
+
+    With `prefers_algorithm`, a translation in the file is ignored.
+    """
+    header = find_algorithm(source)
+    assert header is not None
+    site = site_of(source, header)
+    lines = site.lines(source)
+    module = parse_module(_blanked(source, site) if prefers_algorithm else source)
+    if prefers_algorithm:
+        module = _placed(module, lambda span: replace(span, source=source))
+    host = _host(module, lines.start)
+    if host is None:
+        return Translated(module)
+    present = [unit for unit in host.units if unit.span.line in lines]
+    own = {name for unit in host.units for name in declared_names(unit)}
+    has_variables = any(isinstance(unit, tree.Variables) for unit in host.units)
+    try:
+        options = read_options(source)
+        # The translation in a file may have been made with `-label` on the command line.
+        translation, units = translate(source, header, replace(options, adds_labels=True) if present else options)
+    except (ParseError, SemanticError) as error:
+        if prefers_algorithm or not (present or has_variables):
+            raise
+        text = f"the PlusCal algorithm has an error, so only the TLA+ in the file is checked: {error.message}"
+        return Translated(module, warnings=((error.span or source.place(header.start()), text),))
+    warnings = tuple(dict.fromkeys(translation.warnings))
+    if present:
+        kept, warning = _merged(present, units)
+        changed = replace(host, units=tuple(kept.get(unit, unit) for unit in host.units))
+        return Translated(_replaced(module, host, changed), None, (warning,) if warning else warnings)
+    if has_variables and not prefers_algorithm and (clashes := own & _behaviour_names(units)):
+        text = f"the PlusCal algorithm is not checked, because the module itself declares `{min(clashes)}`"
+        return Translated(module, warnings=((translation.algorithm.span, text),))
+    at = sum(unit.span.line < lines.start for unit in host.units)
+    changed = replace(host, units=(*host.units[:at], *units, *host.units[at:]))
+    text = source.text[: site.start] + translation.text + source.text[site.end :]
+    last = module.span.end_line + translation.text.count("\n") - len(lines)
+    return Translated(
+        _replaced(module, host, changed), "\n".join(text.split("\n")[module.span.line - 1 : last]), warnings
+    )
+
+
+def translate(source: Source, header: re.Match[str], options: Options) -> tuple[Translation, tuple[tree.Unit, ...]]:
+    """Translate an algorithm, and parse the result. All places, also those of errors, are in the algorithm."""
+    try:
+        translation = Translation(source, header, options)
+    except RecursionError:
+        raise ParseError("this algorithm is nested too deeply", source.place(header.start())) from None
+    origins = Origins(above("", translation.block), translation.algorithm.span)
+    try:
+        return translation, _placed(units_of(translation.text), origins.of)
+    except SpecError as error:
+        error.span = error.span and origins.of(error.span)
+        error.notes = [(text, span and origins.of(span)) for text, span in error.notes]
+        raise
+
+
+def units_of(text: str) -> tuple[tree.Unit, ...]:
+    """Parse the text of a translation, which starts on line 2 of the spans. Raises ParseError."""
+    return parse_module(Source("the translation", f"---- MODULE Translation ----\n{text}\n====")).units
+
+
+def _behaviour_names(units: tuple[tree.Unit, ...]) -> set[str]:
+    """Return the names that show that a module has a translation of its own, without markers."""
+    variables = (name for unit in units if isinstance(unit, tree.Variables) for name in declared_names(unit))
+    return {"Init", "Next", "Spec", *variables}
+
+
+def _merged(
+    present: list[tree.Unit], ours: tuple[tree.Unit, ...]
+) -> tuple[dict[tree.Unit, tree.Unit], tuple[Span, str] | None]:
+    """Map the units of the file to identical ones of ours. Also return a warning if the meanings differ."""
+    definitions = {unit.name.name: unit for unit in ours if isinstance(unit, tree.OperatorDefinition)}
+    pairs = ((unit, definitions.get(unit.name.name)) for unit in present if isinstance(unit, tree.OperatorDefinition))
+    kept: dict[tree.Unit, tree.Unit] = {unit: other for unit, other in pairs if other and is_identical(unit, other)}
+    names = differences(ours, present)
+    if not names:
+        return kept, None
+    shown = ", ".join(f"`{name}`" for name in names[:SHOWN_NAMES]) + (", …" if len(names) > SHOWN_NAMES else "")
+    span = next((unit.span for unit in (*ours, *present) if names[0] in declared_names(unit)), present[0].span)
+    return kept, (
+        span,
+        f"the PlusCal algorithm and its translation differ in {shown}. The translation is checked: "
+        "`comitia translate` updates it, and `--retranslate` checks the algorithm instead",
+    )
+
+
+def _blanked(source: Source, site: Site) -> Source:
+    text = source.text
+    return Source(source.name, text[: site.start] + "\n" * len(site.lines(source)) + text[site.end :], source.path)
+
+
+def _host(module: tree.Module, line: int) -> tree.Module | None:
+    """Return the innermost module that contains the start of `line`."""
+    if not module.span.line < line <= module.span.end_line:
+        return None
+    inner = (_host(unit, line) for unit in module.units if isinstance(unit, tree.Module))
+    return next(filter(None, inner), module)
+
+
+def _replaced(module: tree.Module, old: tree.Module, new: tree.Module) -> tree.Module:
+    if module is old:
+        return new
+    units = (_replaced(unit, old, new) if isinstance(unit, tree.Module) else unit for unit in module.units)
+    return replace(module, units=tuple(units))
+
+
+def _placed(node: Any, place: Any) -> Any:
+    """Copy a syntax tree, applying `place` to every span."""
+    if isinstance(node, Span):
+        return place(node)
+    if isinstance(node, tuple):
+        return tuple(_placed(one, place) for one in node)
+    if isinstance(node, Struct):
+        return type(node)(*(_placed(getattr(node, name), place) for name in names_of(node)))
+    return node

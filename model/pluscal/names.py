@@ -1,0 +1,178 @@
+"""Checks the names of an algorithm, and renames those that would clash in the translation.
+
+All labels, variables, procedures and processes become names of one module. Of two equal names, the one of the lower
+`Kind`, or else the earlier one, gets a suffix: `_`, then the letters of its process or procedure. Global variables keep
+their names.
+"""
+
+from __future__ import annotations
+
+from collections import Counter
+from collections.abc import Iterator
+from enum import IntEnum
+
+from ..diagnostics import SemanticError, did_you_mean
+from ..structs import Struct, replace
+from . import tree
+from .algorithm import DEFAULT_VALUE
+from .expressions import Expression, Word, substituted
+from .macros import require_arguments
+from .scanner import column_of
+
+
+class Kind(IntEnum):
+    GLOBAL_VARIABLE = 0
+    LABEL = 1
+    PROCEDURE = 2
+    PROCESS = 3
+    PROCESS_VARIABLE = 4
+    PROCEDURE_VARIABLE = 5
+    PARAMETER = 6
+
+    @property
+    def words(self) -> str:
+        return self.name.lower().replace("_", " ")
+
+
+LOCAL = (Kind.PROCESS_VARIABLE, Kind.PROCEDURE_VARIABLE, Kind.PARAMETER)
+
+
+class Symbol(Struct, frozen=False):
+    kind: Kind
+    name: tree.Name
+    scope: str
+    """The name of the enclosing process or procedure, or empty."""
+    new: str = ""
+
+
+def rename(algorithm: tree.Algorithm) -> tuple[tree.Algorithm, list[str]]:
+    """Return the algorithm with distinct names, and a sentence on each changed name. Raises SemanticError."""
+    symbols = list(_symbols(algorithm))
+    _check(symbols, algorithm)
+    uses = Counter(symbol.name.text for symbol in symbols)
+    procedures = {one.name.text for one in algorithm.procedures}
+    changes: list[str] = []
+    for symbol in sorted(symbols, key=lambda symbol: symbol.kind):
+        old = symbol.new = symbol.name.text
+        uses[old] -= 1
+        suffix = iter(f"_{symbol.scope}")
+        while symbol.kind is not Kind.GLOBAL_VARIABLE and uses[symbol.new]:
+            symbol.new += next(suffix, str(symbol.kind.value))
+        uses[symbol.new] += 1
+        if symbol.new != old:
+            owner = symbol.scope and f" of {'procedure' if symbol.scope in procedures else 'process'} {symbol.scope}"
+            place = f"line {symbol.name.span.line} col {column_of(symbol.name.span)}"
+            changes.append(f"{symbol.kind.words.capitalize()} {old}{owner} at {place} changed to {symbol.new}")
+    renamed = replace(
+        algorithm,
+        procedures=tuple(_Scope(symbols, one, Kind.PROCEDURE).routine() for one in algorithm.procedures),
+        processes=tuple(_Scope(symbols, one, Kind.PROCESS).routine() for one in algorithm.processes),
+    )
+    return renamed, changes
+
+
+def _symbols(algorithm: tree.Algorithm) -> Iterator[Symbol]:
+    for name in ("pc", "stack") if algorithm.procedures else ("pc",):
+        yield Symbol(Kind.GLOBAL_VARIABLE, tree.Name(name, algorithm.span), "")
+    yield from (Symbol(Kind.GLOBAL_VARIABLE, one.name, "") for one in algorithm.variables)
+    for routine in algorithm.routines:
+        is_procedure, scope = routine in algorithm.procedures, routine.name.text
+        if scope:
+            yield Symbol(Kind.PROCEDURE if is_procedure else Kind.PROCESS, routine.name, "")
+        kind = Kind.PROCEDURE_VARIABLE if is_procedure else Kind.PROCESS_VARIABLE
+        yield from (Symbol(kind, one.name, scope) for one in routine.variables)
+        yield from (Symbol(Kind.PARAMETER, one.name, scope) for one in routine.parameters)
+        yield from (Symbol(Kind.LABEL, label, scope) for label in tree.labels_of(routine.body))
+
+
+def _check(symbols: list[Symbol], algorithm: tree.Algorithm) -> None:
+    """Reject a name that is declared twice in one scope, and a local variable that hides a global one."""
+    seen: dict[tuple[Kind, str, str], Symbol] = {}
+    has_default = any(not one.value for one in algorithm.declarations)
+    for symbol in symbols:
+        text, span = symbol.name.text, symbol.name.span
+        keys = [(symbol.kind, symbol.scope, text)]
+        if symbol.kind in LOCAL:
+            keys = [(Kind.GLOBAL_VARIABLE, "", text), *((kind, symbol.scope, text) for kind in LOCAL)]
+        other = next((seen[key] for key in keys if key in seen), None)
+        if (other is not None and other.name.span is algorithm.span) or (has_default and text == DEFAULT_VALUE):
+            raise SemanticError(f"the name `{text}` is reserved for the translation", span)
+        if other is not None:
+            notes = [("the first declaration", other.name.span)]
+            raise SemanticError(f"`{text}` is already declared as a {other.kind.words}", span, notes=notes)
+        seen[symbol.kind, symbol.scope, text] = symbol
+
+
+class _Scope:
+    """Applies the new names inside one process or procedure."""
+
+    def __init__(self, symbols: list[Symbol], routine: tree.Routine, kind: Kind) -> None:
+        def table(scope: str, *kinds: Kind) -> dict[str, str]:
+            return {one.name.text: one.new for one in symbols if one.scope == scope and one.kind in kinds}
+
+        self._routine, self._is_procedure = routine, kind is Kind.PROCEDURE
+        self._variables = table(routine.name.text, *LOCAL)
+        self._labels = table(routine.name.text, Kind.LABEL)
+        self._callees = table("", Kind.PROCEDURE)
+        self._own = table("", kind)
+
+    def routine(self) -> tree.Routine:
+        routine = self._routine
+        return replace(
+            routine,
+            name=_renamed(routine.name, self._own),
+            parameters=tuple(map(self._declaration, routine.parameters)),
+            variables=tuple(map(self._declaration, routine.variables)),
+            body=tree.mapped(routine.body, self._statement),
+            callees=tuple(self._callees[name] for name in routine.callees),
+        )
+
+    def _declaration(self, declaration: tree.Declaration) -> tree.Declaration:
+        name = _renamed(declaration.name, self._variables)
+        return replace(declaration, name=name, value=self._expression(declaration.value))
+
+    def _expression(self, expression: Expression) -> Expression:
+        def replacement(word: Word) -> Expression | None:
+            new = self._variables.get(word.text, word.text)
+            return None if new == word.text else ((Word(new, 0),),)
+
+        return substituted(expression, replacement)
+
+    def _statement(self, statement: tree.Statement) -> tree.Statement:
+        statement = tree.with_expressions(statement, self._expression)
+        if statement.label is not None:
+            statement = replace(statement, label=_renamed(statement.label, self._labels))
+        match statement:
+            case tree.Assign():
+                parts = (
+                    replace(one, variable=_renamed(one.variable, self._variables)) for one in statement.assignments
+                )
+                return replace(statement, assignments=tuple(parts))
+            case tree.Goto(target=target):
+                if target.text != "Done" and target.text not in self._labels:
+                    hint = did_you_mean(target.text, self._labels) or "a `goto` cannot leave its process or procedure"
+                    raise SemanticError(f"there is no label `{target.text}` here", target.span, hint=hint)
+                return replace(statement, target=_renamed(target, self._labels))
+            case tree.Return() if not self._is_procedure:
+                raise SemanticError("`return` is only allowed in a procedure", statement.span, hint="use `goto Done`")
+            case tree.Call(procedure=name):
+                then = statement.then and self._statement(statement.then)
+                return replace(statement, procedure=_renamed(name, self._callees), then=then)
+        return statement
+
+
+def check_calls(algorithm: tree.Algorithm) -> None:
+    """Raise SemanticError for a call of an unknown procedure, or with a wrong number of arguments."""
+    procedures = {one.name.text: one for one in algorithm.procedures}
+    for call in (one for routine in algorithm.routines for one in tree.walk(routine.body)):
+        if isinstance(call, tree.Call):
+            name = call.procedure.text
+            if name not in procedures:
+                is_macro = any(macro.name.text == name for macro in algorithm.macros)
+                hint = "a macro is used without `call`" if is_macro else did_you_mean(name, procedures)
+                raise SemanticError(f"there is no procedure `{name}`", call.procedure.span, hint=hint)
+            require_arguments(f"procedure `{name}`", len(procedures[name].parameters), call)
+
+
+def _renamed(name: tree.Name, table: dict[str, str]) -> tree.Name:
+    return replace(name, text=table.get(name.text, name.text))

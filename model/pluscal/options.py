@@ -1,0 +1,70 @@
+"""Reads the line `PlusCal options (...)`, which may stand anywhere in the file."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterator
+from typing import Any
+
+from ..diagnostics import ParseError, did_you_mean
+from ..source import Source, Span
+from ..structs import Struct
+
+OPTIONS = re.compile(r"(?<!\S)PlusCal\s+options\s*\(([^)]*)\)")
+FAIRNESS = ("wf", "sf", "wfNext", "nof")
+SWITCHES = {"termination": "checks_termination", "noDoneDisjunct": "omits_terminating", "label": "adds_labels"}
+WITHOUT_EFFECT = ("nocfg", "noold")
+VALUES = {
+    "labelRoot": ("label_root", r"[A-Za-z]\w*", str),
+    "lineWidth": ("line_width", r"[6-9]\d|[1-9]\d{2,5}", int),
+    "version": ("version", r"1(\.\d{1,3})?", float),
+}
+"""For each option that takes a value: its field, the valid values, and their type."""
+
+
+class Options(Struct):
+    fairness: str = ""
+    """One of FAIRNESS, or empty."""
+    checks_termination: bool = False
+    omits_terminating: bool = False
+    adds_labels: bool = False
+    label_root: str = "Lbl_"
+    line_width: int = 78
+    version: float | None = None
+
+    @property
+    def always_has_pc(self) -> bool:
+        """Return True for the versions before 1.5, which never leave out `pc`. Version 1.10 came after 1.9."""
+        return self.version is not None and self.version in (1.0, 1.2, 1.3, 1.4)
+
+
+def read_options(source: Source) -> Options:
+    """Return the options that the file states. Raises ParseError."""
+    fields: dict[str, Any] = {}
+    words = _words(source)
+    for word, span in words:
+        name = word.removeprefix("-")
+        if name in FAIRNESS:
+            if "fairness" in fields:
+                raise ParseError("only one of the options wf, sf, wfNext and nof may be given", span)
+            fields["fairness"] = name
+        elif name in SWITCHES:
+            fields[SWITCHES[name]] = True
+        elif name in VALUES:
+            field, pattern, kind = VALUES[name]
+            value, place = next(words, ("", span))
+            if not re.fullmatch(pattern, value):
+                raise ParseError(f"the option `{name}` needs a valid value", place, got=value and f"`{value}`")
+            fields[field] = kind(value)
+        elif name not in WITHOUT_EFFECT:
+            hint = did_you_mean(name, [*FAIRNESS, *SWITCHES, *VALUES])
+            raise ParseError(f"unknown PlusCal option `{word}`", span, hint=hint)
+    if fields.get("checks_termination"):
+        fields.setdefault("fairness", "wf")
+    return Options(**fields)
+
+
+def _words(source: Source) -> Iterator[tuple[str, Span]]:
+    match = OPTIONS.search(source.text)
+    for word in re.compile(r"[^\s,]+").finditer(source.text, *match.span(1)) if match else ():
+        yield word[0], source.place(word.start()).to(source.place(word.end() - 1))

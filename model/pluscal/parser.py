@@ -1,0 +1,274 @@
+"""Parses an algorithm with the grammar `pluscal.lark`."""
+
+from __future__ import annotations
+
+import re
+from functools import cache
+from itertools import pairwise
+from pathlib import Path
+from typing import Any
+
+from ..diagnostics import ParseError
+from ..source import Source, Span
+from ..structs import replace
+from ..syntax.lalr import Parser, UnexpectedToken, tables_of
+from ..syntax.lexer import Token
+from . import tree
+from .expressions import words_of
+from .scanner import STATEMENT_WORDS, TERMINALS, ExpressionToken, Scanner, keyword_hint
+
+GRAMMAR = Path(__file__).with_name("pluscal.lark")
+START = "algorithm"
+RESERVED_LABELS = ("Done", "Error")
+DESCRIPTIONS = {
+    **{terminal: f"`{text}`" for text, terminal in sorted(TERMINALS.items(), reverse=True)},
+    **{"VARIABLES": "`variables`", "EXPR": "an expression", "DEFINITIONS": "definitions"},
+    **{"NAME": "a name", "STRING": "a name", "CALLED": "a name and `(`"},
+}
+STARTS_STATEMENT = frozenset(("NAME", "CALLED", "LABEL", "AWAIT", *map(str.upper, STATEMENT_WORDS)))
+
+
+def parse_algorithm(source: Source, header: re.Match[str]) -> tree.Algorithm:
+    """Parse the algorithm that starts at `header`, a match of `algorithm.ALGORITHM`. Raises ParseError."""
+    parser, states = _parser(), list[int]()
+    read: list[Token] = []
+
+    def tokens() -> Any:
+        for token in Scanner(source, header.end()).tokens(lambda terminal: parser.accepts(states, terminal, START)):
+            read.append(token)
+            yield token
+
+    try:
+        *parts, end = parser.parse(tokens(), START, states)
+    except UnexpectedToken as error:
+        raise _explained(read, error.accepts) from None
+    span = source.place(header.start()).to(end.span)
+    return tree.Algorithm(span, header["name"], bool(header["fair"]), *parts)
+
+
+@cache
+def _parser() -> Parser:
+    return Parser(tables_of(GRAMMAR, (START,)), _Builder())
+
+
+def _explained(read: list[Token], accepts: frozenset[str]) -> ParseError:
+    """Build the error for the last token of `read`."""
+    token, previous = read[-1], read[-2] if len(read) > 1 else None
+    descriptions = {DESCRIPTIONS[terminal] for terminal in accepts if terminal in DESCRIPTIONS}
+    if "SKIP" in accepts:
+        descriptions = {DESCRIPTIONS[terminal] for terminal in accepts - STARTS_STATEMENT} | {"a statement"}
+    hint = keyword_hint(token.value) if accepts & {"EXPR", "NAME"} and "SKIP" not in accepts else None
+    notes: list[tuple[str, Span | None]] = []
+    if "SEMICOLON" in accepts and token.type in STARTS_STATEMENT | {"BECOMES"}:
+        hint = "a `;` is missing before this statement"
+    elif isinstance(previous, ExpressionToken) and "BECOMES" in accepts:
+        is_equation = any(word.text == "=" for word in words_of(previous.expression))
+        hint = "an assignment is written with `:=`" if is_equation else None
+        notes.append(("the statement begins here", read[-3].span))
+    what = "end of the comment" if token.value == "*)" else f"`{token.text}`" if token.value else "end of the file"
+    *others, last = sorted(descriptions) or ["something else"]
+    expected = f"{', '.join(others)} or {last}" if others else last
+    return ParseError(f"unexpected {what} in the algorithm", token.span, expected=expected, hint=hint, notes=notes)
+
+
+def _name(token: Token) -> tree.Name:
+    return tree.Name(token.value.strip('"'), token.span)
+
+
+def _merge_calls(body: tree.Body) -> tree.Body:
+    """Merge each call with an unlabelled `return` or `goto` directly after it."""
+    for index, (first, second) in enumerate(pairwise(body)):
+        is_jump = isinstance(second, tree.Return | tree.Goto) and second.label is None
+        if isinstance(first, tree.Call) and first.then is None and is_jump:
+            return (*body[:index], replace(first, span=first.span.to(second.span), then=second), *body[index + 2 :])
+    return body
+
+
+def _routine(first: Token, name: Token, variables: Any, body: tree.Body, last: Span, **more: Any) -> tree.Routine:
+    if not body:
+        raise ParseError("this body has no statement", first.span, hint="write `skip` for a step that does nothing")
+    callees = dict.fromkeys(one.procedure.text for one in tree.walk(body) if isinstance(one, tree.Call))
+    return tree.Routine(first.span.to(last), _name(name), variables, body, callees=tuple(callees), **more)
+
+
+def _required(body: tree.Body, owner: Token) -> tree.Body:
+    if not body:
+        raise ParseError(f"this `{owner.value}` has an empty branch or body", owner.span, hint="write `skip` there")
+    return body
+
+
+class _Builder:
+    """Builds the tree. Each method is named after a rule, and takes the values of its right side.
+
+    The rules for statements return a tuple of statements, because a block in braces has several.
+    """
+
+    def empty(self, _: list[Any]) -> tuple[()]:
+        return ()
+
+    no_definitions = empty
+
+    def first(self, values: list[Any]) -> Any:
+        return values[0]
+
+    def first_only(self, values: list[Any]) -> tuple[Any]:
+        return (values[0],)
+
+    one = first_only
+
+    def second(self, values: list[Any]) -> Any:
+        return values[1]
+
+    def append(self, values: list[Any]) -> tuple[Any, ...]:
+        return (*values[0], values[-1])
+
+    def append_second(self, values: list[Any]) -> tuple[Any, ...]:
+        return (*values[0], values[1])
+
+    def extend(self, values: list[Any]) -> tree.Body:
+        body, more = values
+        if len(more) == 1:
+            return (*body[:-1], *_merge_calls((*body[-1:], *more)))
+        return (*body, *more)
+
+    def extend_labelled(self, values: list[Any]) -> tree.Body:
+        return (*values[0], *self.labelled(values[1:]))
+
+    def labelled(self, values: list[Any]) -> tree.Body:
+        token, (first, *others) = values
+        text = token.value.rstrip("+-")
+        if text in RESERVED_LABELS:
+            raise ParseError(f"`{text}` is reserved, and cannot be a label", token.span)
+        if first.label is not None:
+            raise ParseError("this statement has two labels", first.label.span)
+        return (replace(first, label=tree.Label(text, token.span, token.value[len(text) :])), *others)
+
+    # --- the algorithm and its parts ----------------------------------------------------------------------------------
+
+    def p_algorithm(self, values: list[Any]) -> list[Any]:
+        return [*values[:5], values[-1]]
+
+    def c_algorithm(self, values: list[Any]) -> list[Any]:
+        return values[1:]
+
+    def declaration(self, values: list[Any]) -> tree.Declaration:
+        name, last = values[0], values[-1]
+        if len(values) == 1:
+            return tree.Declaration(name.span, _name(name), False, ())
+        return tree.Declaration(name.span.to(last.span), _name(name), values[1].type == "MEMBER", last.expression)
+
+    def definitions(self, values: list[Any]) -> Any:
+        return next(value.expression for value in values if isinstance(value, ExpressionToken))
+
+    def macro(self, values: list[Any]) -> tuple[tree.Macro, ...]:
+        macros, keyword, name, parameters, _, body, *_ = values
+        for parameter in parameters:
+            if parameter.value:
+                raise ParseError("a parameter of a macro cannot have an initial value", parameter.span)
+        for label in tree.labels_of(body):
+            raise ParseError("a macro cannot contain a label", label.span, hint="use a procedure for several steps")
+        return (*macros, tree.Macro(_name(name), tuple(one.name for one in parameters), _required(body, keyword)))
+
+    def procedure(self, values: list[Any]) -> tuple[tree.Routine, ...]:
+        procedures, keyword, name, parameters, variables, _, body, *_, last, _ = values
+        for one in (*parameters, *variables):
+            if one.is_choice:
+                raise ParseError("a variable of a procedure cannot be initialised with `\\in`", one.span)
+        return (*procedures, _routine(keyword, name, variables, body, last.span, parameters=parameters))
+
+    def fairness(self, values: list[Any]) -> str:
+        return ("", "wf", "sf")[len(values)]
+
+    def p_process(self, values: list[Any]) -> tree.Routine:
+        fairness, keyword, name, relation, identity, variables, _, body, *_, last, _ = values
+        more = {"identity": identity.expression, "is_set": relation.type == "MEMBER", "fairness": fairness}
+        return _routine(keyword, name, variables, body, last.span, **more)
+
+    def c_process(self, values: list[Any]) -> tree.Routine:
+        return self.p_process([*values[:2], *values[3:6], *values[7:]])
+
+    def main(self, values: list[Any]) -> tuple[tree.Routine]:
+        fairness, keyword, body = values[:3]
+        last = body[-1] if body else keyword
+        return (_routine(keyword, Token("NAME", "", keyword.span), (), body, last.span, fairness=fairness),)
+
+    # --- statements ---------------------------------------------------------------------------------------------------
+
+    def assignment(self, values: list[Any]) -> tuple[tree.Assignment, Span]:
+        name, value = values[0], values[-1]
+        path = values[1].expression if len(values) > 3 else ()
+        if path and path[0][0].text not in ("[", "."):
+            hint = "only `[…]` and `.field` may follow the variable; is a `;` missing?"
+            raise ParseError("this is not a valid left side of an assignment", name.span.to(values[1].span), hint=hint)
+        return tree.Assignment(_name(name), path, value.expression), name.span.to(value.span)
+
+    def assign(self, values: list[Any]) -> tree.Statement:
+        assignments, spans = zip(*values[0], strict=True)
+        return tree.Assign(spans[0].to(spans[-1]), None, assignments)
+
+    def await_(self, values: list[Any]) -> tree.Statement:
+        return tree.Await(values[0].span.to(values[1].span), None, values[1].expression)
+
+    def print_(self, values: list[Any]) -> tree.Statement:
+        return tree.Print(values[0].span.to(values[1].span), None, values[1].expression)
+
+    def assert_(self, values: list[Any]) -> tree.Statement:
+        return tree.Assert(values[0].span.to(values[1].span), None, values[1].expression)
+
+    def skip(self, values: list[Any]) -> tree.Statement:
+        return tree.Skip(values[0].span, None)
+
+    def return_(self, values: list[Any]) -> tree.Statement:
+        return tree.Return(values[0].span, None)
+
+    def goto(self, values: list[Any]) -> tree.Statement:
+        return tree.Goto(values[0].span.to(values[1].span), None, _name(values[1]))
+
+    def arguments(self, values: list[Any]) -> tuple[tuple[Any, ...], Span]:
+        return tuple(token.expression for token in (values[1] if len(values) > 2 else ())), values[-1].span
+
+    def call(self, values: list[Any]) -> tree.Statement:
+        keyword, name, (arguments, end) = values
+        return tree.Call(keyword.span.to(end), None, _name(name), arguments)
+
+    def macro_call(self, values: list[Any]) -> tree.Statement:
+        name, (arguments, end) = values
+        return tree.MacroCall(name.span.to(end), None, _name(name), arguments)
+
+    def p_if(self, values: list[Any]) -> tree.Body:
+        return self._if(values[0], values[1], values[3], values[4])
+
+    def c_if(self, values: list[Any]) -> tree.Body:
+        return self._if(values[0], values[2], values[4], values[6] if len(values) > 5 else ())
+
+    def _if(self, keyword: Token, test: ExpressionToken, then: tree.Body, otherwise: tree.Body) -> tree.Body:
+        last = (*_required(then, keyword), *otherwise)[-1]
+        return (tree.If(keyword.span.to(last.span), None, test.expression, then, otherwise),)
+
+    def either(self, values: list[Any]) -> tree.Body:
+        keyword, branches = values[0], tuple(_required(branch, values[0]) for branch in values[1])
+        if len(branches) == 1:
+            raise ParseError("this `either` has no `or`", keyword.span)
+        return (tree.Either(keyword.span.to(branches[-1][-1].span), None, branches),)
+
+    def p_while(self, values: list[Any]) -> tree.Body:
+        keyword, test, _, body = values[:4]
+        if not body:
+            raise ParseError("this loop has an empty body", values[4].span, hint="write `skip` there")
+        return (tree.While(keyword.span.to(body[-1].span), None, test.expression, body),)
+
+    def c_while(self, values: list[Any]) -> tree.Body:
+        return self.p_while([values[0], *values[2:]])
+
+    def p_with(self, values: list[Any]) -> tree.Body:
+        return self._with(values[0], values[1], values[4])
+
+    def c_with(self, values: list[Any]) -> tree.Body:
+        return self._with(values[0], values[2], values[-1])
+
+    def _with(self, keyword: Token, bindings: tuple[tree.Declaration, ...], body: tree.Body) -> tree.Body:
+        end = _required(body, keyword)[-1].span
+        for binding in reversed(bindings):
+            start = keyword.span if binding is bindings[0] else binding.span
+            body = (tree.With(start.to(end), None, binding.name, binding.is_choice, binding.value, body),)
+        return body

@@ -1,0 +1,62 @@
+"""Writes the translation of an algorithm into the text of its file."""
+
+from __future__ import annotations
+
+import re
+
+from ..diagnostics import InputError, ParseError
+from ..source import Source
+from ..structs import Struct
+from .algorithm import BEGIN, END, find_algorithm, find_markers
+from .checksums import algorithm_checksum, translation_checksum
+from .comparison import differences
+from .modules import site_of, translate, units_of
+from .options import Options
+
+CHECKSUM = re.compile(r'(ch(?:ec)?ksum\((p(?:lus)?cal|tla\+?)\)\s*=\s*")([0-9a-f]*)(?=")', re.IGNORECASE)
+MARKERS = '\\* BEGIN TRANSLATION (chksum(pcal) = "" /\\ chksum(tla) = "")\n', "\\* END TRANSLATION\n"
+
+
+class Rewrite(Struct):
+    """The result of translating a file. `lines` are the numbers of the lines that `text` replaces."""
+
+    lines: range
+    text: str
+    state: str
+    """The state of the file's translation: `missing`, `current`, `outdated`, or `edited` if it was changed by hand."""
+    warnings: tuple[str, ...]
+
+
+def rewrite(source: Source, options: Options) -> Rewrite:
+    """Translate the algorithm of a file, with checksums where the file has or needs them. Raises SpecError."""
+    header = find_algorithm(source)
+    if header is None:
+        hint = "an algorithm stands in a comment, and begins with `--algorithm Name`"
+        raise InputError(f"{source.name} has no PlusCal algorithm", hint=hint)
+    translation, units = translate(source, header, options)
+    site, markers = site_of(source, header), find_markers(source)
+    if markers is None and (lone := BEGIN.search(source.text) or END.search(source.text)):
+        expected = "a line `\\* BEGIN TRANSLATION` and a later line `\\* END TRANSLATION`"
+        raise ParseError("this marker of the translation has no partner", source.place(lone.start()), expected=expected)
+    if markers is None and site.start == len(source.text):
+        hint = "put the lines `\\* BEGIN TRANSLATION` and `\\* END TRANSLATION` where it belongs"
+        raise ParseError("there is no place for the translation", source.place(header.start()), hint=hint)
+    checksums = {"p": algorithm_checksum(translation), "t": translation_checksum(translation.text)}
+    begin = MARKERS[0] if markers is None else markers[0][0]
+    text = CHECKSUM.sub(lambda match: match[1] + checksums[match[2][0].lower()], begin) + translation.text
+    warnings = tuple(f"{span.place}: {text}" for span, text in dict.fromkeys(translation.warnings))
+    lines = site.lines(source)
+    if markers is None:
+        return Rewrite(lines, text + MARKERS[1], "missing", warnings)
+    old = source.text[site.start : site.end]
+    stated = {name[0].lower(): digits.lower() for _, name, digits in CHECKSUM.findall(begin)}
+    is_intact = stated.get("t", translation_checksum(old)) == translation_checksum(old)
+    try:
+        is_same = not differences(units, units_of(old))
+    except ParseError:
+        is_same = False
+    if is_same:
+        state = "current" if is_intact and stated.get("p", checksums["p"]) == checksums["p"] else "outdated"
+    else:
+        state = "missing" if not old.strip() else "outdated" if is_intact else "edited"
+    return Rewrite(range(lines.start - 1, lines.stop), text, state, warnings)

@@ -1,0 +1,147 @@
+"""Tests `comitia check` and `comitia translate` on PlusCal algorithms."""
+
+import pytest
+from click.testing import CliRunner
+from comitia.checker.cli import main
+
+LOCK = """---- MODULE Lock ----
+EXTENDS Naturals, Sequences, TLC
+(* --algorithm lock
+variables owner = 0, note;
+define
+  IsFree == owner = 0
+end define;
+macro release() begin
+  assert owner = self;
+  owner := 0;
+end macro;
+fair process client \\in 1..2
+begin
+  Take: await IsFree;
+        owner := self;
+  Give: release();
+end process;
+end algorithm; *)
+Safe == owner \\in 0..2
+====
+"""
+COUNTS = "10 states generated, 8 distinct"
+
+
+@pytest.fixture
+def run(tmp_path, monkeypatch):
+    monkeypatch.chdir(tmp_path)
+    (tmp_path / "Lock.cfg").write_text("SPECIFICATION Spec INVARIANT Safe PROPERTY Termination")
+
+    def invoke(command, *options, text=None, edit=None):
+        path = tmp_path / "Lock.tla"
+        if text is not None:
+            path.write_text(text, encoding="utf-8")
+        if edit is not None:
+            assert edit[0] in path.read_text()
+            path.write_text(path.read_text().replace(*edit, 1))
+        engine = ["--engine", "interpreted"] if command == "check" else []
+        result = CliRunner().invoke(main, [command, "Lock.tla", *engine, *options], catch_exceptions=False)
+        return result.exit_code, result.output
+
+    return invoke
+
+
+@pytest.mark.parametrize("markers", ["", "\\* BEGIN TRANSLATION\n\\* END TRANSLATION\n"])
+def test_an_algorithm_is_checked_without_a_translation(run, markers):
+    code, output = run("check", text=LOCK.replace("Safe ==", f"{markers}Safe =="))
+    assert (code, COUNTS in output, "warning" in output) == (0, True, False)
+
+
+@pytest.mark.parametrize("is_translated", [False, True])
+def test_places_are_those_of_the_algorithm(run, is_translated):
+    run("translate" if is_translated else "check", text=LOCK.replace("await IsFree", "skip"))
+    code, output = run("check")
+    assert code == 14
+    assert "Lock.tla:14" in output and "Lock.tla:9:3" in output and "of macro called at line 16" in output
+
+
+@pytest.mark.parametrize(
+    ("edit", "name"),
+    [
+        (("await IsFree", "skip"), "Take"),
+        (("fair process", "process"), "Spec"),
+        (("owner = 0\nend", "owner # 0\nend"), "IsFree"),
+        (("owner := 0", "owner := 1"), "Give"),
+    ],
+)
+def test_an_outdated_translation_is_reported(run, edit, name):
+    run("translate", text=LOCK)
+    assert run("translate", "--check") == (0, "Lock.tla is up to date\n")
+    code, output = run("check", edit=edit)
+    assert (code, COUNTS in output) == (0, True)
+    assert f"its translation differ in `{name}`" in output
+    assert run("check", "--retranslate")[0] != 0
+    assert run("translate", "--check") == (1, "Lock.tla has an outdated translation\n")
+    assert run("translate")[0] == 0
+    assert run("check")[0] != 0
+
+
+def test_comments_and_layout_do_not_outdate_a_translation(run):
+    run("translate", text=LOCK)
+    assert "warning" not in run("check", edit=("owner := self;", "owner :=\n   self; \\* mine"))[1]
+
+
+def test_an_edited_translation_is_replaced_only_with_force(run, tmp_path):
+    run("translate", text=LOCK)
+    translated = (tmp_path / "Lock.tla").read_text()
+    assert run("translate", edit=("owner' = self", "owner' = 1"))[0] == 1
+    assert "owner' = 1" in (tmp_path / "Lock.tla").read_text()
+    assert run("translate", "--force")[0] == 0
+    assert (tmp_path / "Lock.tla").read_text() == translated
+
+
+@pytest.mark.parametrize("encoding", ["utf-8-sig", "utf-16", "utf-16-be", "cp1252"])
+@pytest.mark.parametrize("ending", ["\n", "\r\n"])
+def test_translate_keeps_the_encoding_and_the_line_endings(run, tmp_path, encoding, ending):
+    path, text = tmp_path / "Lock.tla", LOCK.replace("Safe ==", "\\* café\nSafe ==")
+    run("translate", text=text)
+    expected = path.read_text("utf-8").replace("\n", ending).encode(encoding)
+    path.write_bytes(text.replace("\n", ending).encode(encoding))
+    assert run("translate")[0] == 0
+    assert path.read_bytes() == expected
+
+
+@pytest.mark.parametrize(
+    ("old", "new", "message"),
+    [
+        ("  Take: await", "  await", "14:3: semantic error: the first statement needs a label"),
+        ("  Give: release", "  release", "10:3: semantic error: `owner` is assigned a second time in this step"),
+        ("owner := self;", "owner = self;", "an assignment is written with `:=`"),
+        ("await IsFree;", "await IsFree", "a `;` is missing"),
+        ("await IsFree;", "await IsFre;", "14:15: semantic error: unknown name `IsFre`"),
+        ("await IsFree;", "await IsFree +;", "Lock.tla:14:"),
+        ("owner := self;", "ownr := self;", "15:9: semantic error: `ownr` is not a variable"),
+        ("owner := self;", "goto Giv;", "did you mean `Give`?"),
+        ("Give: release()", "Give: release(1)", "takes 0 arguments"),
+        ("Give: release()", "Give: call release()", "a macro is used without `call`"),
+        ("Give:", "Done:", "`Done` is reserved"),
+        ("end process;", "", "expected: `process`"),
+        ("(* --alg", "(* PlusCal options (wff) --alg", "did you mean `wf`?"),
+    ],
+)
+def test_a_mistake_is_reported_at_its_place(run, old, new, message):
+    code, output = run("check", text=LOCK.replace(old, new))
+    assert code == 150 and message in output, output
+
+
+def test_a_definition_that_reads_an_old_value_gives_a_warning(run):
+    output = run("check", text=LOCK.replace("owner := self;", "owner := self; note := IsFree;"))[1]
+    assert "15:32: `IsFree` reads the value that `owner` had at the start of the step" in output
+
+
+def test_a_module_with_its_own_behaviour_keeps_it(run):
+    own = "VARIABLE owner\nSpec == owner = 0 /\\ [][UNCHANGED owner]_owner\nTermination == TRUE\nSafe =="
+    for text in (LOCK, LOCK.replace("Take: await", "Take: some prose")):
+        code, output = run("check", text=text.replace("Safe ==", own))
+        assert (code, "1 distinct" in output, "warning: Lock.tla:" in output) == (0, True, True)
+
+
+def test_a_right_side_of_several_lines_stays_one_operand(run):
+    text = LOCK.replace("owner := self;", "owner := self; note := FALSE\n  \\/ TRUE; assert note;")
+    assert run("check", text=text)[0] == 0
