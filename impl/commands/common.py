@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import asyncio
+import math
 from collections.abc import Coroutine, Iterator
 from contextlib import contextmanager
 from pathlib import Path
@@ -20,6 +21,16 @@ OUTCOME_UNKNOWN = 4
 FAILED = 255
 
 Result = TypeVar("Result")
+
+
+class NumberRange(click.FloatRange):
+    """A range of numbers that also refuses NaN, which would make a wait endless."""
+
+    def convert(self, value: Any, param: click.Parameter | None, ctx: click.Context | None) -> float:
+        number = super().convert(value, param, ctx)
+        if math.isnan(number):
+            self.fail(f"{value} is not a number.", param, ctx)
+        return number
 
 
 @contextmanager

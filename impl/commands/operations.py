@@ -7,14 +7,14 @@ from typing import TYPE_CHECKING
 
 import click
 
-from .common import ANSWER_IS_NO, cluster_option, make_tls, reporting_errors, run, tls_options
+from .common import ANSWER_IS_NO, NumberRange, cluster_option, make_tls, reporting_errors, run, tls_options
 
 if TYPE_CHECKING:
     from ..runtime.cluster import Cluster
 
 _FILE = click.Path(path_type=Path, dir_okay=False)
 _timeout_option = click.option(
-    "--timeout", type=click.FloatRange(0, 86_400, min_open=True), default=60.0, show_default=True, metavar="SECONDS"
+    "--timeout", type=NumberRange(0, 86_400, min_open=True), default=60.0, show_default=True, metavar="SECONDS"
 )
 
 

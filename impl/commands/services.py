@@ -16,7 +16,16 @@ import click
 
 from ..protocols import BYZANTINE, REGISTERED, find_protocol
 from ..trace import write_lines
-from .common import ANSWER_IS_NO, DEFAULT_FOLDER, cluster_option, make_tls, reporting_errors, run, tls_options
+from .common import (
+    ANSWER_IS_NO,
+    DEFAULT_FOLDER,
+    NumberRange,
+    cluster_option,
+    make_tls,
+    reporting_errors,
+    run,
+    tls_options,
+)
 
 if TYPE_CHECKING:
     from ..runtime import Replica
@@ -43,7 +52,7 @@ Result = TypeVar("Result")
 @click.option("--trace", type=click.Path(path_type=Path, dir_okay=False), help="Write its part of a trace there.")
 @click.option(
     "--log-megabytes",
-    type=click.FloatRange(min=0, min_open=True),
+    type=NumberRange(min=0, min_open=True),
     default=64,
     show_default=True,
     help="Replace the log by a checkpoint whenever it has grown by this much.",
@@ -291,7 +300,7 @@ def _watch(processes: Processes) -> None:
 
 @click.group()
 @cluster_option
-@click.option("--timeout", type=click.FloatRange(min=0), default=10.0, show_default=True, metavar="SECONDS")
+@click.option("--timeout", type=NumberRange(min=0), default=10.0, show_default=True, metavar="SECONDS")
 @tls_options
 @click.pass_context
 def client(
@@ -429,7 +438,7 @@ def watch(ctx: click.Context, prefix: str, after: int | None, count: int | None)
 @client.command()
 @click.argument("name")
 @click.argument("program", nargs=-1, required=True)
-@click.option("--ttl", type=click.FloatRange(0.5, 10**8), default=10.0, show_default=True, metavar="SECONDS")
+@click.option("--ttl", type=NumberRange(0.5, 10**8), default=10.0, show_default=True, metavar="SECONDS")
 @click.pass_context
 def lock(ctx: click.Context, name: str, program: tuple[str, ...], ttl: float) -> None:
     """Run PROGRAM under the lock NAME, with the fencing token in COMITIA_TOKEN, and exit with its code."""

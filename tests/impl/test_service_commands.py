@@ -169,3 +169,9 @@ def test_without_an_extra_a_short_message_says_so(tmp_path, package, command, co
     result = subprocess.run(line, cwd=tmp_path, capture_output=True, text=True, check=False)
     assert result.returncode == code
     assert result.stderr.endswith(f"Error: {message}\n")
+
+
+@pytest.mark.parametrize("line", ["backup saved --timeout nan", "client --timeout nan status"])
+def test_a_timeout_that_is_not_a_number_is_refused(line):
+    result = CliRunner().invoke(main, line.split())
+    assert result.exit_code == 2 and "nan is not a number" in result.output

@@ -109,7 +109,7 @@ async def _succeed(file: Path, client: ServiceClient, cluster: Cluster, name: st
     if len(running) < quorum:
         reasons = "; ".join(problems.values()) or f"the cluster has only {size}"
         raise ServiceError(
-            f"{quorum} members other than {name} must be running ({reasons}). If they are lost, see `comitia recover`"
+            f"a quorum of {quorum} must run without {name} ({reasons}). If it is lost, see `comitia recover`"
         )
     members, successor = tuple(sorted(running)), successor_of(cluster)
     try:
