@@ -16,12 +16,11 @@ from ..model.config import holds_config
 from ..model.diagnostics import InputError, did_you_mean
 from ..model.files import is_file, is_folder, read_source
 from ..model.structs import Struct, field
+from .explanation import DROPPED
 from .result import Verdict
 
 CONSTANT = re.compile(r"\s*([A-Za-z0-9_]+)\s*(?:=|<-)\s*(?=\S)")
 """Matches the `NAME =` or `NAME <-` that starts the assignment of a constant."""
-DROPPED = ("DroppedGuards", "DroppedRules")
-"""The constants by which a bundled model drops guards of its specification."""
 MODELS = "models.toml"
 SUFFIX = ".tla"
 """The suffix of a TLA+ module's file. No bundled model's name ends with it, so such a target is always a file."""

@@ -103,3 +103,15 @@ def _moving_changes(path: str, before: Sequence[Value], after: Sequence[Value]) 
 def step(key: Value) -> str:
     """Return the path suffix that selects the entry at `key`: `.field` or `[key]`."""
     return f".{key}" if type(key) is str and key.isidentifier() else f"[{values.show(key)}]"
+
+
+def nearest_element(item: Value, elements: frozenset[Value]) -> Value | None:
+    """Return the function in a set that has the domain of `item` and differs from it in the fewest entries."""
+    alike = [element for element in elements if values.is_function(element) and element[0] is item[0]]
+    least = min((distance(element, item) for element in alike), default=None)
+    return min((element for element in alike if distance(element, item) == least), key=values.show, default=None)
+
+
+def distance(a: Value, b: Value) -> int:
+    """Count the entries in which two functions with the same domain differ."""
+    return sum(x != y for x, y in zip(a[1:], b[1:], strict=True))

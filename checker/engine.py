@@ -70,10 +70,12 @@ class Options(Struct, eq=True):
     """The options of an exhaustive search.
 
     keep_going: continue after a violated invariant or action property, and report each one once.
+    counterexamples: with `keep_going`, the most violations to report for each. Only the interpreter gives several.
     vacuity: if nothing is violated, warn about actions that were never enabled and conditions never TRUE.
     coverage: count how often each conjunct and branch was evaluated, and how often it was true.
     why: the name of an action whose guards are evaluated separately in every state found.
     record_graph: keep the steps between states.
+    edge_arguments: with `record_graph`, also find the arguments of each step's action.
     fingerprint: how the compiled engine stores seen states; one of FINGERPRINTS.
     queue_megabytes: the memory for the compiled engine's queue, beyond which it spills to files. None means a quarter
     of the machine's memory.
@@ -87,6 +89,8 @@ class Options(Struct, eq=True):
     checkpointing: Checkpointing | None = None
     fingerprint: str = "64"
     queue_megabytes: float | None = None
+    counterexamples: int = 1
+    edge_arguments: bool = False
 
 
 class Simulation(Struct, eq=True):

@@ -10,6 +10,9 @@ from collections.abc import Iterator
 from ..model.source import Span
 from ..model.structs import Struct
 
+DROPPED = ("DroppedGuards", "DroppedRules")
+"""The constants by which a bundled model drops guards of its specification."""
+
 
 class Binding(Struct, eq=True):
     """The value of a bound variable, a parameter or a subexpression. `name` is its source text.

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 from enum import StrEnum
 
 from ..model.diagnostics import SpecError
@@ -91,6 +91,8 @@ class Stats(Struct, eq=True, frozen=False):
     """The number of behaviours that a simulation has started; None for an exhaustive search."""
     fingerprints: Fingerprints | None = None
     """Statistics of the fingerprint table. None if the engine compares whole states, as the interpreter does."""
+    hint: str | None = None
+    """In a progress report of a long search: why the search may never end."""
 
 
 class Fingerprints(Struct, eq=True):
@@ -186,6 +188,8 @@ class StateGraph(Struct, eq=True):
 
     `origins` and `targets` are parallel lists with the indices of each step's two states.
     """
+    arguments: Mapping[tuple[int, int, str], Sequence[Mapping[str, object]]] = field(default_factory=dict)
+    """For each (origin, target, action): the choices of arguments that give the step, if they were requested."""
 
     def steps(self) -> Iterator[tuple[int, int, str]]:
         """Yield (origin, target, action) for each distinct step, in order of discovery."""

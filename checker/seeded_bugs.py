@@ -11,7 +11,8 @@ from functools import cache
 
 from ..model.config import read_config
 from ..model.files import read_source
-from .catalog import DROPPED, CatalogModel, catalog, specs_folder
+from .catalog import CatalogModel, catalog, specs_folder
+from .explanation import DROPPED
 from .result import Verdict
 
 PASSING = (Verdict.PASS, Verdict.INCOMPLETE)

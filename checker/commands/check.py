@@ -148,7 +148,8 @@ def _report(result: CheckResult, name: str, parsed: CheckOptions) -> None:
     if parsed.json is not None:
         from ..report.json_report import report_object
 
-        write_json(parsed.json, report_object(result, name, all_violations=parsed.request.options.keep_going))
+        is_all = parsed.request.options.keep_going
+        write_json(parsed.json, report_object(result, name, all_violations=is_all, bug=seeded_bug(name)))
     if parsed.itf is not None:
         _write_itf(parsed.itf, result, name)
     if parsed.graph is not None and result.graph is None:

@@ -20,6 +20,7 @@ DEFAULT_MINUTES = 10.0
 _FOLDER = click.Path(path_type=Path, file_okay=False)
 _COUNT = click.IntRange(min=1)
 MAX_AMOUNT = 1e9
+MAX_COUNTEREXAMPLES = 10_000
 
 
 class _Amount(click.FloatRange):
@@ -98,6 +99,12 @@ OPTIONS: tuple[Callable[..., Any], ...] = (
         "--continue", "keep_going", is_flag=True, help="Continue after a violation. Report each violated property once."
     ),
     click.option(
+        "--counterexamples",
+        type=click.IntRange(1, MAX_COUNTEREXAMPLES),
+        metavar="N",
+        help="Like --continue, with up to N counterexamples for each invariant. Uses the interpreter.",
+    ),
+    click.option(
         "--difftrace", is_flag=True, help="Show the whole new value of each changed variable in counterexamples."
     ),
     click.option(
@@ -133,6 +140,7 @@ SEARCH_OPTIONS = (
     "--max-states",
     "--max-depth",
     "--continue",
+    "--counterexamples",
     "--dump",
     "--coverage",
     "--no-vacuity",
@@ -175,13 +183,18 @@ def parse_check_options(given: dict[str, Any]) -> CheckOptions:
     if graph is not None and graph.suffix not in GRAPH_ENDINGS:
         *others, last = GRAPH_ENDINGS
         raise click.UsageError(f"--dump writes files that end in {', '.join(others)} or {last}, not {graph.name}")
+    several: int = given["counterexamples"] or 1
+    if several > 1 and (given["engine"] == "compiled" or given["checkpoint"] or given["resume"]):
+        raise click.UsageError("--counterexamples cannot be used with --engine compiled, --checkpoint or --resume")
     interruption = Interruption()
     options = Options(
-        keep_going=given["keep_going"],
+        keep_going=given["keep_going"] or given["counterexamples"] is not None,
+        counterexamples=several,
         vacuity=not given["no_vacuity"],
         coverage=given["coverage"],
         why=given["why"],
         record_graph=graph is not None,
+        edge_arguments=graph is not None,
         checkpointing=_checkpointing(given, interruption),
         fingerprint=given["fingerprint"],
         queue_megabytes=given["queue_megabytes"],

@@ -10,5 +10,6 @@ predicates: why a formula is TRUE or FALSE in a state or on a step.
 actions: why an action is disabled, or refuses a step.
 temporal: why a behaviour violates a temporal property, and why its loop is fair.
 departures: where a counterexample depends on a guard that a seeded bug drops.
+growth: which variables keep a search from ending. This is a heuristic, and the only part that runs during a search.
 violations: the entry points, which combine these parts for each verdict.
 """

@@ -12,7 +12,7 @@ from itertools import islice
 from ...model.semantics import ir
 from ...model.structs import replace
 from ...model.values import Bool
-from ..explanation import Departure, Reason
+from ..explanation import DROPPED, Departure, Reason
 from ..interpreted.program import State
 from ..result import Step
 from .evaluator import Evaluator, Scope
@@ -20,8 +20,6 @@ from .operands import binding, values_read
 from .predicates import explain
 from .quoting import comment_above, formula_text
 
-DROPPED = ("DroppedGuards", "DroppedRules")
-"""The constants by which a bundled model drops guards of its specification."""
 MAX_DEPARTURES = 2
 
 

@@ -7,7 +7,7 @@ from collections.abc import Callable, Iterator, Sequence
 from ...model.semantics import ir
 from ...model.values import Value, expanded, is_function, is_member, is_sequence, is_set
 from ...model.values.persistent_sets import written_out
-from ..difference import Change, changes, step
+from ..difference import Change, changes, nearest_element, step
 from ..explanation import Binding
 from .evaluator import Evaluator, Scope, attempt, elements_of, operands_of
 from .quoting import source_text, truncated, value_text
@@ -198,15 +198,3 @@ def _has_fields(form: ir.Expr, value: Value) -> bool:
 
 def _misfits(evaluator: Evaluator, value: Value, form: ir.Expr, scope: Scope) -> int:
     return sum(_excludes(evaluator, allowed, scope, part) for _, part, allowed in _components(value, form))
-
-
-def nearest_element(item: Value, elements: frozenset[Value]) -> Value | None:
-    """Return the function in a set that has the domain of `item` and differs from it in the fewest entries."""
-    alike = [element for element in elements if is_function(element) and element[0] is item[0]]
-    least = min((distance(element, item) for element in alike), default=None)
-    return min((element for element in alike if distance(element, item) == least), key=value_text, default=None)
-
-
-def distance(a: Value, b: Value) -> int:
-    """Count the entries in which two functions with the same domain differ."""
-    return sum(x != y for x, y in zip(a[1:], b[1:], strict=True))

@@ -1,7 +1,7 @@
-"""Recovers the action arguments of a counterexample, so that `Receive(m)` is shown with the value of m.
+"""Recovers the action arguments of a counterexample or a state graph, so that `Receive(m)` shows the value of m.
 
 The search stores only the action of each step. This module generates the successors of each state again to find the
-arguments. If several argument values give the same step, the first one is shown.
+arguments. If several argument values give the same step, a counterexample shows the first one.
 """
 
 from __future__ import annotations
@@ -14,7 +14,11 @@ from ...model.structs import replace
 from ...model.values.core import Value
 from ..result import CheckResult, Counterexample, Step
 from .program import Program, State
+from .reduction import Identity
 from .runtime import EVALUATION_FAILURES
+
+MAX_GRAPH_STATES = 100_000
+"""The largest state graph whose edges get arguments. Finding them costs as much as an interpreted search."""
 
 
 class _Found(Exception):
@@ -38,6 +42,40 @@ def with_arguments(program: Program, result: CheckResult) -> CheckResult:
     violations = tuple(replace(one, counterexample=shown[id(one.counterexample)]) for one in result.violations)
     first = result.counterexample and shown[id(result.counterexample)]
     return replace(result, counterexample=first, violations=violations)
+
+
+def with_edge_arguments(program: Program, result: CheckResult, identity: Identity) -> CheckResult:
+    """Return the result with the arguments of actions added to its state graph. `identity` must be empty."""
+    graph, next_action = result.graph, program.problem.next
+    assert graph is not None and next_action is not None
+    if not any(label.parameters for label in program.labels) or program.analysis.facts(next_action).impure:
+        return result
+    if len(graph.states) > MAX_GRAPH_STATES:
+        warning = f"the edges have no arguments, because the graph has more than {MAX_GRAPH_STATES:,} states"
+        return replace(result, warnings=(*result.warnings, warning))
+    separate = Program(program.problem, registers=program.registers)
+    successors = separate.compile_steps(next_action)
+    arguments: dict[tuple[int, int, str], list[dict[str, object]]] = {}
+
+    def number(state: State, unused: int) -> int:
+        """Return the number of the equivalent state in the graph. A VIEW may be undefined outside the constraints."""
+        with suppress(SpecError, *EVALUATION_FAILURES):
+            return identity.number(tuple(program.interned[value] for value in state), unused)
+        return -1
+
+    for index, state in enumerate(graph.states):
+        number(state, index)
+    for origin in dict.fromkeys(graph.origins):
+        found: list[tuple[State, int, tuple[Value, ...]]] = []
+        with suppress(SpecError, *EVALUATION_FAILURES):  # the search itself reports such errors
+            successors(tuple(separate.interned[value] for value in graph.states[origin]), found.append)
+        for successor, index, values in dict.fromkeys(found):
+            label = separate.labels[index]
+            if label.name and values:
+                choices = arguments.setdefault((origin, number(successor, -1), label.name), [])
+                if (choice := dict(zip(label.parameters, values, strict=True))) not in choices:
+                    choices.append(choice)
+    return replace(result, graph=replace(graph, arguments=arguments))
 
 
 class _Lookup:

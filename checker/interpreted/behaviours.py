@@ -18,7 +18,7 @@ from ..analysis.conjuncts import entered, is_next, variables_of
 from ..liveness.branches import Branch
 from ..liveness.check import LivenessViolation
 from ..liveness.digraph import BoolArray, Numbers
-from ..liveness.formula import Atom
+from ..liveness.formula import Atom, Literal
 from ..liveness.graph import BehaviourGraph, Valuation
 from ..liveness.lasso import Lasso, find_lasso
 from ..liveness.product import product
@@ -104,6 +104,10 @@ class Behaviours:
     def lasso(self, branch: Branch) -> Lasso | None:
         """Return a behaviour (a path into a cycle) that satisfies one disjunct of a negated property, or None."""
         return find_lasso(product(branch, self.graph, self._valuation), self.graph, is_anywhere=branch.is_anywhere)
+
+    def ever_holds(self, atom: Atom) -> bool:
+        """Test whether a state predicate is TRUE in some state of the graph."""
+        return bool(self._valuation.on_states(Literal(atom)).any())
 
     def placed(self, search: Search, number: int) -> int:
         """Return the index in `search.states` of this graph's state `number`. Only subclasses change the number."""

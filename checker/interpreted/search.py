@@ -122,7 +122,7 @@ class Search(Struct, frozen=False):
     goes_on: Callable[[int], bool] = lambda _: True
     """Called after each breadth-first level with the number of states found. The search stops if it returns False."""
     findings: list[Finding] = field(default_factory=list)
-    """The violations found: at most one for each property, with a shortest behaviour."""
+    """The violations found: at most `most_findings` for each property, each with a shortest behaviour."""
     stats: Stats = field(default_factory=Stats)
     states: list[State] = field(default_factory=list)
     parents: list[int] = field(default_factory=list)
@@ -156,6 +156,12 @@ class Search(Struct, frozen=False):
     _reported: float = 0.0
     dropped: list[NamedExpr] = field(default_factory=list)
     """With `keep_going`: the invariants and properties that were already violated, and so are no longer checked."""
+    most_findings: int = 1
+    """With `keep_going`: the number of different violations of a predicate after which it is dropped."""
+    _violating: dict[int, set[tuple[int, State]]] = field(default_factory=dict)
+    """For the `id` of each violated predicate: its violating states, each with its parent for an action property."""
+    _without: dict[frozenset[int], Predicates] = field(default_factory=dict)
+    """The compiled predicates without some of them, which are given by their `id`."""
 
     def run(self) -> Verdict:
         """Search until the end, a violation or a limit. Return the verdict; the violations are in `findings`."""
@@ -298,26 +304,35 @@ class Search(Struct, frozen=False):
 
         `broken` is the index of the first predicate that is FALSE, or -1 if all hold.
         """
+        violated: list[NamedExpr] = []
         while broken >= 0:
-            broken = self._note(Finding(verdict, predicates[broken].name, state, parent, label), predicates[broken])
+            violated.append(predicates[broken])
+            self._note(Finding(verdict, violated[-1].name, state, parent, label), violated[-1])
+            rest = self._predicates_without([*self.dropped, *violated])
+            if verdict is Verdict.ACTION:
+                broken = rest.steps(self.states[parent], state)
+            else:
+                broken = (rest.invariants if verdict is Verdict.INVARIANT else rest.initial)(state)
 
-    def _note(self, finding: Finding, predicate: NamedExpr) -> int:
-        """Record a violation, and stop checking the violated predicate. Without `keep_going`, raise Stop instead.
-
-        Then check the remaining predicates of that kind (the other invariants, for example) on the same state or step.
-        Return the index of the first one that is FALSE, or -1.
-        """
+    def _note(self, finding: Finding, predicate: NamedExpr) -> None:
+        """Record a violation, and drop a predicate that has enough of them. Without `keep_going`, raise Stop."""
         if not self.keep_going:
             raise Stop(finding)
-        if not any(predicate is known for known in self.dropped):
-            self.findings.append(finding)
+        known = self._violating.setdefault(id(predicate), set())
+        place = (finding.parent if finding.verdict is Verdict.ACTION else -1, finding.state)
+        if place in known or any(predicate is one for one in self.dropped):
+            return
+        known.add(place)
+        self.findings.append(finding)
+        if len(known) == self.most_findings:
             self.dropped.append(predicate)
-            self.predicates = compile_predicates(self.program, self.dropped)
-        if finding.verdict is Verdict.INVARIANT:
-            return self.predicates.invariants(finding.state)
-        if finding.verdict is Verdict.PROPERTY:
-            return self.predicates.initial(finding.state)
-        return self.predicates.steps(self.states[finding.parent], finding.state)
+            self.predicates = self._predicates_without(self.dropped)
+
+    def _predicates_without(self, skipped: list[NamedExpr]) -> Predicates:
+        key = frozenset(map(id, skipped))
+        if key not in self._without:
+            self._without[key] = compile_predicates(self.program, skipped)
+        return self._without[key]
 
     def _store(self, state: State, parent: int, label: int) -> None:
         self.states.append(state)
@@ -398,7 +413,7 @@ class Search(Struct, frozen=False):
 
     def forget(self) -> None:
         """Free the memory of all states, and keep the statistics."""
-        self.identity, self.graph = Exact(), None
+        self.identity, self.graph, self._without = Exact(), None, {}
         for rows in (self.states, self.parents, self.labels):
             rows.clear()
 

@@ -6,9 +6,11 @@ This module does not import numpy, which a compiled check that passes never need
 from __future__ import annotations
 
 from collections.abc import Callable, Iterator, Sequence
-from typing import TYPE_CHECKING
+from functools import cache
+from typing import TYPE_CHECKING, NamedTuple
 
 from ...model.diagnostics import SpecError
+from ..liveness.formula import Atom
 from ..liveness.plan import Obligation
 from ..result import Verdict, Violation
 from .search import Search
@@ -24,6 +26,20 @@ BehavioursFor = Callable[["Branch"], "Behaviours | None"]
 Its argument is one disjunct (`Branch`) of the negated property. It returns None if it already knows that no behaviour
 satisfies that disjunct.
 """
+
+
+class GraphQueries(NamedTuple):
+    """The questions that an engine answers about its state graph."""
+
+    behaviours_for: BehavioursFor
+    ever_holds: Callable[[Atom], bool]
+    """Tests whether a state predicate of a temporal property is TRUE in some state."""
+
+    @staticmethod
+    def of(behaviours: Callable[[], Behaviours]) -> GraphQueries:
+        """Answer the questions from a graph in this process. `behaviours` builds it, and is called at most once."""
+        built = cache(behaviours)
+        return GraphQueries(lambda _: built(), lambda atom: built().ever_holds(atom))
 
 
 def temporal_violations(

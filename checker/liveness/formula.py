@@ -12,6 +12,7 @@ from collections.abc import Iterable, Iterator, Mapping
 from enum import Enum
 
 from ...model.semantics import ir
+from ...model.source import Span
 from ...model.structs import Struct, field
 
 
@@ -69,6 +70,14 @@ class Eventually(Struct, eq=True):
 Formula = Literal | And | Or | Always | Eventually
 TRUE: Formula = And(())
 FALSE: Formula = Or(())
+
+
+class Premise(Struct, eq=True):
+    """The left side of a `~>` or `=>` in a temporal property, for one instance of the enclosing quantifiers."""
+
+    operator: str
+    span: Span
+    formula: Formula
 
 
 def is_immediate(formula: Formula) -> bool:

@@ -2,14 +2,14 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Iterator
+from collections.abc import Callable, Iterable, Iterator, Sequence
 from typing import TYPE_CHECKING
 
 from ...model.problem import Possible, Problem
 from ...model.source import Span
 from ...model.structs import Struct
 from . import formula as f
-from .formula import Atom
+from .formula import Atom, Kind, Literal, Premise
 
 if TYPE_CHECKING:
     from .branches import Branch
@@ -22,6 +22,7 @@ class Obligation(Struct, eq=True):
     name: str
     span: Span | None
     violations: tuple[Branch, ...]
+    premises: tuple[Premise, ...] = ()
 
 
 def make_plan(problem: Problem, elements: Elements, constant_truth: ConstantTruth) -> list[Obligation]:
@@ -39,8 +40,9 @@ def make_plan(problem: Problem, elements: Elements, constant_truth: ConstantTrut
     fairness = [translation.translate(item) for item in problem.fairness]
     obligations: list[Obligation] = []
     for item in problem.temporal_properties:
+        translation.premises.clear()
         violation = f.conjunction([*fairness, f.negation(translation.translate(item.expr))])
-        obligations.append(Obligation(item.name, item.span, tuple(branches(violation))))
+        obligations.append(Obligation(item.name, item.span, tuple(branches(violation)), tuple(translation.premises)))
     # As in TLC, properties that a finite behaviour can violate are checked first.
     return sorted(obligations, key=lambda one: not any(branch.may_be_finite for branch in one.violations))
 
@@ -53,6 +55,25 @@ def atoms(obligations: Iterable[Obligation]) -> Iterator[Atom]:
             for formula in branch.formulas():
                 found.update(dict.fromkeys(f.atoms(formula)))
     yield from found
+
+
+def untried_premises(obligations: Sequence[Obligation], ever_holds: Callable[[Atom], bool]) -> Iterator[str]:
+    """Yield a warning for each left side of a `~>` or `=>` that is FALSE in every state, in all of its instances.
+
+    `ever_holds` is asked only about predicates that checking the properties has already evaluated in all states.
+    """
+    evaluated = {atom for atom in atoms(obligations) if atom.kind is Kind.STATE}
+    places: dict[tuple[str, str, Span], list[f.Formula]] = {}
+    for obligation in obligations:
+        for one in obligation.premises:
+            if one.formula != f.FALSE:  # constants alone exclude this instance
+                places.setdefault((obligation.name, one.operator, one.span), []).append(one.formula)
+    for (name, operator, span), instances in places.items():
+        if all(
+            isinstance(one, Literal) and one.is_positive and one.atom in evaluated and not ever_holds(one.atom)
+            for one in instances
+        ):
+            yield f"in {name}, the left side of `{operator}` was never TRUE: `{span.brief()}` ({span.place})"
 
 
 def soundness_warnings(problem: Problem, *, is_symmetric: bool) -> Iterator[str]:

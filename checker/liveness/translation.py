@@ -19,7 +19,7 @@ from ...model.semantics.names import Name, bound_by, free_names, within
 from ...model.semantics.substitute import unfold
 from ...model.structs import replace
 from . import formula as f
-from .formula import Atom, Formula, Kind, Literal
+from .formula import Atom, Formula, Kind, Literal, Premise
 
 Values = Mapping[ir.Local, object]
 Elements = Callable[[tuple[ir.Bound, ...], Values], Iterator[Values]]
@@ -40,6 +40,8 @@ class Translation:
         self.elements = elements
         self.constant_truth = constant_truth
         self.atoms: dict[object, Atom] = {}
+        self.premises: list[Premise] = []
+        """The left sides of `~>`, and of `=>` before a temporal formula, for each instance translated so far."""
         self._built: dict[object, tuple[ir.Expr, tuple[object, ...]]] = {}
         self._forms: dict[object, int] = {}
         # Cache the method `_form`: expanding a quantifier calls it on the same expressions for each element.
@@ -79,7 +81,8 @@ class Translation:
             case ir.Diamond():
                 return f.eventually(inner(expr.expr))
             case ir.LeadsTo():
-                return f.always(f.disjunction([f.negation(inner(expr.left)), f.eventually(inner(expr.right))]))
+                left = self._premise("~>", expr.left, inner)
+                return f.always(f.disjunction([f.negation(left), f.eventually(inner(expr.right))]))
             case ir.Fairness():
                 return self._fairness(expr, values, lets)
             case ir.Quantifier():
@@ -106,12 +109,17 @@ class Translation:
             case r"\lnot":
                 return f.negation(inner(args[0]))
             case "=>":
-                return f.disjunction([f.negation(inner(args[0])), inner(args[1])])
+                return f.disjunction([f.negation(self._premise("=>", args[0], inner)), inner(args[1])])
             case r"\equiv":
                 left, right = map(inner, args)
                 return self._either(left, right, f.negation(right))
             case _:
                 return None
+
+    def _premise(self, operator: str, expr: ir.Node, inner: Callable[[ir.Node], Formula]) -> Formula:
+        formula = inner(expr)
+        self.premises.append(Premise(operator, expr.span, formula))
+        return formula
 
     def _either(self, condition: Formula, then: Formula, otherwise: Formula) -> Formula:
         return f.disjunction([f.conjunction([condition, then]), f.conjunction([f.negation(condition), otherwise])])

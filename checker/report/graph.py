@@ -1,7 +1,7 @@
 """Exports the state graph as Graphviz dot, GraphML, or JSON with one state per line.
 
-Each node is a state, labelled as TLC prints it. Each edge is a step, labelled with its action. In dot output, initial
-states are drawn as filled nodes. In GraphML, their attribute `initial` is true.
+Each node is a state, labelled as TLC prints it. Each edge is a step, labelled with its action and arguments. In dot
+output, initial states are drawn as filled nodes. In GraphML, their attribute `initial` is true.
 """
 
 from __future__ import annotations
@@ -13,7 +13,10 @@ from xml.sax.saxutils import escape
 
 from ...model import values
 from ..result import StateGraph
+from .terminal import called
 
+MAX_CALLS = 3
+"""The most choices of arguments in the label of one edge."""
 NOT_IN_XML = re.compile("[^\t\n\r\x20-\ud7ff\ue000-\ufffd\U00010000-\U0010ffff]")
 """Matches characters that XML cannot hold, even when escaped. Graphviz labels have the same restriction."""
 
@@ -27,7 +30,7 @@ def dot(graph: StateGraph, name: str) -> Iterator[str]:
         style = ", style=filled" if number in initial else ""
         yield f"  {number} [label={_dot_string(_label(graph, number), left=True)}{style}];\n"
     for origin, target, action in graph.steps():
-        yield f"  {origin} -> {target} [label={_dot_string(action)}];\n"
+        yield f"  {origin} -> {target} [label={_dot_string(_calls(graph, origin, target, action))}];\n"
     yield "}\n"
 
 
@@ -38,6 +41,7 @@ def graphml(graph: StateGraph, name: str) -> Iterator[str]:
     yield '  <key id="label" for="node" attr.name="label" attr.type="string"/>\n'
     yield '  <key id="initial" for="node" attr.name="initial" attr.type="boolean"/>\n'
     yield '  <key id="action" for="edge" attr.name="action" attr.type="string"/>\n'
+    yield '  <key id="call" for="edge" attr.name="call" attr.type="string"/>\n'
     yield f'  <graph id="states" edgedefault="directed">\n    <desc>{_xml(name)}</desc>\n'
     for number in range(len(graph.states)):
         label = f'<data key="label">{_xml(_label(graph, number))}</data>'
@@ -45,6 +49,8 @@ def graphml(graph: StateGraph, name: str) -> Iterator[str]:
         yield f'    <node id="s{number}">{label}{mark}</node>\n'
     for origin, target, action in graph.steps():
         data = f'<data key="action">{_xml(action)}</data>'
+        if (origin, target, action) in graph.arguments:
+            data += f'<data key="call">{_xml(_calls(graph, origin, target, action))}</data>'
         yield f'    <edge source="s{origin}" target="s{target}">{data}</edge>\n'
     yield "  </graph>\n</graphml>\n"
 
@@ -53,7 +59,10 @@ def ndjson(graph: StateGraph, _name: str) -> Iterator[str]:
     """Yield one JSON line per state, with the state's outgoing steps."""
     steps: dict[int, list[dict[str, object]]] = {}
     for origin, target, action in graph.steps():
-        steps.setdefault(origin, []).append({"action": action, "to": target})
+        step: dict[str, object] = {"action": action, "to": target}
+        if choices := graph.arguments.get((origin, target, action)):
+            step["arguments"] = [{name: values.to_itf(value) for name, value in one.items()} for one in choices]
+        steps.setdefault(origin, []).append(step)
     initial = set(graph.initial)
     for number, state in enumerate(graph.states):
         line = {
@@ -67,6 +76,12 @@ def ndjson(graph: StateGraph, _name: str) -> Iterator[str]:
 
 FORMATS = {".dot": dot, ".graphml": graphml, ".ndjson": ndjson}
 """File extension → the function that generates that format."""
+
+
+def _calls(graph: StateGraph, origin: int, target: int, action: str) -> str:
+    """Format the action of a step with each choice of arguments that gives it, as in `Ask(c1), Ask(c2)`."""
+    choices = graph.arguments.get((origin, target, action), [{}])
+    return ", ".join([called(action, one) for one in choices[:MAX_CALLS]] + ["…"] * (len(choices) > MAX_CALLS))
 
 
 def _label(graph: StateGraph, number: int) -> str:

@@ -8,11 +8,13 @@ from ..result import ActionReport, CheckResult, Count, Counterexample, Guard
 from .explanation_json import explanation_object, place_object
 
 
-def report_object(result: CheckResult, source: str, *, all_violations: bool = False) -> dict[str, object]:
+def report_object(
+    result: CheckResult, source: str, *, all_violations: bool = False, bug: str | None = None
+) -> dict[str, object]:
     """Return the JSON report of checking the model named `source`: verdict, statistics, counterexample and error.
 
     The counterexample is in the Informal Trace Format. Some command-line options add further keys, such as `violations`
-    for the list of all violations.
+    for the list of all violations. `bug` describes the seeded bug of a bundled model.
     """
     stats = result.stats
     report = {
@@ -29,6 +31,8 @@ def report_object(result: CheckResult, source: str, *, all_violations: bool = Fa
     }
     if result.explanation is not None:
         report["explanation"] = explanation_object(result.explanation)
+    if bug is not None:
+        report["bug"] = bug
     if stats.fingerprints is not None:
         report["fingerprints"] = values_of(stats.fingerprints)
     if result.possible:

@@ -39,7 +39,7 @@ def short_place(span: Span) -> str:
 def wrapped(line: Text, width: int) -> Iterator[Text]:
     """Break a line at blanks outside strings, preferably after a comma. Continuation lines are indented further."""
     plain = line.plain
-    indent = min(len(plain) - len(plain.lstrip(" ")) + HANGING, width // 2)
+    indent = min(line.hanging or len(plain) - len(plain.lstrip(" ")) + HANGING, width // 2)
     gaps = [match.start() for match in STRING_OR_GAP.finditer(plain) if match[0] == " " and match.start() > indent]
     start, margin = 0, 0
     while len(plain) - start + margin > width:

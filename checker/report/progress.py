@@ -28,6 +28,9 @@ class ProgressLine:
 
     def progress(self, stats: Stats) -> None:
         """Show `stats`, with the rate measured since the previous call."""
+        if stats.hint is not None and (self.last is None or self.last.hint is None):
+            self.clear()
+            print(f"hint: {stats.hint}", file=self._stream, flush=True)
         self.last = stats
         now = time.monotonic()
         then, generated = self._previous

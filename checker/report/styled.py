@@ -20,6 +20,8 @@ class Text:
 
     def __init__(self, text: str, style: Style = PLAIN) -> None:
         self._pieces = [(text, style)]
+        self.hanging: int | None = None
+        """The column at which the text continues if it is wrapped. By default it follows from the indentation."""
 
     def append(self, text: str, style: Style = PLAIN) -> None:
         """Append a string in the given style."""

@@ -5,7 +5,7 @@ Colour and emphasis are used only on a terminal.
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Iterator, Mapping
 from typing import TextIO
 
 from ...model import values
@@ -14,8 +14,9 @@ from ...model.values.text import brief
 from ..difference import Change, state_changes
 from ..explanation import Explanation
 from ..result import CheckResult, Counterexample, Fingerprints, Stats, Step, Verdict
-from .layout import short_place, width_of, wrapped
-from .styled import Printer, Style, Text
+from .layout import DEFAULT_WIDTH, short_place, width_of, wrapped
+from .styled import PLAIN, Printer, Style, Text
+from .tables import state_rows
 
 HEADLINES = {
     Verdict.PASS: "no error found",
@@ -107,7 +108,7 @@ def _print_counterexample(
     if counterexample is None:
         return
     printer.print()
-    for line in counterexample_lines(counterexample, changes_only=changes_only):
+    for line in counterexample_lines(counterexample, changes_only=changes_only, width=width):
         for part in wrapped(line, width):
             printer.print(part)
     printer.print()
@@ -153,7 +154,9 @@ def collision_line(fingerprints: Fingerprints) -> str:
     return f"{fingerprints.bits}-bit fingerprints, {size}; {chance}"
 
 
-def counterexample_lines(counterexample: Counterexample, *, changes_only: bool = False) -> Iterator[Text]:
+def counterexample_lines(
+    counterexample: Counterexample, *, changes_only: bool = False, width: int = DEFAULT_WIDTH
+) -> Iterator[Text]:
     """Yield the initial state in full, then each step's action and changes."""
     previous: Step | None = None
     for number, step in enumerate(counterexample.steps, 1):
@@ -161,10 +164,11 @@ def counterexample_lines(counterexample: Counterexample, *, changes_only: bool =
         if counterexample.loop == number - 1 and not counterexample.is_stuttering:
             line.append("  <- the loop starts here", style=ACTION_STYLE)
         yield line
-        if previous is None:
-            yield from _aligned([(name, Text(values.show(value))) for name, value in step.state.items()])
-        elif changes_only:
-            yield from _changed_variables(previous, step)
+        if changes_only:
+            yield from _changed_variables(previous or Step({}), step)
+        elif previous is None:
+            rows = state_rows(step.state, width - len(INDENT))
+            yield from _aligned([(name, Text(text, PLAIN if name else NAME_STYLE)) for name, text in rows])
         else:
             yield from _difference_lines(previous, step)
         previous = step
@@ -194,7 +198,7 @@ def _step_line(number: int, step: Step) -> Text:
     return line
 
 
-def called(action: str, arguments: dict[str, object]) -> str:
+def called(action: str, arguments: Mapping[str, object]) -> str:
     """Format an action call such as `Vote(a1, 0)`, abbreviating long arguments."""
     return f"{action}({', '.join(map(brief, arguments.values()))})" if arguments else action
 
@@ -239,6 +243,7 @@ def _aligned(rows: list[tuple[str, Text]]) -> Iterator[Text]:
         line = Text(INDENT)
         line.append(("" if name == previous else name).ljust(width), style=NAME_STYLE)
         line.append("  ")
+        line.hanging = len(line.plain) + 3
         line.append_text(value)
         yield line
         previous = name

@@ -90,6 +90,8 @@ class AutoSearch:
         run, resumed = self._run, self._resumed
         if resumed is not None:
             return self._or_interpret(lambda: resumed.check(limits), lambda: run.check(limits))
+        if run.options.counterexamples > 1:
+            return InterpretedSearch(run).check(limits)
         handover = CompilerHandover(run, self._patience_seconds)
         try:
             if not run.options.coverage and Folding(run.program).has_large_constant():

@@ -23,7 +23,7 @@ from ..interpreted.recording import state_graph
 from ..interpreted.reduction import Exact
 from ..interpreted.runtime import EVALUATION_FAILURES
 from ..interpreted.search import UNNAMED_ACTION, Search
-from ..interpreted.temporal import BehavioursFor
+from ..interpreted.temporal import GraphQueries
 from ..result import CheckResult, Fingerprints, StateGraph, Stats, Verdict, Violation
 from .assumptions import check_assumptions
 from .compilation import Built, Compilation
@@ -34,6 +34,7 @@ if TYPE_CHECKING:
     from ..compiled.driver.behaviours import RecordedSearch
     from ..interpreted.behaviours import Behaviours
     from ..liveness.branches import Branch
+    from ..liveness.formula import Atom
 
 MAX_WORKERS = 256
 """The most worker threads that the C++ runtime supports (`runtime/search/search.hpp`)."""
@@ -167,7 +168,7 @@ class CompiledSearch:
                 self._report(search, Stats(generated, distinct, depth, queue, seconds))
 
             def check_early(count: int) -> int:
-                return temporal.check_early(self._behaviours_in_child(search, unit, child), count)
+                return temporal.check_early(self._behaviours_in_child(search, unit, child).behaviours_for, count)
 
             polled = nullcontext() if run.checkpointing is None else run.checkpointing.interruption.polled()
             with registers.searching(callbacks), polled:
@@ -182,8 +183,8 @@ class CompiledSearch:
             self._add_hits(unit, answer.hits)
             if temporal.is_needed_at_end(violations):
                 is_pure = unit.dependence is Dependence.STATE
-                behaviours_for = self._behaviours_in_child if is_pure else self._behaviours_copied
-                violations += temporal.check_at_end(behaviours_for(search, unit, child))
+                queries = self._behaviours_in_child if is_pure else self._behaviours_copied
+                violations += temporal.check_at_end(queries(search, unit, child))
                 self._add_hits(unit, child.hits())
             graph = self._copy_graph(search, unit, child) if self._needs_all_states else None
         if checkpoints is not None:
@@ -255,8 +256,8 @@ class CompiledSearch:
 
     # --- the recorded state graph (its modules load numpy, so they are imported late) ---------------------------------
 
-    def _behaviours_in_child(self, search: Search, unit: Unit, child: process.SearchProcess) -> BehavioursFor:
-        """Return a function that has the C++ process look for a behaviour that violates a temporal property.
+    def _behaviours_in_child(self, search: Search, unit: Unit, child: process.SearchProcess) -> GraphQueries:
+        """Have the C++ process look for the behaviours that violate a temporal property.
 
         The state graph is fetched from that process only if it finds a possible violation.
         """
@@ -277,16 +278,19 @@ class CompiledSearch:
             candidate = None if unit.counts_all else fairness.candidate(branch)
             return None if candidate is not None and not candidate.states else recorded().behaviours(candidate)
 
-        return behaviours_for
+        def ever_holds(atom: Atom) -> bool:
+            found = fairness.ever_holds(atom, search.stats.distinct)
+            return recorded().behaviours(None).ever_holds(atom) if found is None else found
 
-    def _behaviours_copied(self, search: Search, unit: Unit, child: process.SearchProcess) -> BehavioursFor:
-        """Return a function that copies the whole state graph from the C++ process, to check temporal properties on it.
+        return GraphQueries(behaviours_for, ever_holds)
+
+    def _behaviours_copied(self, search: Search, unit: Unit, child: process.SearchProcess) -> GraphQueries:
+        """Copy the whole state graph from the C++ process, to check temporal properties on it.
 
         The copy is needed if Next depends on more than the current state, for example through TLCGet. The interpreter
         then cannot recompute the steps later.
         """
 
-        @cache
         def copied() -> Behaviours:
             from ..compiled.driver.behaviours import add_found, copy_graph
             from ..interpreted.behaviours import recorded_behaviours
@@ -298,7 +302,7 @@ class CompiledSearch:
             add_found(search, *found)
             return behaviours
 
-        return lambda _: copied()
+        return GraphQueries.of(copied)
 
     def _copy_graph(self, search: Search, unit: Unit, child: process.SearchProcess) -> StateGraph:
         from ..compiled.driver.behaviours import copy_graph

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 from collections.abc import Callable
 from contextlib import nullcontext
-from functools import cache
 from typing import TYPE_CHECKING
 
 from ...model.problem import Problem
@@ -17,7 +16,7 @@ from ..interpreted.recording import Recording, state_graph
 from ..interpreted.reduction import Exact
 from ..interpreted.runtime import EVALUATION_FAILURES
 from ..interpreted.search import Checkpoints, Handover, Search
-from ..interpreted.temporal import BehavioursFor
+from ..interpreted.temporal import BehavioursFor, GraphQueries
 from ..result import CheckResult, Verdict
 from .run import Run, check_with, simulate_with
 from .temporal import TemporalCheck
@@ -77,9 +76,8 @@ class InterpretedSearch:
             run.warnings.extend(search.checkpoints.warnings)
         violations = search.violations() or temporal.early_violations()
         if recording is not None and temporal.is_needed_at_end(violations):
-            behaviours = cache(lambda: self._behaviours(search, recording))
             try:
-                violations += temporal.check_at_end(lambda _: behaviours())
+                violations += temporal.check_at_end(GraphQueries.of(lambda: self._behaviours(search, recording)))
             except KeyboardInterrupt:
                 if search.checkpoints is not None:
                     search.checkpoints.save(search, is_last=True)
@@ -118,6 +116,7 @@ class InterpretedSearch:
             run.options.keep_going,
             checkpoints,
             self._handover,
+            most_findings=run.options.counterexamples,
         )
         return search, recording
 

@@ -36,6 +36,7 @@ from ..interpreted.vacuity import Implication, implications, missing_arguments, 
 from ..liveness.plan import Obligation, make_plan, soundness_warnings
 from ..result import CheckResult, Stats, Verdict, Violation
 from .errors import locate_failure, verdict_of
+from .growth import GrowthWatch
 from .results import ASSUMPTION_EXIT_CODE, action_report, with_display_states, with_possible, with_postconditions
 
 if TYPE_CHECKING:
@@ -111,12 +112,13 @@ class Run:
 
     def __init__(self, problem: Problem, observer: Observer | None, options: Options, make_search: MakeSearch) -> None:
         self.problem = problem
-        self.observer = observer
         self.options = options
         self.checkpointing = options.checkpointing
         set_string_order(problem.strings)
         self._implications: list[Implication] = []
         self.program = Program(problem, coverage=self._make_coverage())
+        self._growth = GrowthWatch(self.program, observer)
+        self.observer = None if observer is None else self._growth
         self.traversal: Search | RandomBehaviours | None = None
         """The running search or simulation, whose counts and position are reported on an error or an interrupt."""
         self.warnings: list[str] = []
@@ -286,7 +288,7 @@ class Run:
         return with_postconditions(self.program, result)
 
     def with_reports(self, result: CheckResult, search: Search, *, has_all_hits: bool = True) -> CheckResult:
-        """Add the requested coverage and `--why` reports, and the vacuity warnings, to a result.
+        """Add the requested coverage and `--why` reports, vacuity warnings and arguments of edges to a result.
 
         `has_all_hits` is False if the search resumed a checkpoint without coverage counts. No vacuity warnings are
         given then.
@@ -302,6 +304,10 @@ class Run:
             result = replace(result, warnings=tuple(warnings))
         if options.why is not None:
             result = replace(result, why=action_report(options.why, search))
+        if options.edge_arguments and result.graph is not None:
+            from ..interpreted.arguments import with_edge_arguments
+
+            result = with_edge_arguments(self.program, result, self.make_identity())
         return result
 
     def partial_result(self) -> CheckResult:
@@ -345,6 +351,8 @@ class Run:
         is_cut_short = self.options.keep_going and violations and (verdict is Verdict.INCOMPLETE or stats.queue)
         verdict = violations[0].verdict if violations else verdict
         warnings = (*self.warnings, *self._warnings_about_no_states(verdict, stats))
+        if verdict is Verdict.INCOMPLETE:
+            warnings += self._growth.warnings(stats)
         if is_cut_short:
             warnings += ("the search stopped before the end, so more properties may be violated",)
         result = CheckResult(verdict, stats, self.search.name, warnings=warnings, violations=violations)

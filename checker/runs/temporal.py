@@ -7,8 +7,8 @@ import time
 
 from ...model.diagnostics import EvaluationError, SpecError
 from ..interpreted.search import Search
-from ..interpreted.temporal import BehavioursFor, temporal_violations
-from ..liveness.plan import atoms
+from ..interpreted.temporal import BehavioursFor, GraphQueries, temporal_violations
+from ..liveness.plan import atoms, untried_premises
 from ..result import Violation
 from .run import Run
 
@@ -66,8 +66,8 @@ class TemporalCheck:
         """Return whether the properties remain to be checked after a search that found these violations."""
         return bool(self._run.obligations()) and (self._run.options.keep_going or not violations)
 
-    def check_at_end(self, behaviours_for: BehavioursFor) -> tuple[Violation, ...]:
-        """Check the properties after the search has ended, and warn if it was incomplete."""
+    def check_at_end(self, graph: GraphQueries) -> tuple[Violation, ...]:
+        """Check the properties after the search has ended. Warn if it was incomplete, or if they hold vacuously."""
         run = self._run
         names = ", ".join(dict.fromkeys(obligation.name for obligation in run.obligations()))
         is_complete = self._search.is_complete and not run.program.registers.is_exiting
@@ -76,9 +76,12 @@ class TemporalCheck:
             return ()
         if run.is_interrupted:
             raise KeyboardInterrupt  # the request to stop arrived just as the search ended
-        found = self._violations(behaviours_for)
+        found = self._violations(graph.behaviours_for)
         if not is_complete and not found:
             run.warnings.append(f"{names}: checked only on the states found before the search was stopped")
+        is_passed = is_complete and not found and not self._search.findings
+        if is_passed and run.options.vacuity and self._search.stats.distinct:
+            run.warnings.extend(untried_premises(run.obligations(), graph.ever_holds))
         return found
 
     def _is_impure(self) -> bool:

@@ -5,6 +5,9 @@ import json
 import pytest
 from click.testing import CliRunner
 from comitia.checker.commands.check import check
+from comitia.checker.interpreted import search
+from comitia.checker.runs import growth
+from comitia.checker.seeded_bugs import seeded_bugs
 
 HEAD = """---- MODULE M ----
 EXTENDS Naturals
@@ -38,3 +41,133 @@ def test_a_violation_is_explained(config, tmp_path):
     assert result.exit_code == exit_code
     assert [phrase for phrase in phrases if phrase not in result.output] == []
     assert json.loads(report.read_text())["explanation"]["complete"]
+
+
+def run(tmp_path, body, config, *options):
+    """Check a module with the interpreter, unless the options name an engine. Return the output and the JSON report."""
+    (tmp_path / "M.tla").write_text(f"---- MODULE M ----\nEXTENDS Integers, Sequences\n{body}\n====\n")
+    (tmp_path / "M.cfg").write_text(config)
+    report = tmp_path / "report.json"
+    engine = [] if "--engine" in options else ["--engine", "interpreted"]
+    result = CliRunner().invoke(check, [str(tmp_path / "M.tla"), "--json", str(report), *engine, *options])
+    return result.output, json.loads(report.read_text()) if report.exists() else None
+
+
+CYCLE = r"""VARIABLE x
+Spec == x = 0 /\ [][x' = (x + 1) % 3]_x /\ WF_x(x' = (x + 1) % 3)
+Never == x = 7 ~> x = 0
+Negated == ~(x < 7) ~> x = 0
+Nobody == \A p, q \in 5..6 : p # q => (x = p ~> x = 0)
+Boxed == [](x = 8 => <>(x = 1))
+Somebody == \A p \in 2..4 : x = p ~> x = 0
+"""
+
+
+@pytest.mark.parametrize(
+    "options",
+    [
+        (),
+        ("--no-vacuity",),
+        ("--max-states", "2"),
+        pytest.param(("--engine", "compiled"), marks=pytest.mark.slow),
+        pytest.param(("--engine", "compiled", "--coverage"), marks=pytest.mark.slow),
+    ],
+)
+def test_a_left_side_that_is_never_true_is_reported(options, tmp_path, request):
+    if "compiled" in options:
+        request.getfixturevalue("compiler")
+    _, report = run(tmp_path, CYCLE, "SPECIFICATION Spec PROPERTY Never Negated Nobody Boxed Somebody", *options)
+    warned = [warning.partition(" was never TRUE")[0] for warning in report["warnings"] if "left side" in warning]
+    expected = [f"in {name}, the left side of `~>`" for name in ("Never", "Negated", "Nobody")]
+    is_checked = not {"--no-vacuity", "--max-states"} & set(options)
+    assert warned == ([*expected, "in Boxed, the left side of `=>`"] if is_checked else [])
+
+
+@pytest.mark.parametrize(
+    ("start", "step", "config", "grows"),
+    [
+        ("0", "x' = x + 1", "", True),
+        ("0", "x' \\in {x, x - 1}", "", True),
+        ("<<>>", "x' = Append(x, y)", "", True),
+        ("<<0, 0>>", "\\E p \\in 1..2 : x' = [x EXCEPT ![p] = @ + 1]", "", True),
+        ("0", "x < 1000000 /\\ x' = x + 1", "", False),
+        ("0", "x' = (x + 1) % 1000000", "", False),
+        ("0", "x' = x + 1", "CONSTRAINT Limit", False),
+        ("0", "x' = x + 1", "VIEW Shown", False),
+    ],
+)
+def test_a_variable_that_grows_is_named(start, step, config, grows, tmp_path, monkeypatch):
+    monkeypatch.setattr(growth, "MANY_STATES", 2)
+    body = f"VARIABLES x, y\nInit == x = {start} /\\ y = 0\nNext == {step} /\\ y' = (y + 1) % 5\n"
+    body += "Limit == x < 1000000\nShown == y"
+    _, report = run(tmp_path, body, f"INIT Init NEXT Next {config}", "--max-states", "3")
+    assert [warning.partition(" without")[0] for warning in report["warnings"]] == ["`x` seems to grow"] * grows
+
+
+def test_a_running_search_names_the_variable_once(tmp_path, monkeypatch):
+    monkeypatch.setattr(growth, "LONG_SECONDS", 0.0)
+    monkeypatch.setattr(search, "REPORT_SECONDS", 0.0)
+    body = "VARIABLE x\nInit == x = 0\nNext == x' = x + 1"
+    output, report = run(tmp_path, body, "INIT Init NEXT Next", "--max-states", "300")
+    assert (output.count("hint: `x` seems to grow"), report["generated"]) == (1, 300)
+
+
+def test_functions_over_processes_form_a_table(tmp_path, monkeypatch):
+    monkeypatch.setenv("COLUMNS", "40")
+    body = r"""VARIABLES up, n, term, log
+Init == up = <<TRUE, FALSE>> /\ n = 0 /\ term = <<100, 2>> /\ log = [p \in 1..2 |-> <<"a long entry", p>>]
+Next == FALSE /\ UNCHANGED <<up, n, term, log>>"""
+    output, _ = run(tmp_path, body, "INIT Init NEXT Next")
+    assert output.splitlines()[3:9] == [
+        "     n     0",
+        '     log   [1]  <<"a long entry", 1>>',
+        '           [2]  <<"a long entry", 2>>',
+        "           [1]   [2]",
+        "     up    TRUE  FALSE",
+        "     term  100   2",
+    ]
+
+
+MANY = r"""VARIABLE x
+Init == x = 0
+Add(d) == x' = (x + d) % 6
+Next == \E d \in {1, 2, 3, 7} : Add(d)
+Small == x < 3
+NotFive == x # 5
+Rises == [][x' > x]_x
+"""
+
+
+@pytest.mark.parametrize(("count", "small", "rises"), [(1, [3], 1), (2, [3, 4], 2), (9, [3, 4, 5], 6)])
+def test_several_counterexamples(count, small, rises, tmp_path):
+    config = "INIT Init NEXT Next INVARIANT Small NotFive PROPERTY Rises"
+    _, report = run(tmp_path, MANY, config, "--engine", "auto", "--counterexamples", str(count))
+    ends = {"Small": [], "NotFive": [], "Rises": []}
+    for one in report["violations"]:
+        ends[one["violated"]].append(one["trace"]["states"][-1]["x"])
+    assert (ends["Small"], ends["NotFive"], len(ends["Rises"]), report["distinct"]) == (small, [5], rises, 6)
+
+
+@pytest.mark.parametrize("options", [("--engine", "compiled"), ("--simulate",), ("--resume", "saved")])
+def test_several_counterexamples_are_refused_where_there_can_be_only_one(options, tmp_path):
+    output, _ = run(tmp_path, MANY, "INIT Init NEXT Next", "--counterexamples", "2", *options)
+    assert "--counterexamples cannot be used with" in output
+
+
+@pytest.mark.parametrize(
+    ("suffix", "edge"),
+    [
+        ("dot", '0 -> 1 [label="Add(1), Add(7)"]'),
+        ("graphml", '<data key="action">Add</data><data key="call">Add(2)</data>'),
+        ("ndjson", '{"action": "Add", "to": 2, "arguments": [{"d": 2}]}'),
+    ],
+)
+def test_edges_show_arguments(suffix, edge, tmp_path):
+    run(tmp_path, MANY, "INIT Init NEXT Next", "--dump", str(tmp_path / f"graph.{suffix}"))
+    assert edge in (tmp_path / f"graph.{suffix}").read_text()
+
+
+def test_json_describes_a_seeded_bug():
+    name = seeded_bugs("paxos")[0].name
+    result = CliRunner().invoke(check, [name, "--engine", "interpreted", "--max-states", "1", "--json", "-"])
+    assert json.loads(result.stdout)["bug"] == seeded_bugs("paxos")[0].bug

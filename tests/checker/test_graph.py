@@ -79,7 +79,7 @@ def test_graphml(tmp_path: Path) -> None:
     ]
     assert edges == [("s0", "s1", "Go"), ("s1", "s1", "Stay & <wait>"), ("s1", "s0", "Go")]
     keys = {key.attrib["id"] for key in root.findall("g:key", NAMESPACE)}
-    assert keys == {"label", "initial", "action"}
+    assert keys == {"label", "initial", "action", "call"}
 
 
 def test_a_graph_is_written_atomically(tmp_path: Path) -> None:

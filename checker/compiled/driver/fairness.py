@@ -124,6 +124,14 @@ class FairnessQuestions(Struct, frozen=False):
         assert isinstance(answer, bytes)
         return answer
 
+    def ever_holds(self, atom: Atom, states: int) -> bool | None:
+        """Test whether a state predicate is TRUE in one of the graph's states. Return None if it was never sent."""
+        if atom not in self._known:
+            return None
+        answer = self._ask("bits", self._known[atom], [])
+        assert isinstance(answer, bytes)
+        return bool(int.from_bytes(answer, "little") & ((1 << states) - 1))
+
     def _ask(self, what: str, number: int, numbers: Numbers) -> bytes | dict[str, Any]:
         return self.process.ask(what, number, len(numbers), array(NUMBER, numbers).tobytes())
 

@@ -23,7 +23,7 @@ from ....model.semantics.operators import LANGUAGE
 from ....model.source import Span
 from ....model.values import Value, expanded, is_function, show
 from ....model.values.persistent_sets import written_out
-from ...difference import Change, changes
+from ...difference import Change, changes, distance, nearest_element
 from ...interpreted.program import Program, State
 from ..binding.events import BoundEvent, Observation, Step
 from ..binding.subject import Given, Steps
@@ -526,7 +526,7 @@ def _operand_distance(miss: _Miss) -> float:
         return 0
     left, right = expanded(miss.operands[0]), expanded(miss.operands[1])
     if is_function(left) and is_function(right):
-        return _distance(left, right) if left[0] is right[0] else 0
+        return distance(left, right) if left[0] is right[0] else 0
     return abs(left - right) if type(left) is int and type(right) is int else 0
 
 
@@ -538,13 +538,5 @@ def _nearest(miss: _Miss) -> Nearest | None:
     item, elements = expanded(miss.operands[0]), written_out(miss.operands[1])
     if not is_function(item) or type(elements) is not frozenset:
         return None
-    alike = [element for element in elements if is_function(element) and element[0] is item[0]]
-    if not alike:
-        return Nearest(len(elements), ())
-    least = min(_distance(element, item) for element in alike)
-    best = min((element for element in alike if _distance(element, item) == least), key=show)
-    return Nearest(len(elements), tuple(changes("", best, item)))
-
-
-def _distance(a: Any, b: Any) -> int:
-    return sum(x != y for x, y in zip(a[1:], b[1:], strict=True))
+    best = nearest_element(item, elements)
+    return Nearest(len(elements), () if best is None else tuple(changes("", best, item)))

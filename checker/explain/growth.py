@@ -1,0 +1,147 @@
+"""Finds the variables that seem to grow without bound, and so keep a search from ending.
+
+The evidence is a long random behaviour within the constraints, so it is the same for all engines. A variable is suspect
+if its size reaches a new maximum throughout that behaviour. To rule out a distant bound, the integers that grew are
+then made huge, and the variable must go on growing from there. This is a heuristic: it never affects a verdict.
+"""
+
+from __future__ import annotations
+
+import time
+from collections.abc import Callable, Sequence
+from contextlib import suppress
+from itertools import pairwise
+
+from ...model.semantics import ir
+from ...model.values import Value, is_function
+from ...model.values.order import NewString, frozen_strings
+from ...model.values.persistent_sets import written_out
+from ..interpreted.deadline import DeadlineExceeded, deadline
+from ..interpreted.program import Program, State
+from ..interpreted.simulation import SplitMix
+from .evaluator import FAILURES, BudgetExhausted
+
+MAX_SECONDS = 0.5
+"""The processor time after which the probe gives up."""
+WALKS = 20
+PARTS, PART_STEPS = 4, 100
+"""A behaviour has this many parts of this many steps. A suspect must reach a new maximum in each part."""
+SAMPLE_EVERY = 10
+MAX_BRANCHING = 200
+"""The most initial states or successors among which a behaviour chooses."""
+LEAST_GAIN = 8
+LEAP = 10**9
+
+
+class _Enough(Exception):
+    """Raised to stop the enumeration of initial states or successors."""
+
+
+def growth_warning(program: Program) -> str | None:
+    """Name the variables that seem to grow without bound. Return None if there are none, or if the probe fails."""
+    problem = program.problem
+    if problem.init is None or problem.next is None:
+        return None
+    formulas = [problem.init, problem.next, *(one.expr for one in (*problem.constraints, *problem.action_constraints))]
+    if any(program.analysis.facts(one).impure for one in formulas):
+        return None
+    # The search may still be running, and a new string would change the order in which its strings compare.
+    with suppress(NewString, DeadlineExceeded, BudgetExhausted, *FAILURES), frozen_strings(), deadline(MAX_SECONDS):
+        growing = _Walks(program, problem.init, problem.next).growing()
+        if growing:
+            names = ", ".join(f"`{problem.module.variables[index].name}`" for index in growing)
+            seem, them = ("seems", "it") if len(growing) == 1 else ("seem", "them")
+            return f"{names} {seem} to grow without bound, so the search may never end; limit {them} with a CONSTRAINT"
+    return None
+
+
+class _Walks:
+    """Random behaviours of a model, with a fixed seed."""
+
+    def __init__(self, searched: Program, init: ir.Expr, relation: ir.Expr) -> None:
+        problem = searched.problem
+        program = Program(problem, checked=True)  # shares no counter with the search
+        program.adopt_constants(searched)
+        self._interned, self._random = program.interned, SplitMix(0, 0)
+        self._ends = time.thread_time() + MAX_SECONDS
+        self._initial, self._successors = program.compile_init(init), program.compile_next(relation)
+        self._constraints = [program.compile_test(one.expr) for one in problem.constraints]
+        self._step_constraints = [program.compile_test(one.expr, action=True) for one in problem.action_constraints]
+        seen = program.analysis.facts(problem.view.expr).reads if problem.view else range(program.variable_count)
+        self._variables = sorted(seen)
+
+    def growing(self) -> list[int]:
+        """Return the indices of the variables that grow throughout the first long behaviour in which any does."""
+        initial = [state for state in _some(self._initial) if self._is_inside(state)]
+        for _ in range(WALKS if initial else 0):
+            states = self._walk(self._random.choice(initial))
+            suspects = [index for index in self._variables if _keeps_growing(states, index)]
+            if not suspects:
+                continue
+            columns = zip(states[0], states[len(states) // 2], states[-1], strict=True)
+            values = (_leap(*column) if index in suspects else column[-1] for index, column in enumerate(columns))
+            later = self._walk(tuple(self._interned[value] for value in values))
+            return [index for index in suspects if _keeps_growing(later, index)]
+        return []
+
+    def _is_inside(self, state: State) -> bool:
+        return all(test(state) for test in self._constraints)
+
+    def _walk(self, start: State) -> list[State]:
+        """Return a behaviour without stuttering steps. It is shorter than the limit if it reaches a dead end."""
+        states = [start]
+        while len(states) < PARTS * PART_STEPS:
+            if time.thread_time() > self._ends:
+                raise BudgetExhausted
+            state, choices = states[-1], _some(self._successors, states[-1])
+            while choices and state is states[-1]:
+                one = choices.pop(self._random.below(len(choices)))
+                if one != state and self._is_inside(one) and all(test(state, one) for test in self._step_constraints):
+                    states.append(one)
+            if state is states[-1]:
+                break
+        return states
+
+
+def _some(enumerate_states: Callable[..., None], *arguments: State) -> list[State]:
+    """Return the first MAX_BRANCHING states that a compiled Init or Next generates."""
+    states: list[State] = []
+
+    def add(found: tuple[State, int]) -> None:
+        states.append(found[0])
+        if len(states) == MAX_BRANCHING:
+            raise _Enough
+
+    with suppress(_Enough):
+        enumerate_states(*arguments, add)
+    return states
+
+
+def _keeps_growing(states: Sequence[State], index: int) -> bool:
+    if len(states) < PARTS * PART_STEPS:
+        return False
+    sizes = [
+        [_size(state[index]) for state in states[start : start + PART_STEPS : SAMPLE_EVERY]]
+        for start in range(0, len(states), PART_STEPS)
+    ]
+    peaks = list(map(max, sizes))
+    return all(a < b for a, b in pairwise(peaks)) and min(sizes[-1]) - peaks[0] >= LEAST_GAIN
+
+
+def _size(value: Value) -> int:
+    """Measure a value by the number of its parts and the magnitudes of its integers."""
+    value = written_out(value)
+    if type(value) is int:
+        return abs(value)
+    parts = value[1:] if is_function(value) else value if type(value) is frozenset else ()
+    return sum(1 + _size(part) for part in parts)
+
+
+def _leap(first: Value, middle: Value, last: Value) -> Value:
+    """Extrapolate the integers that moved steadily in three values of a variable, also inside functions."""
+    if type(first) is type(middle) is type(last) is int:
+        is_steady = (middle - first) * (last - middle) > 0 and abs(last - first) >= LEAST_GAIN
+        return last + (LEAP if last > first else -LEAP) if is_steady else last
+    if all(type(one) is tuple and is_function(one) and one[0] is last[0] for one in (last, middle, first)):
+        return (last[0], *map(_leap, first[1:], middle[1:], last[1:]))
+    return last

@@ -1,0 +1,54 @@
+"""Lays out the variables of a state, with functions over the same processes as a table."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Mapping
+
+from ...model.values import Value, is_function, show
+from ...model.values.persistent_sets import written_out
+
+GAP = "  "
+MAX_KEYS = 16
+"""The most entries of a function that get a column or a row each."""
+Entries = dict[str, str]
+
+
+def state_rows(state: Mapping[str, Value], width: int) -> Iterator[tuple[str, str]]:
+    """Yield (name, text) rows that show a state. A table's heading has an empty name.
+
+    Functions with the same domain form a table with a column for each argument, if it fits in `width`. Another function
+    that is too long for a line gets a row for each argument.
+    """
+    room = width - max(map(len, state), default=0) - len(GAP)
+    functions = {name: entries for name, value in state.items() if (entries := _entries(value))}
+    tables: dict[tuple[str, ...], dict[str, Entries]] = {}
+    for name, entries in functions.items():
+        table = tables.setdefault(tuple(entries), {})
+        if sum(_widths({**table, name: entries})) + len(GAP) * (len(entries) - 1) <= room:
+            table[name] = entries
+    tables = {keys: table for keys, table in tables.items() if len(table) > 1}
+    for name, value in state.items():
+        if any(name in table for table in tables.values()):
+            continue
+        if len(text := show(value)) > room and name in functions:
+            margin = max(map(len, functions[name]))
+            yield from ((name, key.ljust(margin) + GAP + cell) for key, cell in functions[name].items())
+        else:
+            yield name, text
+    for keys, table in tables.items():
+        widths = _widths(table)
+        for name, cells in (("", keys), *((name, entries.values()) for name, entries in table.items())):
+            yield name, GAP.join(map(str.ljust, cells, widths)).rstrip()
+
+
+def _entries(value: Value) -> Entries | None:
+    """Return the text of each argument and result of a function, or None if the value is not a small function."""
+    value = written_out(value)
+    if not is_function(value) or not 2 <= len(value) - 1 <= MAX_KEYS:
+        return None
+    return {f"[{show(key)}]": show(value[position]) for key, position in value[0].items()}
+
+
+def _widths(table: Mapping[str, Entries]) -> list[int]:
+    keys = next(iter(table.values()))
+    return [max(len(key), *(len(entries[key]) for entries in table.values())) for key in keys]

@@ -1,0 +1,40 @@
+"""Decides when a search has run so long that it is worth looking for a variable that grows without bound."""
+
+from __future__ import annotations
+
+from functools import cached_property
+
+from ...model.structs import replace
+from ..engine import Observer
+from ..interpreted.program import Program
+from ..result import Stats
+
+LONG_SECONDS = 10.0
+"""A running search is examined after this time."""
+MANY_STATES = 10_000
+"""A search that was stopped early is examined if it had found this many states."""
+
+
+class GrowthWatch:
+    """Passes the progress of a search on to `observer`, and adds the warning about growth once the search is long."""
+
+    def __init__(self, program: Program, observer: Observer | None) -> None:
+        self._program, self._observer = program, observer
+
+    @cached_property
+    def _warning(self) -> str | None:
+        from ..explain.growth import growth_warning
+
+        return growth_warning(self._program)
+
+    def _is_long(self, stats: Stats) -> bool:
+        return stats.behaviours is None and stats.seconds >= LONG_SECONDS
+
+    def progress(self, stats: Stats) -> None:
+        if self._observer is not None:
+            self._observer.progress(replace(stats, hint=self._warning) if self._is_long(stats) else stats)
+
+    def warnings(self, stats: Stats) -> tuple[str, ...]:
+        """Return the warning, if any, for a search that was stopped with these statistics."""
+        is_due = self._is_long(stats) or stats.distinct >= MANY_STATES
+        return (self._warning,) if is_due and self._warning else ()
