@@ -25,13 +25,13 @@ from .official import AGREEMENT, Official, compare
 
 CHECKED = ("equal counts", "equal verdicts", "too large", "edit noticed", "edit without effect")
 EDITS = (
-    (r"\b[012]\b", "1"),
+    (r"\b[02]\b", "1"),
     (r" \+ ", " - "),
     (r" = ", " # "),
     (r"\bfair\+? ", ""),
     (r"\b(await|when) ", "assert "),
     (r"\bx\b", "y"),
-    (r"/\\", "\\/"),
+    (r" => ", " /\\ "),
     (r"\bStep\d+:[+-]?", ""),
     (r"(?m)^ *[^\n]*:= [^\n]*;$", "skip;"),
 )
