@@ -82,11 +82,16 @@ def build_problem(module: ResolvedModule, config: ModelConfig) -> Problem:
     return problem
 
 
+def lacks_default_value(module: ResolvedModule, config: ModelConfig) -> bool:
+    """Test whether a PlusCal algorithm needs `defaultInitValue`, and the configuration does not assign it."""
+    if DEFAULT_VALUE not in module.constants or not any(map(find_algorithm, module.sources)):
+        return False
+    return all(line.name != DEFAULT_VALUE for line in (*config.assignments, *config.replacements))
+
+
 def _with_default_value(module: ResolvedModule, config: ModelConfig) -> ModelConfig:
     """Make PlusCal's constant for uninitialised variables a model value, unless the configuration assigns it."""
-    if DEFAULT_VALUE not in module.constants or not any(map(find_algorithm, module.sources)):
-        return config
-    if any(line.name == DEFAULT_VALUE for line in (*config.assignments, *config.replacements)):
+    if not lacks_default_value(module, config):
         return config
     added = read_constants(Source("<default configuration>", f"{DEFAULT_VALUE} = {DEFAULT_VALUE}"))
     return replace(

@@ -18,11 +18,12 @@ from pathlib import Path
 
 import click
 
-from ...model.build import build_problem
+from ...model.build import build_problem, lacks_default_value
 from ...model.config import Assignment, Expression, ModelConfig, Replacement, read_config
 from ...model.diagnostics import InputError, UnsupportedError
 from ...model.modules.library import SUFFIX
 from ...model.modules.loader import load_module
+from ...model.pluscal.algorithm import DEFAULT_VALUE
 from ...model.problem import Problem
 from ...model.semantics import ir
 from ...model.semantics.operators import FALLBACK
@@ -65,6 +66,8 @@ def exported(target: Target) -> Export:
     for keyword, checks in (("INVARIANT", target.settings.invariants), ("PROPERTY", target.settings.properties)):
         for expression in expressions(checks):
             text = f"{text.rstrip()}\n{keyword} {writer.define('check', expression)}\n"
+    if lacks_default_value(module, config):
+        text = f"{text.rstrip()}\nCONSTANT {DEFAULT_VALUE} = {DEFAULT_VALUE}\n"
     if not target.check_deadlock and config.check_deadlock is None:
         text = f"{text.rstrip()}\nCHECK_DEADLOCK FALSE\n"
     texts = {f"{writer.name}{SUFFIX}": writer.module_text(), f"{writer.name}.cfg": text}

@@ -5,6 +5,7 @@ from __future__ import annotations
 import re
 from collections.abc import Iterable, Mapping
 
+from ...model.pluscal.reading import read_module
 from ...model.semantics.operators import FALLBACK, STANDARD
 from ...model.semantics.references import NUMBER_SETS
 from ...model.semantics.resolved import ResolvedModule
@@ -23,6 +24,7 @@ BULLET = re.compile(r"/\\|\\/|∧|∨")
 def module_copies(module: ResolvedModule, *, exports_local_names: bool) -> dict[str, str]:
     """Return the text of each module that is not built into TLC, by module name.
 
+    A PlusCal algorithm without a translation gets one.
     With `exports_local_names`, the keyword LOCAL is removed from the root module.
     """
     copies: dict[str, str] = {}
@@ -31,7 +33,8 @@ def module_copies(module: ResolvedModule, *, exports_local_names: bool) -> dict[
         found = MODULE_NAME.search(source.text)
         assert found is not None, "a module that was read has a name"
         if found[1] not in STANDARD:
-            copies[found[1]] = _with_known_signs(source, signs)
+            translated = read_module(source, found[1]).text
+            copies[found[1]] = _with_known_signs(Source(source.name, translated) if translated else source, signs)
     if exports_local_names:
         copies[module.name] = _without_local(Source(module.name, copies[module.name]))
     if any(name in PROOF_LIBRARIES and name in FALLBACK for name in module.module_names if name not in copies):

@@ -145,3 +145,10 @@ def test_a_module_with_its_own_behaviour_keeps_it(run):
 def test_a_right_side_of_several_lines_stays_one_operand(run):
     text = LOCK.replace("owner := self;", "owner := self; note := FALSE\n  \\/ TRUE; assert note;")
     assert run("check", text=text)[0] == 0
+
+
+def test_an_export_has_the_translation_and_the_default_value(run, tmp_path):
+    assert run("export", "--output", "out", text=LOCK)[0] == 0
+    assert "Take(self) ==" in (tmp_path / "out/Lock.tla").read_text()
+    (config,) = (tmp_path / "out").glob("*.cfg")
+    assert "defaultInitValue = defaultInitValue" in config.read_text()
