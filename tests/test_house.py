@@ -128,6 +128,7 @@ TOP_LEVEL = {
     ".github",
     ".gitignore",
     ".pre-commit-hooks.yaml",
+    "action.yml",
     "CHANGELOG.md",
     "CONTRIBUTING.md",
     "LICENSE",

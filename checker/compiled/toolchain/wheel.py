@@ -27,3 +27,7 @@ class PlatformWheel(bdist_wheel):
     def finalize_options(self) -> None:
         super().finalize_options()
         self.root_is_pure = False
+
+    def get_tag(self) -> tuple[str, str, str]:
+        """Return a tag for every version of Python 3, because the object files do not link against Python."""
+        return "py3", "none", super().get_tag()[2]

@@ -1,0 +1,50 @@
+name: release
+
+on:
+  push:
+    tags: ["v*"]
+
+permissions:
+  contents: read
+
+jobs:
+  wheel:
+    strategy:
+      matrix:
+        include:
+          - { os: ubuntu-latest, tag: manylinux_2_17_x86_64 }
+          - { os: ubuntu-24.04-arm, tag: manylinux_2_17_aarch64 }
+          - { os: macos-latest, tag: macosx_11_0_arm64 }
+    runs-on: ${{ matrix.os }}
+    timeout-minutes: 20
+    steps:
+      - uses: actions/checkout@v4
+      - uses: actions/setup-python@v5
+        with:
+          python-version: "3.11"
+      - run: pip install build wheel && python -m build
+      # The precompiled runtime is used only with the compiler and C library that built it. Elsewhere the first check
+      # compiles its own, so the wheel works on older systems too.
+      - run: wheel tags --remove --platform-tag ${{ matrix.tag }} dist/*.whl
+      - uses: actions/setup-python@v5
+        with:
+          python-version: "3.14"
+      - run: pip install dist/*.whl && cd "$RUNNER_TEMP" && comitia check raft --engine compiled
+      - uses: actions/upload-artifact@v4
+        with:
+          name: ${{ matrix.tag }}
+          path: dist
+
+  publish:
+    needs: wheel
+    runs-on: ubuntu-latest
+    permissions:
+      contents: write
+    steps:
+      - uses: actions/download-artifact@v4
+        with:
+          path: dist
+          merge-multiple: true
+      - run: gh release create "$GITHUB_REF_NAME" dist/* --repo "$GITHUB_REPOSITORY" --notes "See CHANGELOG.md."
+        env:
+          GH_TOKEN: ${{ github.token }}
