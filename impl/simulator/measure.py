@@ -89,6 +89,7 @@ class _Silent:
     def crashed(self, node: str) -> None: ...
     def restarted(self, node: str, after: object) -> None: ...
     def stepped(self, node: str, cause: object, before: object, effects: object, after: object) -> None: ...
+    def answered(self, member: str, source: str, message: object, refusal: object) -> None: ...
 
     def applied(self, node: str, effects: Any, after: object) -> None:
         self._applied(node, effects)
@@ -278,6 +279,7 @@ class _PbftMeter:
             *(self._clock, self._network, randomness.stream("client"), DELAY_MS, (20 * DELAY_MS, 20 * DELAY_MS)),
             lambda request: self._invoked_ms.append(self._clock.now_ms),
             lambda request, result: self._answered_ms.append(self._clock.now_ms),
+            _Silent().answered,
         )
 
     def measure(self) -> Measurement:
