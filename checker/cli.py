@@ -24,6 +24,7 @@ SUBCOMMANDS = {
     "replay": ".commands.trying:replay_saved",
     "list": ".commands.list_models:list_models",
     "tlc": ".commands.compare:tlc",
+    "vscode": ".compat.launcher:vscode",
     "types": ".commands.types:show_types",
     "translate": ".commands.translate:translate",
     "export": ".commands.export:export",

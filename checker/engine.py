@@ -2,15 +2,15 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 from contextlib import contextmanager
 from pathlib import Path
-from typing import Protocol
+from typing import Protocol, runtime_checkable
 
 from ..model.diagnostics import InputError
 from ..model.problem import Problem
 from ..model.structs import Struct, field
-from .result import CheckResult, Stats
+from .result import CheckResult, Counterexample, Stats
 
 
 class Limits(Struct, eq=True):
@@ -101,12 +101,23 @@ class Simulation(Struct, eq=True):
     seed: int
     shows_behaviour: bool = False
     """True to return the first behaviour in place of a counterexample, if nothing is violated."""
+    allows: Callable[[int, tuple[object, ...]], bool] | None = None
+    """Restricts the behaviours, by testing whether a state may stand at an index. It needs the interpreted engine."""
+    record: Callable[[Counterexample], None] | None = None
+    """Receives each behaviour that ends without a violation. It needs the interpreted engine."""
 
 
 class Observer(Protocol):
     """Receives the statistics of a running search, at most a few times a second."""
 
     def progress(self, stats: Stats) -> None: ...
+
+
+@runtime_checkable
+class InitialObserver(Protocol):
+    """An Observer that is also told the number of initial states, if the interpreter computes them."""
+
+    def initial_states(self, generated: int, distinct: int) -> None: ...
 
 
 class Engine(Protocol):

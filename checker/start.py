@@ -1,10 +1,11 @@
-"""The entry point of the command `comitia`.
+"""The entry points of the commands `comitia` and `comitia-tlc`.
 
 It installs the signal handlers before it imports `cli`, so that an early Ctrl-C exits without a traceback. It also
 freezes the imported objects, so that the garbage collector never scans them.
 """
 
 import gc
+import importlib
 import sys
 from collections.abc import Callable
 
@@ -31,15 +32,23 @@ _with_large_stack.__code__ = _with_large_stack.__code__.replace(co_stacksize=STA
 
 
 def main() -> None:
-    """Run the command in `sys.argv`, and exit with its exit code."""
+    """Run `comitia` with the arguments in `sys.argv`, and exit with its exit code."""
+    _start(".cli", is_check=sys.argv[1:2] == ["check"])
+
+
+def tlc() -> None:
+    """Run `comitia-tlc` with the arguments in `sys.argv`, and exit with its exit code."""
+    _start(".compat.main", is_check=True)
+
+
+def _start(module: str, *, is_check: bool) -> None:
     try:
         STOP_REQUESTS.listen()
         prepare_streams()
         with gc_paused():
-            from .cli import main as command
-
+            command = importlib.import_module(module, __package__).main
             gc.freeze()
-        if sys.argv[1:2] == ["check"]:
+        if is_check:
             gc.set_threshold(CHECK_ALLOCATIONS)
         _with_large_stack(command)
     except KeyboardInterrupt as interrupt:

@@ -50,6 +50,7 @@ LAYERS = (
     ("checker/histories", "checker/scenarios", "checker/interactive"),
     ("checker/api", "checker/explore"),
     ("checker/commands", "model/comitia"),
+    ("checker/compat",),
     ("checker/cli",),
     ("checker/start",),
 )
@@ -92,6 +93,10 @@ ENTRY_POINTS = (
     "checker/start",
     "checker/cli",
     "checker/commands/translate",
+    "checker/compat/check",
+    "checker/compat/launcher",
+    "checker/compat/main",
+    "checker/compat/translator",
     "checker/commands/trying",
     "checker/compiled/toolchain/wheel",
     "checker/conformance/commands",

@@ -19,7 +19,7 @@ from typing import Protocol
 
 from ...model.problem import NamedExpr, Problem
 from ...model.structs import Struct, field
-from ..engine import Limits, Observer
+from ..engine import InitialObserver, Limits, Observer
 from ..operators import Effect
 from ..result import Counterexample, Stats, Step, Verdict, Violation
 from .predicates import Predicates, compile_predicates
@@ -202,6 +202,8 @@ class Search(Struct, frozen=False):
                 if self.checkpoints is not None:
                     self.checkpoints.save(self, is_last=True)
                 return False
+            if isinstance(self.observer, InitialObserver):
+                self.observer.initial_states(self.stats.generated, len(self.states))
         self.has_all_initial = True
         self.level = self.stats.depth
         with self.checkpoints.polled() if self.checkpoints is not None else nullcontext():

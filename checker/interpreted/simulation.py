@@ -15,12 +15,12 @@ from __future__ import annotations
 
 import time
 from collections.abc import Callable, Sequence
-from typing import TypeVar
+from typing import Protocol, TypeVar
 
 from ...model.diagnostics import InputError
 from ...model.problem import NamedExpr, Problem
 from ...model.structs import Struct, field
-from ..engine import Observer, Simulation
+from ..engine import InitialObserver, Observer, Simulation
 from ..result import Counterexample, Stats, Verdict, Violation
 from .predicates import Predicates, compile_predicates
 from .program import Program, State
@@ -69,6 +69,18 @@ class SplitMix:
         return mixed ^ mixed >> 31
 
 
+class TemporalSampler(Protocol):
+    """Checks temporal properties on batches of behaviours."""
+
+    def add(self, behaviour: Sequence[Visit]) -> bool:
+        """Add a behaviour to the batch, and return whether a check is due."""
+        ...
+
+    def check(self) -> Violation | None:
+        """Check the batch, and start a new one."""
+        ...
+
+
 class _Violated(Exception):
     def __init__(self, verdict: Verdict, violated: str | None) -> None:
         super().__init__(verdict)
@@ -88,6 +100,7 @@ class RandomBehaviours(Struct, frozen=False):
     predicates: Predicates
     poll: Callable[[], None] = lambda: None
     """Called after each step. It raises an exception if another engine takes over."""
+    temporal: TemporalSampler | None = None
     stats: Stats = field(default_factory=lambda: Stats(behaviours=0))
     behaviour: list[Visit] = field(default_factory=list)
     pending: tuple[State, int] | None = None
@@ -134,24 +147,34 @@ class RandomBehaviours(Struct, frozen=False):
         successors = self.program.compile_next(problem.next)
         try:
             with self.program.registers.searching(self):
-                self._behaviours(successors)
+                return self._behaviours(successors)
         except _Violated as found:
             shown = self.so_far()
             assert shown is not None
             return Violation(found.verdict, found.violated, shown)
         finally:
             self.stats.seconds = time.monotonic() - self.started
-        return None
 
-    def _behaviours(self, successors: Callable[..., None]) -> None:
-        initial = self._initial_states()
+    def _behaviours(self, successors: Callable[..., None]) -> Violation | None:
+        """Generate the behaviours, and return the first violation of a temporal property."""
+        initial, temporal = self._initial_states(), self.temporal
         for number in range(self.simulation.behaviours):
             if self.program.registers.is_exiting:
                 break
             random_numbers = SplitMix(self.simulation.seed, number)
             self._simulate(random_numbers, random_numbers.choice(initial), successors)
-            if len(self.program.interned) > MAX_INTERNED:
+            if self.simulation.record is not None:
+                self.simulation.record(behaviour(self.program, self.behaviour))
+            # The liveness check compares values by identity, so a batch must end before the interned values go.
+            is_full = len(self.program.interned) > MAX_INTERNED
+            if temporal is not None and (temporal.add(self.behaviour) or is_full) and (found := temporal.check()):
+                return found
+            if is_full:
                 initial = self._forget(initial)
+        return None if temporal is None else temporal.check()
+
+    def _is_allowed(self, state: State) -> bool:
+        return self.simulation.allows is None or self.simulation.allows(len(self.behaviour), state)
 
     def _initial_states(self) -> list[State]:
         """Check all initial states, and return those that satisfy the constraints."""
@@ -163,7 +186,7 @@ class RandomBehaviours(Struct, frozen=False):
             state = self.pending[0]
             self.stats.generated += 1
             self.examining = True
-            if predicates.constraints(state) < 0:
+            if predicates.constraints(state) < 0 and self._is_allowed(state):
                 found[state] = None
             self._require(predicates.invariants(state), Verdict.INVARIANT, problem.invariants)
             self._require(predicates.initial(state), Verdict.PROPERTY, problem.initial_properties)
@@ -171,6 +194,8 @@ class RandomBehaviours(Struct, frozen=False):
         self.pending = None
         if not found:
             raise nothing_to_simulate(problem)
+        if isinstance(self.observer, InitialObserver):
+            self.observer.initial_states(self.stats.generated, len(found))
         return list(found)
 
     def _simulate(self, random_numbers: SplitMix, initial: State, successors: Callable[..., None]) -> None:
@@ -201,7 +226,8 @@ class RandomBehaviours(Struct, frozen=False):
             stats.generated += 1
             stats.depth = max(stats.depth, len(self.behaviour) + 1)
             self.examining = True
-            if predicates.constraints(successor) < 0 and predicates.step_constraints(state, successor) < 0:
+            is_inside = predicates.constraints(successor) < 0 and predicates.step_constraints(state, successor) < 0
+            if is_inside and self._is_allowed(successor):
                 found.setdefault(label, []).append(successor)
             self._require(predicates.invariants(successor), Verdict.INVARIANT, problem.invariants)
             self._require(predicates.steps(state, successor), Verdict.ACTION, problem.action_properties)

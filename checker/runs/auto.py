@@ -106,6 +106,9 @@ class AutoSearch:
 
     def simulate(self, simulation: Simulation) -> CheckResult:
         run = self._run
+        if run.samples_temporal:
+            self.name = InterpretedSearch.name
+            return InterpretedSearch(run).simulate(simulation)
         handover = CompilerHandover(run, self._patience_seconds)
         try:
             return InterpretedSearch(run, handover).simulate(simulation)

@@ -95,6 +95,10 @@ class InterpretedSearch:
         try:
             predicates = compile_predicates(run.program)
             behaviours = run.traversal = RandomBehaviours(run.program, simulation, run.observer, predicates, self._poll)
+            if run.samples_temporal:
+                from .sampled_steps import SampledSteps  # loads numpy
+
+                behaviours.temporal = SampledSteps(run, behaviours)
             found = behaviours.run()
         except EVALUATION_FAILURES as failure:
             raise run.locate(failure) from failure

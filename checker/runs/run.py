@@ -33,7 +33,7 @@ from ..interpreted.reduction import (
 from ..interpreted.search import UNNAMED_ACTION, Search
 from ..interpreted.startup import create_startup_strings
 from ..interpreted.vacuity import Implication, implications, missing_arguments, vacuity_warnings
-from ..liveness.plan import Obligation, make_plan, soundness_warnings
+from ..liveness.plan import Obligation, atoms, make_plan, soundness_warnings
 from ..result import CheckResult, Stats, Verdict, Violation
 from .errors import locate_failure, verdict_of
 from .growth import GrowthWatch
@@ -122,6 +122,8 @@ class Run:
         self.traversal: Search | RandomBehaviours | None = None
         """The running search or simulation, whose counts and position are reported on an error or an interrupt."""
         self.warnings: list[str] = []
+        self.samples_temporal = False
+        """True if this is a simulation that checks the temporal properties, which only the interpreter can do."""
         self._obligations: list[Obligation] | None = None
         self._group: list[Mapping] | None = None
         self._ignores_symmetry = False
@@ -153,15 +155,19 @@ class Run:
     def simulate(self, simulation: Simulation) -> CheckResult:
         """Check the assumptions, then random behaviours. Raise SpecError for an error in the specification."""
         self.program.registers.is_simulation = True
+        is_compiled = self.search.name == "compiled"  # the default engine may take that name for the assumptions
         violated = self._check_assumptions()
         if violated is not None:
             return violated
         if self.problem.init is None or self.problem.next is None:
             raise InputError("there is nothing to simulate: the configuration names no initial predicate and no action")
-        self.warnings.extend(
-            f"{item.name} is a temporal property, which a simulation does not check"
-            for item in self.problem.temporal_properties
-        )
+        if self.problem.temporal_properties:
+            obstacle = self._obstacle_to_sampling(is_compiled)
+            self.samples_temporal = obstacle is None
+            self.warnings.extend(
+                f"{name} is a temporal property, which this simulation does not check: {obstacle}"
+                for name in dict.fromkeys(item.name for item in self.problem.temporal_properties if obstacle)
+            )
         result = self.search.simulate(simulation)
         if simulation.shows_behaviour and result.verdict is Verdict.INCOMPLETE:
             from ..interpreted.predicates import compile_predicates
@@ -174,6 +180,18 @@ class Run:
             first.run()
             result = replace(result, counterexample=first.so_far())
         return result
+
+    def _obstacle_to_sampling(self, is_compiled: bool) -> str | None:
+        """Return the reason why a simulation cannot check the temporal properties, or None if it can."""
+        if is_compiled:
+            return "the compiled engine cannot; use the default engine"
+        try:
+            obligations = self.obligations()
+        except SpecError as error:
+            return error.message
+        if any(self.program.analysis.facts(atom.expr).impure for atom in atoms(obligations)):
+            return "a property or a fairness condition depends on more than the states"
+        return None
 
     def _check_assumptions(self) -> CheckResult | None:
         """Run the checks that come before any state is computed. Return a result only if an assumption is FALSE."""

@@ -31,6 +31,9 @@ from ..runtime import FAILURES, as_function, as_sequence, equal, pairs_of, truth
 class AssertionViolated(EvaluationError):
     """Raised when the condition of TLC's Assert is not TRUE."""
 
+    argument = ""
+    """The second argument of Assert, in TLA+ notation."""
+
     kind = "assert"
     exit_code = 14
 
@@ -105,7 +108,9 @@ def to_string(value: Value) -> Value:
 def check_assert(condition: Value, message: Value) -> Value:
     if condition is not TRUE:
         text = message if type(message) is str else show(message)
-        raise AssertionViolated(f"Assert failed: {text}", expected="TRUE", got=brief(condition))
+        error = AssertionViolated(f"Assert failed: {text}", expected="TRUE", got=brief(condition))
+        error.argument = show(message)
+        raise error
     return TRUE
 
 

@@ -1,0 +1,153 @@
+"""Turns a model of the TLA+ Toolbox (a `.launch` file) into a module and a configuration, as the Toolbox does."""
+
+from __future__ import annotations
+
+import re
+from pathlib import Path
+from xml.etree import ElementTree
+
+from ...model.diagnostics import ConfigError, InputError
+from ...model.files import is_file, read_data
+from ..catalog import Target
+from ..commands.output import write_output
+from .flags import Flags, unsupported
+
+BEHAVIOURS = {
+    "0": {},
+    "1": {"modelBehaviorSpec": "SPECIFICATION"},
+    "2": {"modelBehaviorInit": "INIT", "modelBehaviorNext": "NEXT"},
+}
+"""For each `modelBehaviorSpecType`, the attributes that hold the behaviour, with their configuration keywords."""
+FORMULAS = {
+    "modelParameterContraint": "CONSTRAINT",  # the Toolbox spells it so
+    "modelParameterActionConstraint": "ACTION_CONSTRAINT",
+    "view": "VIEW",
+    "alias": "ALIAS",
+    "postCondition": "POSTCONDITION",
+}
+CHECKS = {"modelCorrectnessInvariants": "INVARIANT", "modelCorrectnessProperties": "PROPERTY"}
+"""The lists of formulas to check. An entry starts with 1 if its box is ticked, and with 0 if it is not."""
+ASSIGNMENT = re.compile(r"([^;]+);([^;]*);(.*);([01]);([01])", re.DOTALL)
+"""A constant or an override: its name, parameters and value; whether it is a model value; whether it is symmetric."""
+
+
+class _Model:
+    """The attributes of a `.launch` file, and the lines of the module and the configuration that they become."""
+
+    def __init__(self, path: Path) -> None:
+        self.path = path
+        try:
+            root = ElementTree.fromstring(read_data(path))
+        except (ElementTree.ParseError, LookupError, ValueError) as error:
+            raise ConfigError(f"{path} is not a Toolbox model: {error}") from None
+        self._attributes = {element.get("key"): element for element in root}
+        self.model_values: list[str] = []
+        self.definitions: list[str] = []
+        self.config: list[str] = []
+        self.symmetric: list[str] = []
+
+    def text(self, key: str, default: str = "") -> str:
+        element = self._attributes.get(key)
+        return default if element is None else element.get("value", default)
+
+    def entries(self, key: str) -> list[str]:
+        return [entry.get("value", "") for entry in self._attributes.get(key, ())]
+
+    def define(self, kind: str, body: str, parameters: str = "") -> str:
+        """Add a definition and return its name. The body starts its own line, which keeps its bullets aligned."""
+        name = f"{kind.lower()}_{len(self.definitions) + 1}_"
+        self.definitions.append(f"{name}{parameters} ==\n{body}\n----")
+        return name
+
+    def add_formula(self, keyword: str, body: str) -> None:
+        is_name = re.fullmatch(r"(?!TRUE$|FALSE$)[A-Za-z]\w*", body.strip()) and not self._is_variable(body.strip())
+        self.config.append(f"{keyword} {body.strip() if is_name else self.define(keyword, body)}")
+
+    def _is_variable(self, name: str) -> bool:
+        return name in re.findall(r"\w+", self.text("modelBehaviorVars"))
+
+    def declare(self, values: str) -> None:
+        """Declare the model values in a set such as `{a, b}`."""
+        self.model_values += [name for name in re.findall(r"\w+", values) if name not in self.model_values]
+
+    def add_assignment(self, entry: str) -> None:
+        match = ASSIGNMENT.fullmatch(entry)
+        if match is None:
+            raise ConfigError(f"{self.path} has a malformed constant or override", got=entry)
+        label, parameters, value, is_model_value, is_symmetric = match.groups()
+        name, module = _overridden(label)
+        if not value.strip():
+            raise ConfigError(f"{self.path} gives no value to {name}")
+        if is_model_value == "1" and not value.lstrip().startswith("{"):
+            self.config.append(f"CONSTANT {name} = {module}{name}")
+            return
+        if is_model_value == "1":
+            self.declare(value)
+        names = ", ".join(filter(None, parameters.split(":")))
+        definition = self.define("constant", value, f"({names})" if names else "")
+        self.config.append(f"CONSTANT {name} <- {module}{definition}")
+        if is_model_value == is_symmetric == "1":
+            self.symmetric.append(definition)
+
+
+def _overridden(label: str) -> tuple[str, str]:
+    """Split a label such as `Module!Op` into the operator's name and the module's prefix for a configuration."""
+    module, _, name = label.strip().rpartition("!")
+    return name, f"[{module}] " if module else ""
+
+
+def write_model(path: Path, folder: Path, flags: Flags) -> Target:
+    """Write the module and the configuration of a Toolbox model into `folder`, and return them as a target.
+
+    Raise SpecError if the model is invalid, or asks for a kind of search that `flags` do not select.
+    """
+    model = _Model(path)
+    spec, kind = model.text("specName"), model.text("modelBehaviorSpecType")
+    if not re.fullmatch(r"\w+", spec) or kind not in BEHAVIOURS:
+        raise ConfigError(f"{path} is not a Toolbox model", expected="the keys specName and modelBehaviorSpecType")
+    beside = path.absolute().parent
+    home = next((one for one in (beside.parent, beside) if is_file(one / f"{spec}.tla")), None)
+    if home is None:
+        raise InputError(f"{path} is a model of {spec}.tla, which is neither in its folder nor in the folder above")
+    _read_mode(model, flags)
+    model.declare(model.text("modelParameterModelValues"))
+    for entry in (*model.entries("modelParameterConstants"), *model.entries("modelParameterDefinitions")):
+        model.add_assignment(entry)
+    if model.symmetric:
+        model.add_formula("SYMMETRY", " \\cup ".join(f"Permutations({name})" for name in model.symmetric))
+    if kind != "0":
+        _add_behaviour(model, BEHAVIOURS[kind])
+    if (expression := model.text("modelExpressionEval")).strip():
+        model.definitions.append(f"ASSUME PrintT({model.define('expression', expression)})")
+    name = "MC" if not is_file(home / "MC.tla") else f"MC_{spec}_"
+    lines = [f"---- MODULE {name} ----", f"EXTENDS {spec}, TLC", *(f"CONSTANT {one}" for one in model.model_values)]
+    lines += [model.text("modelParameterNewDefinitions"), "----", *model.definitions, "===="]
+    config = [*(f"CONSTANT {one} = {one}" for one in model.model_values), *model.config]
+    target = Target(name, folder / f"{name}.tla", folder / f"{name}.cfg", library=(home,))
+    write_output(target.module, (f"{line}\n" for line in lines))
+    write_output(target.config, (f"{line}\n" for line in config))
+    return target
+
+
+def _add_behaviour(model: _Model, behaviour: dict[str, str]) -> None:
+    for key, keyword in {**behaviour, **FORMULAS}.items():
+        if model.text(key).strip():
+            model.add_formula(keyword, model.text(key))
+        elif key in behaviour:
+            raise ConfigError(f"{model.path} has no formula for {keyword}")
+    for key, keyword in CHECKS.items():
+        for entry in model.entries(key):
+            if entry.startswith("1"):
+                model.add_formula(keyword, entry[1:])
+    if model.text("modelCorrectnessCheckDeadlock") == "false":
+        model.config.append("CHECK_DEADLOCK FALSE")
+
+
+def _read_mode(model: _Model, flags: Flags) -> None:
+    if model.text("mcMode", "true") == "false" and not flags.simulates:
+        depth = model.text("simuDepth", "100")
+        raise InputError(f"{model.path} asks for simulation", hint=f"add `-simulate -depth {depth}`")
+    if model.text("dfidMode") == "true":
+        raise unsupported(f"the depth-first search that {model.path} asks for")
+    if extra := model.text("TLCCmdLineParameters").strip():
+        raise unsupported(f"TLC's flags inside {model.path}", f"remove `{extra}` there, and pass it to comitia-tlc")

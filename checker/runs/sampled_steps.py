@@ -1,0 +1,82 @@
+"""Checks temporal properties on the steps that a simulation takes.
+
+The steps of several behaviours are merged into one graph, because each check has a high fixed cost. Every path of that
+graph is a behaviour of the model, and fairness is decided by evaluating ENABLED and not from the graph, so a violation
+that is found is real.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from functools import cache
+from itertools import pairwise
+
+from ...model.diagnostics import SpecError
+from ..engine import Limits
+from ..interpreted.behaviours import recorded_behaviours
+from ..interpreted.program import State
+from ..interpreted.recording import Recording
+from ..interpreted.reduction import Exact
+from ..interpreted.search import Search
+from ..interpreted.simulation import RandomBehaviours, Visit
+from ..result import Violation
+from .run import Run
+from .temporal import TemporalCheck
+
+FIRST_BATCH, GROWTH, LARGEST_BATCH = 100, 4, 25_000
+"""The number of states visited between two checks starts small, for an early result, and grows up to a limit."""
+
+
+class SampledSteps:
+    """The steps that a simulation has taken since the last check. It implements `simulation.TemporalSampler`."""
+
+    def __init__(self, run: Run, simulation: RandomBehaviours) -> None:
+        self._run = run
+        self._simulation = simulation
+        self._initial: dict[State, None] = {}
+        self._steps: dict[State, dict[State, int]] = {}
+        self._visited, self._batch = 0, FIRST_BATCH
+
+    def add(self, behaviour: Sequence[Visit]) -> bool:
+        self._initial[behaviour[0][0]] = None
+        for (state, _), (successor, label) in pairwise(behaviour):
+            assert label is not None
+            self._steps.setdefault(state, {}).setdefault(successor, label)
+        self._visited += len(behaviour)
+        return self._visited >= self._batch
+
+    def check(self) -> Violation | None:
+        if not self._initial:
+            return None
+        search, recording = self._graph()
+        self._initial, self._steps = {}, {}
+        self._visited, self._batch = 0, min(self._batch * GROWTH, LARGEST_BATCH)
+        behaviours = cache(lambda: recorded_behaviours(self._run.program, search, recording))
+        temporal = TemporalCheck(self._run, search)
+        temporal.check_early(lambda _: behaviours(), len(search.states))
+        try:
+            return next(iter(temporal.early_violations()), None)
+        except SpecError:
+            self._run.traversal = search  # it has the path to the state in which the evaluation failed
+            raise
+
+    def _graph(self) -> tuple[Search, Recording]:
+        """Number the states breadth-first, as a search would, which makes counterexamples short."""
+        simulation, recording = self._simulation, Recording()
+        search = Search(self._run.program, Limits(), None, Exact(), simulation.predicates, stats=simulation.stats)
+        numbers: dict[State, int] = {}
+
+        def number(state: State, parent: int, label: int) -> int:
+            if state not in numbers:
+                numbers[state] = len(numbers)
+                search.states.append(state)
+                search.parents.append(parent)
+                search.labels.append(label)
+            return numbers[state]
+
+        for state in self._initial:
+            number(state, -1, -1)
+        for origin, state in enumerate(search.states):  # the list grows during the loop
+            for successor, label in self._steps.get(state, {}).items():
+                recording.edge(origin, number(successor, origin, label), label, successor)
+        return search, recording
