@@ -32,6 +32,7 @@ OTHERS = (
     *("-nogeneratespectebin", "-postcondition", "-suppressmessages", "-terse", "-tespecoutdir", "-tool", "-userfile"),
     "-view",
 )
+ALTERNATIVE = "The command `comitia-tlc` takes TLC's options."
 
 
 def refuse_tlc_flags(arguments: Sequence[str]) -> None:
@@ -41,6 +42,6 @@ def refuse_tlc_flags(arguments: Sequence[str]) -> None:
         if argument == "--":
             return
         if name in OURS:
-            raise click.UsageError(f"{argument} is an option of TLC; here it is {OURS[name]}")
+            raise click.UsageError(f"{argument} is an option of TLC; here it is {OURS[name]}\n{ALTERNATIVE}")
         if name in OTHERS:
-            raise click.UsageError(f"{argument} is an option of TLC that Comitia does not have")
+            raise click.UsageError(f"{argument} is an option of TLC that Comitia does not have\n{ALTERNATIVE}")

@@ -147,8 +147,8 @@ class Check:
 
             if flags.config is not None:
                 raise InputError("-config cannot be used with a Toolbox model")
-            model = write_model(spec, Path(stack.enter_context(TemporaryDirectory())), flags)
-            return replace(model, library=(*model.library, *self._library), settings=settings)
+            model = write_model(spec, Path(stack.enter_context(TemporaryDirectory())), flags, self._library)
+            return replace(model, settings=settings)
         if not is_file(spec):
             raise ParseError(f"Cannot find source file {spec}")
         config = None if flags.config is None else _config_file(flags.config, spec)

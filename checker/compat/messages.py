@@ -15,6 +15,8 @@ from typing import TextIO
 from ...model.source import Span
 
 FILE_PLACE = re.compile(r"(?:[^\s(]*/)?(\w+)\.tla:(\d+):(\d+)")
+OPTIONS = {"use --no-deadlock": "use -deadlock", "`--retranslate`": "`comitia check --retranslate`"}
+"""The hints that name an option of `comitia check`, and their wording here."""
 
 
 class Code(IntEnum):
@@ -95,7 +97,9 @@ class Output:
             self.message(Code.GENERAL, self.linked(text), Severity.WARNING)
 
     def linked(self, text: str) -> str:
-        """With `-tool`, rewrite each place such as `M.tla:3:7` in the form that editors turn into a link."""
+        """Adapt a text of `comitia check`: correct its hints, and with `-tool` make a link of each `M.tla:3:7`."""
+        for option, replacement in OPTIONS.items():
+            text = text.replace(option, replacement)
         return FILE_PLACE.sub(r"line \2, column \3 to line \2, column \3 in \1", text) if self.is_tool else text
 
 

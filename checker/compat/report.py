@@ -133,7 +133,7 @@ class Report:
         if is_initial:
             text += state_text(self._problem, behaviour.steps[0].state)
         lines = explanation_lines(violation.explanation) if violation.explanation else ()
-        explanation = output.linked("\n".join(line.plain for line in lines)).replace("--no-deadlock", "-deadlock")
+        explanation = output.linked("\n".join(line.plain for line in lines))
         output.error(code, f"{text}\n{explanation}" if output.is_tool and explanation else text)
         if not is_initial:
             self._behaviour(behaviour)

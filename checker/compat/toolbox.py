@@ -8,6 +8,8 @@ from xml.etree import ElementTree
 
 from ...model.diagnostics import ConfigError, InputError
 from ...model.files import is_file, read_data
+from ...model.modules.loader import load_module
+from ...model.semantics.resolved import ResolvedModule
 from ..catalog import Target
 from ..commands.output import write_output
 from .flags import Flags, unsupported
@@ -70,12 +72,12 @@ class _Model:
         """Declare the model values in a set such as `{a, b}`."""
         self.model_values += [name for name in re.findall(r"\w+", values) if name not in self.model_values]
 
-    def add_assignment(self, entry: str) -> None:
+    def add_assignment(self, entry: str, spec: ResolvedModule) -> None:
         match = ASSIGNMENT.fullmatch(entry)
         if match is None:
             raise ConfigError(f"{self.path} has a malformed constant or override", got=entry)
         label, parameters, value, is_model_value, is_symmetric = match.groups()
-        name, module = _overridden(label)
+        name, module = _overridden(label.strip(), spec)
         if not value.strip():
             raise ConfigError(f"{self.path} gives no value to {name}")
         if is_model_value == "1" and not value.lstrip().startswith("{"):
@@ -90,13 +92,18 @@ class _Model:
             self.symmetric.append(definition)
 
 
-def _overridden(label: str) -> tuple[str, str]:
-    """Split a label such as `Module!Op` into the operator's name and the module's prefix for a configuration."""
-    module, _, name = label.strip().rpartition("!")
-    return name, f"[{module}] " if module else ""
+def _overridden(label: str, spec: ResolvedModule) -> tuple[str, str]:
+    """Return the name that a configuration overrides for a label such as `I!Op`, and the prefix of its replacement.
+
+    Like the Toolbox, override a definition that comes from an instance in the module that defines it.
+    """
+    definition = spec.definitions.get(label)
+    if definition is None or not definition.is_instanced:
+        return label, ""
+    return label.rpartition("!")[2], f"[{definition.module}] "
 
 
-def write_model(path: Path, folder: Path, flags: Flags) -> Target:
+def write_model(path: Path, folder: Path, flags: Flags, library: tuple[Path, ...]) -> Target:
     """Write the module and the configuration of a Toolbox model into `folder`, and return them as a target.
 
     Raise SpecError if the model is invalid, or asks for a kind of search that `flags` do not select.
@@ -110,9 +117,10 @@ def write_model(path: Path, folder: Path, flags: Flags) -> Target:
     if home is None:
         raise InputError(f"{path} is a model of {spec}.tla, which is neither in its folder nor in the folder above")
     _read_mode(model, flags)
+    module = load_module(home / f"{spec}.tla", library)
     model.declare(model.text("modelParameterModelValues"))
     for entry in (*model.entries("modelParameterConstants"), *model.entries("modelParameterDefinitions")):
-        model.add_assignment(entry)
+        model.add_assignment(entry, module)
     if model.symmetric:
         model.add_formula("SYMMETRY", " \\cup ".join(f"Permutations({name})" for name in model.symmetric))
     if kind != "0":
@@ -123,7 +131,7 @@ def write_model(path: Path, folder: Path, flags: Flags) -> Target:
     lines = [f"---- MODULE {name} ----", f"EXTENDS {spec}, TLC", *(f"CONSTANT {one}" for one in model.model_values)]
     lines += [model.text("modelParameterNewDefinitions"), "----", *model.definitions, "===="]
     config = [*(f"CONSTANT {one} = {one}" for one in model.model_values), *model.config]
-    target = Target(name, folder / f"{name}.tla", folder / f"{name}.cfg", library=(home,))
+    target = Target(name, folder / f"{name}.tla", folder / f"{name}.cfg", library=(home, *library))
     write_output(target.module, (f"{line}\n" for line in lines))
     write_output(target.config, (f"{line}\n" for line in config))
     return target

@@ -107,11 +107,33 @@ def test_a_simulation_that_finds_a_violation(folder: Path) -> None:
     assert result.stdout.startswith("Counter: invariant Small is violated\n\n  1  initial state\n")
 
 
-def test_temporal_properties_are_not_simulated(folder: Path) -> None:
-    write_model(folder, COUNTER_CONFIG + "PROPERTY Live", COUNTER.replace("====", "Live == <>(x = 3)\n===="))
-    result = run("Counter.tla", "--simulate", "--num", "2")
-    assert result.exit_code == 3
-    assert "warning: Live is a temporal property" in result.stderr
+@pytest.mark.parametrize(
+    ("fairness", "formula", "code", "text"),
+    [
+        ("TRUE", "<>(x = 3)", 13, "stuttering"),
+        ("WF_x(Round)", "<>[](x = 3)", 13, "back to state"),
+        ("WF_x(Round)", "[]<>(x = 3)", 3, "nothing violated"),
+        # Every behaviour ends at the depth limit before x is 500. That end is not fair stuttering.
+        ("WF_x(Up)", "<>(x = 500)", 3, "nothing violated"),
+        ("WF_x(Round)", "<>(<<1>>[x + 1] = 2)", 77, "has no element 2"),
+        ("TRUE", '<>(TLCGet("level") = 2)', 3, "Live is a temporal property, which this simulation does not check"),
+    ],
+)
+def test_simulation_checks_temporal_properties(folder: Path, fairness: str, formula: str, code: int, text: str) -> None:
+    lines = [
+        "---- MODULE T ----",
+        "EXTENDS Integers, TLC",
+        "VARIABLE x",
+        "Up == x' = x + 1",
+        "Round == x' = (x + 1) % 4",
+    ]
+    action = "Up" if "Up" in fairness else "Round"
+    lines += [f"Spec == x = 0 /\\ [][{action}]_x /\\ {fairness}", f"Live == {formula}", "===="]
+    (folder / "T.tla").write_text("\n".join(lines))
+    (folder / "T.cfg").write_text("SPECIFICATION Spec PROPERTY Live")
+    result = run("T.tla", "--simulate", "--num", "9", "--depth", "20", "--seed", "1")
+    assert result.exit_code == code
+    assert text in result.stdout + result.stderr
 
 
 # --- violations ------------------------------------------------------------------------------------------------------

@@ -1,0 +1,216 @@
+"""`comitia-tlc` and `comitia vscode`. The expected texts are those that TLC prints for the same model."""
+
+from __future__ import annotations
+
+import json
+import re
+import subprocess
+import sys
+from collections.abc import Callable
+from pathlib import Path
+from xml.sax.saxutils import quoteattr
+
+import pytest
+from click.testing import CliRunner
+from comitia.checker.cli import main as comitia
+from comitia.checker.compat import flags
+from comitia.checker.compat.main import main
+
+MODULE = """---- MODULE M ----
+EXTENDS Naturals, TLC
+CONSTANT P
+VARIABLES x, y
+Init == x = 0 /\\ y = [p \\in P |-> {"a"}]
+Inc(p) == x < 2 /\\ x' = x + 1 /\\ y' = [y EXCEPT ![p] = {}]
+Reset == x = 2 /\\ x' = 1 /\\ UNCHANGED y
+Next == Reset \\/ \\E p \\in P : Inc(p)
+Stop == \\E p \\in P : Inc(p)
+Bad == x' = x + 1 /\\ UNCHANGED y /\\ Assert(x < 1, "boom")
+Spec == Init /\\ [][Next]_<<x, y>>
+Fair == Spec /\\ WF_<<x, y>>(Next)
+Inv == x < 2
+Positive == x > 0
+Rises == [][x' > x]_x
+Live == <>[](x = 2)
+ASSUME PrintT("hello")
+====
+"""
+ALGORITHM = """---- MODULE A ----
+EXTENDS Naturals
+(* --algorithm A
+variables x = 0;
+begin
+  a: x := x + 1;
+end algorithm *)
+====
+"""
+Run = Callable[..., tuple[int, str]]
+
+
+def configure(text: str) -> None:
+    Path("M.cfg").write_text(f"CONSTANT P = {{p1, p2}} {text}")
+
+
+@pytest.fixture
+def tlc(tmp_path: Path, monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]) -> Run:
+    monkeypatch.chdir(tmp_path)
+    Path("M.tla").write_text(MODULE)
+    configure("SPECIFICATION Spec")
+
+    def run(line: str, *more: str) -> tuple[int, str]:
+        monkeypatch.setattr(sys, "argv", ["comitia-tlc", *line.split(), *more])
+        with pytest.raises(SystemExit) as end:
+            main()
+        assert isinstance(end.value.code, int)
+        return end.value.code, capsys.readouterr().out
+
+    return run
+
+
+def test_a_pass_has_the_text_that_scripts_match(tlc: Run) -> None:
+    code, text = tlc("-Xmx1g -cp none.jar tlc2.TLC M -config M -workers auto -lncheck final -cleanup -coverage 1")
+    assert code == 0
+    assert {
+        '"hello"',
+        "Model checking completed. No error has been found.",
+        "<Init line 5, col 1 to line 5, col 4 of module M>: 1:1",
+        "<Inc line 6, col 1 to line 6, col 6 of module M>: 5:8",
+        "12 states generated, 7 distinct states found, 0 states left on queue.",
+        "The depth of the complete state graph search is 4.",
+    } <= set(text.splitlines())
+
+
+@pytest.mark.parametrize(
+    ("config", "code", "number", "line"),
+    [
+        ("SPECIFICATION Spec INVARIANT Inv", 12, 2110, "2: <Inc(p1) line 6, col 11 to line 6, col 58 of module M>"),
+        ("SPECIFICATION Spec INVARIANT Positive", 12, 2107, "Invariant Positive is violated by the initial state:"),
+        ("SPECIFICATION Spec PROPERTY Positive", 13, 2108, "Property Positive is violated by the initial state:"),
+        ("SPECIFICATION Spec PROPERTY Rises", 13, 2112, "Action property Rises is violated."),
+        ("SPECIFICATION Spec PROPERTY Live", 13, 2116, "2: Stuttering"),
+        ("SPECIFICATION Fair PROPERTY Live", 13, 2122, "2: Back to state: <Reset line 7, col 10 to line 7, col 39 "),
+        ("INIT Init NEXT Stop", 11, 2114, "Deadlock reached."),
+        ("INIT Init NEXT Bad", 14, 2132, '"boom"'),
+        ("INIT Init NEXT Missing", 151, 1000, "M.cfg:1:"),
+    ],
+)
+def test_failures_have_tlcs_codes(tlc: Run, config: str, code: int, number: int, line: str) -> None:
+    configure(config)
+    found, text = tlc("M.tla -tool -nowarning")
+    started = re.findall(r"^@!@!@STARTMSG (\d+):\d @!@!@$", text, re.MULTILINE)
+    assert started == re.findall(r"^@!@!@ENDMSG (\d+) @!@!@$", text, re.MULTILINE)
+    assert (found, started[-1]) == (code, "2186")
+    assert str(number) in started and "2193" not in started
+    assert f"\n{line}" in text
+
+
+@pytest.mark.parametrize(
+    ("line", "text"),
+    [
+        *((f"M {flag}", f"does not support {flag}") for flag in flags.REFUSED),
+        ("M -dumpTrace tla out", "does not support -dumpTrace tla"),
+        ("M -simulate sched=rl", "does not support -simulate sched=rl"),
+        ("M -simulate -dump out", "does not support -dump with -simulate"),
+        ("-Dtlc2.tool.impl.ModelConfig.nosymmetry=true M", "does not support -Dtlc2"),
+        ("M -worker 2", "did you mean `-workers`"),
+        ("M -workers 0", "invalid value for -workers"),
+        ("M -config", "-config needs a value"),
+        ("M -config None", "no configuration file None.cfg"),
+        ("M -userFile M.tla", "will not overwrite M.tla"),
+        ("M -dumpTrace json M.cfg", "will not overwrite M.cfg"),
+        ("M -loadTrace tlc M.cfg", "M.cfg is not a trace in JSON"),
+    ],
+)
+def test_bad_command_lines_are_refused(tlc: Run, line: str, text: str) -> None:
+    code, printed = tlc(line)
+    assert code == 255 and text in printed
+    assert Path("M.tla").read_text() == MODULE
+
+
+def test_the_page_lists_every_flag() -> None:
+    page = (Path(__file__).parents[2] / "docs/from-tlc.md").read_text()
+    assert [name for name in flags.NAMES.values() if not re.search(f"`{name}[` ]", page)] == []
+
+
+def test_a_saved_lasso_is_replayed(tlc: Run) -> None:
+    configure("SPECIFICATION Fair PROPERTY Live")
+    assert tlc("M -dumpTrace json t.json")[0] == 13
+    saved = json.loads(Path("t.json").read_text())
+    assert saved["counterexample"]["state"][0] == [1, {"x": 0, "y": {"p1": ["a"], "p2": ["a"]}}]
+    assert saved["counterexample"]["action"][0][1]["context"] == {"p": "p1"}
+    assert tlc("M -loadTrace json t.json")[0] == 13
+    configure("SPECIFICATION Fair")
+    assert tlc("M -loadTrace json t.json")[0] == 0
+    configure("INIT Init NEXT Stop")
+    code, text = tlc("M -deadlock -loadTrace json t.json")
+    assert code == 255 and "does not reach state 4" in text
+
+
+def test_files_of_states(tlc: Run) -> None:
+    assert tlc("M -dump states -userFile printed")[0] == 0
+    assert Path("states.dump").read_text().count("State ") == 7
+    assert Path("printed").read_text() == '"hello"\n'
+    assert tlc("M -dump dot,actionlabels graph")[0] == 0
+    assert Path("graph.dot").read_text().count('[label="Reset"') == 3
+    assert tlc("M -simulate num=2,file=run -depth 3 -seed -5")[0] == 0
+    assert [path.read_text().count("STATE_") for path in sorted(Path().glob("run_0_*"))] == [4, 4]
+
+
+def test_syntax_and_semantic_errors_are_located(tlc: Run) -> None:
+    Path("M.tla").write_text(MODULE.replace("x < 2\nPositive", "z < 2\nPositive"))
+    code, text = tlc("tla2sany.SANY M.tla")
+    assert code == 255 and "*** Errors: 1\n\nline 13, col 8 to line 13, col 8 of module M\n" in text
+    Path("M.tla").write_text(MODULE.replace("x > 0", "x > )"))
+    code, text = tlc("M")
+    assert code == 150 and "***Parse Error***" in text and "at line 14, column 17 in module M" in text
+
+
+def test_pluscal_is_translated_and_an_edit_is_noticed(tlc: Run) -> None:
+    assert "-- Beginning of algorithm string --algorithm not found" in tlc("pcal.trans -nocfg M.tla")[1]
+    path = Path("A.tla")
+    path.write_text(ALGORITHM)
+    assert tlc("pcal.trans -termination A")[0] == 0
+    assert Path("A.old").read_text() == ALGORITHM and "WF_vars" in path.read_text()
+    assert "PROPERTY Termination" in Path("A.cfg").read_text()
+    path.write_text(path.read_text().replace("x := x + 1", "x := x + 2"))
+    assert "PlusCal algorithm in module A has changed since" in tlc("tla2sany.SANY A.tla")[1]
+    path.write_text(ALGORITHM.replace("+ 1;", "+ 1; x := 0;"))
+    code, text = tlc("pcal.trans A.tla")
+    assert code == 255 and re.search(r"Unrecoverable error:\n -- .+\n    line 6, column 18\.\n", text)
+
+
+@pytest.mark.parametrize(("invariant", "code", "text"), [("0x < 2", 0, " 5 distinct"), ("1x < Two", 12, "violated")])
+def test_toolbox_model(tlc: Run, invariant: str, code: int, text: str) -> None:
+    Path("M.toolbox").mkdir()
+    Path("M.toolbox/M___One.launch").write_text(f"""<launchConfiguration>
+        <stringAttribute key="specName" value="M"/>
+        <intAttribute key="modelBehaviorSpecType" value="1"/>
+        <stringAttribute key="modelBehaviorSpec" value="Spec"/>
+        <stringAttribute key="modelParameterNewDefinitions" value="Two == 2"/>
+        <listAttribute key="modelParameterConstants"><listEntry value="P;;{{p1, p2}};1;1"/></listAttribute>
+        <listAttribute key="modelCorrectnessInvariants"><listEntry value={quoteattr(invariant)}/></listAttribute>
+        </launchConfiguration>""")
+    found, printed = tlc("M.toolbox/M___One.launch")
+    assert found == code and text in printed
+
+
+@pytest.mark.slow
+def test_the_launcher_runs_comitia_and_passes_other_tools_on(tlc: Run, tmp_path: Path) -> None:
+    java = tmp_path / "real/bin/java"
+    java.parent.mkdir(parents=True)
+    java.write_text('#!/bin/sh\necho "real $*"\n')
+    java.chmod(0o755)
+    assert CliRunner().invoke(comitia, ["vscode", "--folder", "real"]).exit_code == 255
+    result = CliRunner().invoke(comitia, ["vscode", "--folder", "a home", "--java", str(java)])
+    assert f'"tlaplus.java.home": "{Path.cwd() / "a home"}"' in result.stdout
+
+    def launch(line: str) -> subprocess.CompletedProcess[str]:
+        return subprocess.run(["a home/bin/java", *line.split()], capture_output=True, text=True, check=False)
+
+    assert 'version "17"' in launch("-version").stderr
+    assert "@!@!@STARTMSG 2193:0" in launch("-cp t.jar tlc2.TLC M.tla -tool -modelcheck -fp 3 -coverage 1").stdout
+    for line in ("-cp t.jar tla2tex.TLA M.tla", "tlc2.TLC M -debugger"):
+        assert launch(line).stdout == f"real {line}\n"
+    CliRunner().invoke(comitia, ["vscode", "--folder", "a home"], env={"PATH": "a home/bin", "JAVA_HOME": ""})
+    refused = launch("tlc2.REPL")
+    assert refused.returncode == 1 and "does not replace tlc2.REPL" in refused.stderr
