@@ -7,7 +7,9 @@ from collections.abc import Iterable, Iterator, Sequence
 from pathlib import Path
 
 from ...model.diagnostics import InputError, ParseError, SpecError
+from ...model.files import read_source
 from ...model.modules.loader import load_module
+from ...model.pluscal.algorithm import find_algorithm
 from ...model.source import Source
 from .flags import unsupported
 from .jvm import Jvm, version_line
@@ -45,11 +47,21 @@ def run(arguments: Sequence[str], jvm: Jvm) -> int:
 
 
 def _translation_warnings(sources: Iterable[Source]) -> Iterator[str]:
-    from .translator import translation_state
-
     for source in sources:
-        if source.path is not None and (text := CHANGED.get(translation_state(source.path))):
+        if source.path is not None and (text := CHANGED.get(_translation_state(source.path))):
             yield f"In module {source.path.stem}\n\n{text.format(source.path.stem)}"
+
+
+def _translation_state(path: Path) -> str:
+    """Return the `state` of a file's translation, or `missing` if the file has no algorithm that can be translated."""
+    from ...model.pluscal.options import read_options  # a check without PlusCal should not pay for these imports
+    from ...model.pluscal.rewriting import rewrite
+
+    source = read_source(path)
+    try:
+        return rewrite(source, read_options(source)).state if find_algorithm(source) else "missing"
+    except SpecError:  # SANY does not report the errors of an algorithm; the translator does
+        return "missing"
 
 
 def file_lines(paths: Iterable[Path]) -> Iterator[str]:

@@ -7,7 +7,7 @@ from pathlib import Path
 
 from ...model.diagnostics import InputError, SpecError
 from ...model.editable_file import EditableFile
-from ...model.files import read_data, read_source
+from ...model.files import read_data
 from ...model.pluscal.algorithm import find_algorithm
 from ...model.pluscal.options import OPTIONS, Options, read_options
 from ...model.pluscal.rewriting import rewrite
@@ -68,12 +68,3 @@ def _options(source: Source, flags: Sequence[str]) -> tuple[Options, list[str]]:
     if flags:
         options = read_options(Source("the command line", f"PlusCal options ({' '.join(words)})"))
     return options, words
-
-
-def translation_state(path: Path) -> str:
-    """Return the `state` of a file's translation, or `missing` if the file has no algorithm that can be translated."""
-    source = read_source(path)
-    try:
-        return rewrite(source, read_options(source)).state if find_algorithm(source) else "missing"
-    except SpecError:  # SANY does not report the errors of an algorithm; the translator does
-        return "missing"

@@ -144,7 +144,8 @@ def test_an_inaccessible_folder_is_reported(folder: Path, monkeypatch: pytest.Mo
 def test_a_tlc_option_gets_a_hint_with_our_equivalent(folder: Path, option: str, message: str) -> None:
     for arguments in ((option, "Counter.tla"), ("Counter.tla", option, "4")):
         result = run("check", *arguments)
-        assert (result.exit_code, result.stderr.splitlines()[-1]) == (2, f"Error: {message}")
+        assert (result.exit_code, result.stderr.splitlines()[-2]) == (2, f"Error: {message}")
+        assert "`comitia-tlc`" in result.stderr.splitlines()[-1]
 
 
 def test_as_many_workers_as_processors(folder: Path, monkeypatch: pytest.MonkeyPatch) -> None:
