@@ -98,7 +98,7 @@ class CheckpointingReplica(Replica[Position, Message, Decided]):
             raise ValueError("checkpoints need an application with the methods `save` and `load`")
         self._cluster = config
         self._unstable: dict[int, Snapshot] = {}
-        self._state_bytes = 0 if self.snapshot is None else self.snapshot.offer.checkpoint.size
+        self._state_bytes = 0 if self.snapshot is None else self._size_of(self.snapshot)
         # The latest checkpoints that each replica has signed since this one started, by height.
         self._signed: dict[str, dict[int, Signed[Checkpoint]]] = {}
         self._holds: dict[str, _Hold] = {}
@@ -175,12 +175,16 @@ class CheckpointingReplica(Replica[Position, Message, Decided]):
         doublings = (self._state_bytes // (recent * STATE_BYTES_PER_HISTORY_BYTE)).bit_length()
         return self.height % (policy.interval << doublings) == 0
 
+    def _size_of(self, snapshot: Snapshot) -> int:
+        policy = self._cluster.checkpoints
+        return snapshot.offer.checkpoint.size if policy is None else policy.size_of(snapshot.state)
+
     def _take_checkpoint(self, policy: CheckpointPolicy) -> None:
         state = cast(Restorable, self.application).save()
         parts = split_state(state, policy.part_bytes)
         tip, anchor = self._describe_tip()
         checkpoint = Checkpoint(self.height, tip, len(state), parts[0].digest)
-        self._state_bytes = len(state)
+        self._state_bytes = policy.size_of(state)
         _keep_latest(self._unstable, self.height, Snapshot(Offer(checkpoint, Votes(0, ()), anchor), parts))
         signed = self.authentication.sign(checkpoint)
         self._post(signed, *self.others)
@@ -361,8 +365,8 @@ class CheckpointingReplica(Replica[Position, Message, Decided]):
         if part.rest != END:
             self._request_part(download)
             return None
-        self._download, self._state_bytes = None, checkpoint.size
         self._restored, self._is_applying = Snapshot(download.chosen, tuple(download.parts)), True
+        self._download, self._state_bytes = None, self._size_of(self._restored)
         self._adopt(self._restored, checkpoint.height)
         self._resume_at(download.chosen)
         return None

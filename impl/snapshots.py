@@ -7,6 +7,7 @@ each part has the digest of the next. The receiver therefore verifies every part
 from __future__ import annotations
 
 import hashlib
+from collections.abc import Callable
 from dataclasses import dataclass
 from typing import Any, TypeAlias
 
@@ -33,6 +34,8 @@ class CheckpointPolicy:
     interval: int = 256
     part_bytes: int = 1 << 18
     history_bytes: int = 1 << 25
+    size_of: Callable[[bytes], int] = len
+    """Returns the size of a saved state, which may stand for a larger one that the driver stores."""
 
     def __post_init__(self) -> None:
         if min(self.interval, self.part_bytes) < 1 or self.history_bytes < 0:

@@ -88,7 +88,7 @@ async def _measure(processes: Processes, keys: int) -> dict[str, object]:
     is_byzantine = processes.cluster.protocol in BYZANTINE
     for _ in range(0 if is_byzantine else 1100):
         await load.put(1)
-    while not all(_states(folder / name) for name in others):
+    while not all(_states(folder / name) for name in others) or (await client.status(others[0])).get("pruned") == 0:
         await asyncio.gather(*[load.put(VALUE_BYTES) for _ in range(1 if is_byzantine else 8)])
     for _ in range(8):
         await load.put(1)

@@ -14,9 +14,10 @@ from ...snapshots import Checkpoint, CheckpointPolicy, Offer, Part, PartRequest,
 from ...trace import Event, Header
 from ..errors import ServiceError
 from ..network.value_codec import ValueCodec
+from ..snapshots.files import size_of
 from .ledger import Ledger
 
-CHECKPOINTS = CheckpointPolicy()
+CHECKPOINTS = CheckpointPolicy(size_of=size_of)
 """The checkpoint settings of services. They are part of the wire protocol, because all members must share them."""
 
 

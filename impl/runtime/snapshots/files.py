@@ -42,9 +42,9 @@ def references_in(data: bytes) -> set[bytes]:
     return set(_ANY_REFERENCE.findall(data)) if MAGIC in data else set()
 
 
-def size_of(reference: bytes) -> int:
-    """Return the size of the file that `reference` names."""
-    return _REFERENCE.unpack(reference)[2]
+def size_of(state: bytes) -> int:
+    """Return the size of a core's snapshot, or of the file that it refers to."""
+    return _REFERENCE.unpack(state)[2] if is_reference(state) else len(state)
 
 
 def _reference_to(parts: Iterable[bytes]) -> bytes:

@@ -31,4 +31,4 @@ def lower_thresholds(draw: random.Random) -> None:
     threshold = draw.choice((0, 300, files.LARGE_STATE_BYTES))
     replica.StateFiles = lambda folder, _threshold: files.StateFiles(folder, threshold)
     transfers.PART_BYTES = 500
-    hotstuff.CHECKPOINTS = tendermint.CHECKPOINTS = CheckpointPolicy(interval, part_bytes=1000, history_bytes=0)
+    hotstuff.CHECKPOINTS = tendermint.CHECKPOINTS = CheckpointPolicy(interval, 1000, 0, files.size_of)
