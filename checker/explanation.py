@@ -77,6 +77,8 @@ class ActionStatus(Struct, eq=True):
     reasons: tuple[Reason, ...] = ()
     others: int = 0
     """The number of other choices of arguments that are refused too, and are not listed."""
+    waits: str | None = None
+    """At a deadlock, if the action is a PlusCal label: who is at that label, such as "process 2"."""
 
 
 class MappedVariable(Struct, eq=True):

@@ -85,6 +85,17 @@ class Span(Struct, eq=True):
         return "\n".join([first, *middle, self.source.line(self.end_line)[: self.end_column]])
 
     def brief(self, limit: int = 60) -> str:
-        """Return the covered text on one line, truncated to `limit` characters."""
-        text = " ".join(self.text.split())
+        """Return the formula at this span on one line, truncated to `limit` characters."""
+        text = " ".join(formula_at(self).split())
         return text if len(text) <= limit else f"{text[: limit - 1]}…"
+
+
+class GeneratedSpan(Span, eq=True):
+    """The place of a construct, such as a PlusCal label, from which the TLA+ text `generated` was made."""
+
+    generated: str
+
+
+def formula_at(span: Span) -> str:
+    """Return the TLA+ text of the expression that has this span."""
+    return span.generated if isinstance(span, GeneratedSpan) else span.text

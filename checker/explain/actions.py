@@ -20,7 +20,8 @@ from ..interpreted.search import UNNAMED_ACTION
 from .evaluator import Evaluator, Scope, operands_of
 from .operands import binding
 from .predicates import empty_choice, explain
-from .quoting import formula_text
+from .processes import TERMINATING, label_test
+from .quoting import formula_text, guard_keyword
 
 MAX_GUARDS = 4
 """The most FALSE conjuncts that are shown for one action, one for each of its branches."""
@@ -40,6 +41,7 @@ class Action(NamedTuple):
     expr: ir.Expr
     scope: Scope
     is_empty: bool = False
+    waits: str | None = None
 
 
 class _Guard(NamedTuple):
@@ -105,6 +107,24 @@ def _action_names(expr: ir.Expr) -> Iterator[str]:
         yield from _action_names(expr.body)
 
 
+def waiting(evaluator: Evaluator, actions: Sequence[Action]) -> list[Action]:
+    """Drop the actions of PlusCal labels at which no process is, and name the process that is at each other label.
+
+    Return the actions unchanged if no process is at a label.
+    """
+    kept: list[Action] = []
+    for action in actions:
+        test = None if action.is_empty else label_test(evaluator.problem, action.expr)
+        is_there = test and evaluator.truth(test.guard, action.scope)
+        if test and is_there:
+            process = test.process and evaluator.value(test.process, action.scope)
+            who = "the algorithm" if process is None else f"process {binding('', process).text}"
+            kept.append(action._replace(waits=who))
+        elif is_there is None and action.name != TERMINATING:
+            kept.append(action)
+    return kept if any(action.waits for action in kept) else list(actions)
+
+
 def statuses(evaluator: Evaluator, actions: Iterable[Action], most: int | None = None) -> Iterator[ActionStatus]:
     """Yield the status of each action, for each choice of arguments.
 
@@ -125,12 +145,15 @@ def statuses(evaluator: Evaluator, actions: Iterable[Action], most: int | None =
         listed = sorted(refused, key=lambda one: -max(guard.passed for guard in one[1]))[:most] if most else refused
         for index, (branches, guards) in enumerate(listed, 1):
             others = len(refused) - len(listed) if index == len(listed) else 0
-            yield ActionStatus(name, span, _bindings(branches[0].names), False, _reasons(evaluator, guards), others)
+            first, reasons = branches[0], _reasons(evaluator, guards)
+            yield ActionStatus(name, span, _bindings(first.names), False, reasons, others, first.waits)
 
 
 def why_refused(evaluator: Evaluator, expr: ir.Expr, scope: Scope) -> tuple[Reason, ...]:
     """Return the conjuncts that refuse an action, or nothing if it is not known to be disabled."""
-    return _reasons(evaluator, _refusal(evaluator, Action("", expr.span, (), expr, scope)) or [])
+    guards = _refusal(evaluator, Action("", expr.span, (), expr, scope)) or []
+    # A PlusCal process is at one label at most, so the tests for its other labels explain nothing.
+    return _reasons(evaluator, [one for one in guards if not label_test(evaluator.problem, one.expr)] or guards[:1])
 
 
 def _is_enabled(evaluator: Evaluator, branches: Sequence[Action]) -> bool | None:
@@ -161,7 +184,9 @@ def _reasons(evaluator: Evaluator, guards: Sequence[_Guard]) -> tuple[Reason, ..
             reasons = explain(evaluator, expr, scope, False, GUARD_SIZE)
         used = evaluator.facts(expr, scope).free
         names = _bindings(tuple(one for one in guard.names if one[0] in used))
-        found += [replace(reason, values=(*names, *reason.values)) for reason in reasons]
+        for reason in reasons:
+            text = reason.text if reason.holds else guard_keyword(reason.span) + reason.text
+            found.append(replace(reason, text=text, values=(*names, *reason.values)))
     return tuple(found)
 
 

@@ -6,7 +6,7 @@ import re
 from collections.abc import Sequence
 
 from ...model.semantics import ir
-from ...model.source import Span
+from ...model.source import GeneratedSpan, Span, formula_at
 from ...model.values import Value, show
 
 MAX_FORMULA = 200
@@ -14,6 +14,8 @@ MAX_VALUE = 400
 MAX_COMMENT = 600
 STRING_OR_BLANKS = re.compile(r'("(?:[^"\\\n]|\\.)*")|(?:\s|\\\*.*|\(\*[\s\S]*?\*\))+')
 """Matches a string literal, or a run of white space and comments."""
+AWAIT, AWAIT_BEFORE = re.compile(r"(await|when)\b"), re.compile(r"\b(await|when)[\s(]*$")
+STATEMENT_END = re.compile(r"[\s)]*(;|}|end\b|else\b|or\b|$)")
 COMMENT_MARKS = re.compile(r"^\s*(?:\\\*+|\(\*+\)?)|\*+\)\s*$")
 
 
@@ -27,16 +29,26 @@ def value_text(value: Value) -> str:
 
 def source_text(span: Span) -> str:
     """Return the text of a span on one line, without comments."""
-    return truncated(STRING_OR_BLANKS.sub(lambda match: match[1] or " ", span.text).strip(), MAX_FORMULA)
+    return truncated(STRING_OR_BLANKS.sub(lambda match: match[1] or " ", formula_at(span)).strip(), MAX_FORMULA)
 
 
 def formula_text(expr: ir.Expr) -> str:
     """Return the source text of an expression. The body of a quantifier that spans several lines is left out."""
-    if isinstance(expr, ir.Quantifier) and expr.span.line != expr.span.end_line:
+    if isinstance(expr, ir.Quantifier) and "\n" in formula_at(expr.span):
         return quantifier_text(expr)
     if isinstance(expr, ir.Call) and not expr.args and expr.span == getattr(expr.target, "span", None):
         return expr.target.name  # a formula that the configuration names
     return source_text(expr.span)
+
+
+def guard_keyword(span: Span) -> str:
+    """Return "await " or "when " if the formula is the condition of such a PlusCal statement, and otherwise ""."""
+    if isinstance(span, GeneratedSpan):
+        found = AWAIT.match(span.text)
+    else:
+        before, after = span.source.line(span.line), span.source.line(span.end_line)
+        found = STATEMENT_END.match(after, span.end_column) and AWAIT_BEFORE.search(before[: span.column - 1])
+    return f"{found[1]} " if found else ""
 
 
 def quantifier_text(expr: ir.Quantifier) -> str:

@@ -85,6 +85,14 @@ class Behaviour:
             return _any([_not(self.truth(sides[0], scope, index)), self.truth(sides[1], scope, index)])
         if sides := operands_of(expr, r"\lnot"):
             return _not(self.truth(sides[0], scope, index))
+        if sides := operands_of(expr, r"\equiv"):
+            left, right = (self.truth(side, scope, index) for side in sides)
+            return None if left is None or right is None else left == right
+        if isinstance(expr, ir.If):
+            condition = self.truth(expr.condition, scope, index)
+            return None if condition is None else self.truth(expr.then if condition else expr.otherwise, scope, index)
+        if isinstance(expr, ir.Fairness):
+            return self._is_fair(expr, scope)
         if (parts := self._parts(expr, scope)) is None:
             return None
         truths = (self.truth(*part, index) for part in parts)
@@ -111,8 +119,12 @@ class Behaviour:
             because += self.reasons(expr.right, scope, len(self.states) - 1, False)
             note = f"the left side is TRUE in state {later + 1}, and the right side is never TRUE from then on"
             return [replace(whole, note=note, because=tuple(because))]
-        if not holds and (sides := operands_of(expr, "=>")):
-            return [*self.reasons(sides[0], scope, index, True), *self.reasons(sides[1], scope, index, False)]
+        if isinstance(expr, ir.Fairness) and not holds:
+            where = "some" if expr.is_strong else "every"
+            return [replace(whole, note=f"its action is enabled in {where} state of the loop, and never taken")]
+        if operands := self._deciding(expr, scope, index, holds):
+            because = [one for part, truth in operands for one in self.reasons(part, scope, index, truth)]
+            return [replace(whole, because=tuple(because))] if operands_of(expr, r"\lnot") else because
         if _is_universal(expr) != holds and (parts := self._parts(expr, scope)):
             part, inner = next(one for one in parts if self.truth(*one, index) is holds)
             because = self.reasons(part, inner, index, holds)
@@ -121,6 +133,16 @@ class Behaviour:
             bindings = chosen(self.evaluator, expr.bounds, inner)
             return [replace(whole, text=quantifier_text(expr), bindings=bindings, because=tuple(because))]
         return [whole]
+
+    def _deciding(self, expr: ir.Expr, scope: Scope, index: int, holds: bool) -> list[tuple[ir.Expr, bool]]:
+        """Return the operands that together give a connective its truth value, each with its own."""
+        if isinstance(expr, ir.If):
+            condition = bool(self.truth(expr.condition, scope, index))
+            return [(expr.condition, condition), (expr.then if condition else expr.otherwise, holds)]
+        if isinstance(expr, ir.Junction) and expr.is_and == holds:
+            return [(item, holds) for item in expr.items]
+        sides = operands_of(expr, r"\lnot", r"\equiv", *([] if holds else ["=>"])) or []
+        return [(side, bool(self.truth(side, scope, index))) for side in sides]
 
     # --- fairness -----------------------------------------------------------------------------------------------------
 
@@ -146,7 +168,7 @@ class Behaviour:
             return
         start = Scope(self.states[0])
         conditions = [one for expr in evaluator.problem.fairness for one in self._conditions(expr, start)]
-        loop = [self._at(start, index) for index in range(self.loop, len(self.states))]
+        loop = self._loop_scopes()
         untaken = self._untaken(relation, loop)
         for name, steps in list(untaken.items())[:MAX_NOTES]:
             covers = [(one, _any(self._allows(*one, *step[1:]) for step in steps)) for one in conditions]
@@ -156,7 +178,7 @@ class Behaviour:
             for condition, scope in [one for one, truth in covers if truth][:1]:
                 assert condition is not None
                 taken = _any(self._allows(condition, scope, one.current, one.next or ()) for one in loop)
-                text = source_text(condition.span)
+                text = self._condition_text(condition, scope)
                 if taken:
                     yield FairnessNote("shared", name, condition.span, f"{enabled}; other steps satisfy {text}")
                 elif taken is False and not condition.is_strong and self._is_interrupted(condition, scope, loop):
@@ -166,13 +188,35 @@ class Behaviour:
             if condition is not None and self._is_interrupted(condition, scope, loop):
                 reasons = why_refused(evaluator, condition.action, scope._replace(current=loop[0].current))
                 text = "does not apply: its action is disabled" + ("" if reasons else " or changes nothing")
-                yield FairnessNote("disabled", source_text(condition.span), condition.span, text, reasons)
+                yield FairnessNote("disabled", self._condition_text(condition, scope), condition.span, text, reasons)
 
     def _is_interrupted(self, condition: ir.Fairness, scope: Scope, loop: Sequence[Scope]) -> bool:
         """Test whether a fairness condition is disabled in some state of the loop."""
+        return False in self._enabled(condition, scope, loop)
+
+    def _enabled(self, condition: ir.Fairness, scope: Scope, loop: Sequence[Scope]) -> Iterator[bool | None]:
         step = self.evaluator.build(ir.ActionSubscript, condition.span, True, condition.action, condition.subscript)
         enabled = self.evaluator.build(ir.Enabled, condition.span, step, frozenset(condition.own))
-        return any(self.evaluator.truth(enabled, scope._replace(current=one.current)) is False for one in loop)
+        return (self.evaluator.truth(enabled, scope._replace(current=one.current)) for one in loop)
+
+    def _loop_scopes(self) -> list[Scope]:
+        assert self.loop is not None
+        return [self._at(Scope(self.states[0]), index) for index in range(self.loop, len(self.states))]
+
+    def _is_fair(self, condition: ir.Fairness, scope: Scope) -> bool | None:
+        """Evaluate WF or SF, which depend only on the loop."""
+        if self.loop is None:
+            return None
+        loop = self._loop_scopes()
+        enabled = self._enabled(condition, scope, loop)
+        is_excused = _not(_any(enabled)) if condition.is_strong else _any(map(_not, enabled))
+        return _any([is_excused, *(self._allows(condition, scope, one.current, one.next or ()) for one in loop)])
+
+    def _condition_text(self, condition: ir.Fairness, scope: Scope) -> str:
+        """Quote one instance of a fairness condition, as in `WF_vars(Ask(c)) for c = c1`."""
+        used = self.evaluator.facts(condition.action, scope).free
+        given = ", ".join(f"{local.name} = {brief(value)}" for local, value in scope.values.items() if local in used)
+        return source_text(condition.span) + (f" for {given}" if given else "")
 
     def _untaken(self, relation: ir.Expr, loop: Sequence[Scope]) -> dict[str, list[tuple[int, State, State]]]:
         """Return the steps that leave the states of the loop, for each action that matches no step of the loop."""

@@ -15,7 +15,7 @@ from ..interpreted.deadline import DeadlineExceeded, deadline
 from ..interpreted.failures import prepared_interpreter
 from ..interpreted.program import Program, State
 from ..result import CheckResult, Verdict, Violation
-from .actions import split, statuses
+from .actions import split, statuses, waiting
 from .departures import departures
 from .evaluator import MAX_SECONDS, BudgetExhausted, Evaluator, Scope
 from .operands import observed
@@ -173,9 +173,12 @@ def _with_comment(evaluator: Evaluator, violation: Violation, reasons: list[Reas
 
 def _with_actions(evaluator: Evaluator, found: Explanation, expr: ir.Expr, scope: Scope) -> Iterator[Explanation]:
     actions = list(split(evaluator, expr, scope))
+    if scope.next is None:
+        actions = waiting(evaluator, actions)
     kinds = len({(action.name, action.span) for action in actions})
     is_few = min(len(actions), kinds * MAX_CHOICES) <= FEW_ACTIONS
-    for status in statuses(evaluator, actions, MAX_CHOICES if is_few else 1):
+    most = None if any(action.waits for action in actions) else MAX_CHOICES if is_few else 1
+    for status in statuses(evaluator, actions, most):
         if len(found.actions) == MAX_ACTIONS:
             raise BudgetExhausted
         # No action allows the step, although its guards may be unknown.

@@ -57,6 +57,7 @@ def action_object(status: ActionStatus) -> dict[str, object]:
         "enabled": status.is_enabled,
         "reasons": list(map(reason_object, status.reasons)),
         "others": status.others,
+        "waits": status.waits,
     }
 
 

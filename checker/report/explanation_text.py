@@ -64,8 +64,9 @@ def action_lines(statuses: Iterable[ActionStatus]) -> Iterator[Text]:
     """Yield each action with its arguments and the guards that refuse it."""
     for status in statuses:
         line = Text(STEP)
+        line.append("" if status.waits is None else f"{status.waits} waits at ")
         line.append(status.name, HEADING)
-        if status.bindings:
+        if status.bindings and status.waits is None:
             line.append(f" for {', '.join(f'{one.name} = {one.text}' for one in status.bindings)}")
         if status.others:
             line.append(f" (the closest; {status.others:,} more refused)")

@@ -5,7 +5,7 @@ from __future__ import annotations
 from bisect import bisect_right
 from collections.abc import Iterable, Iterator, Sequence
 
-from ..source import Span
+from ..source import GeneratedSpan, Span
 from ..structs import Struct
 from .expressions import Expression
 
@@ -102,7 +102,8 @@ class Origins:
         common = [self._whole, *(a for a, b in zip(first.owners, last.owners, strict=False) if a is b)]
         if first.word and last.word and first.owners == last.owners and _is_before(first.word, last.word):
             return first.word.to(last.word)
-        return common[-1]
+        owner = common[-1]
+        return GeneratedSpan(owner.source, owner.line, owner.column, owner.end_line, owner.end_column, span.text)
 
 
 def _is_before(first: Span, last: Span) -> bool:

@@ -171,3 +171,49 @@ def test_json_describes_a_seeded_bug():
     name = seeded_bugs("paxos")[0].name
     result = CliRunner().invoke(check, [name, "--engine", "interpreted", "--max-states", "1", "--json", "-"])
     assert json.loads(result.stdout)["bug"] == seeded_bugs("paxos")[0].bug
+
+
+LOCKS = r"""(* --algorithm locks
+variables a = 0, b = 0;
+fair process one = 1
+begin
+  A1: await a = 0; a := 1;
+  A2: skip;
+      await b = 0;
+  A3: a := 0;
+end process;
+process two \in {2, 3}
+variable t = 0;
+begin
+  B1: when b = 0; b := self;
+  B2: if t > 5 then skip; else await a = t; end if;
+  B3: b := 0;
+end process;
+end algorithm; *)"""
+
+
+def test_a_deadlock_of_an_algorithm_names_each_await(tmp_path):
+    output, report = run(tmp_path, LOCKS, "SPECIFICATION Spec")
+    actions = report["explanation"]["actions"]
+    found = {
+        (one["waits"], one["name"], why["text"], why["place"]["line"]) for one in actions for why in one["reasons"]
+    }
+    assert found == {
+        ("process 1", "A2", "await b = 0", 9),
+        ("process 2", "B2", "t > 5", 16),
+        ("process 2", "B2", "await a = t", 16),
+        ("process 3", "B1", "when b = 0", 15),
+    }
+    assert "process 1 waits at A2" in output
+
+
+def test_a_deadlock_without_processes(tmp_path):
+    body = "(* --algorithm a\nvariable x = 0;\nbegin\nA: x := 1;\nB: await x = 2;\nend algorithm; *)"
+    output, report = run(tmp_path, body, "SPECIFICATION Spec")
+    assert "the algorithm waits at B" in output and len(report["explanation"]["actions"]) == 1
+
+
+def test_generated_formulas_are_quoted_from_the_translation(tmp_path):
+    output, _ = run(tmp_path, LOCKS, "SPECIFICATION Spec PROPERTY Termination", "--no-deadlock")
+    assert 'FALSE pc[self] = "Done"' in output and "WF_vars(one) does not apply" in output
+    assert "--algorithm" not in output and 'pc[1] = "A' not in output

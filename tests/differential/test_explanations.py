@@ -1,0 +1,51 @@
+"""Every violation gets an explanation, and what it says is true, on specs that were not written for the purpose."""
+
+from __future__ import annotations
+
+from collections import Counter
+from pathlib import Path
+
+import pytest
+from comitia.checker.catalog import catalog
+from comitia.checker.engine import Simulation
+from comitia.checker.explain import predicates
+
+from .explanations import audit, audit_seed
+
+SMALL_BUGS = [model.name for model in catalog() if model.bug and model.violated and 0 < (model.generated or 0) < 1_000]
+FOUND_BEFORE = (114, 122, 142, 150, 186)
+"""Seeds with IF or fairness in a temporal property, which once had no explanation."""
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("seeds", [range(40), FOUND_BEFORE])
+def test_generated_specs(seeds: range, tmp_path: Path) -> None:
+    tally: Counter[str] = Counter()
+    assert [wrong for seed in seeds for wrong in audit_seed(seed, tmp_path, tally)] == []
+    assert tally["formulas checked"] > tally["formulas skipped"]
+
+
+@pytest.mark.slow
+@pytest.mark.sampled(8)
+@pytest.mark.parametrize("name", SMALL_BUGS)
+def test_seeded_bugs(name: str) -> None:
+    tally: Counter[str] = Counter()
+    assert audit(name, tally) == []
+    assert tally["formulas checked"] + tally["formulas skipped"] > 0
+
+
+@pytest.mark.slow
+def test_a_simulated_bug() -> None:
+    tally: Counter[str] = Counter()
+    assert audit("paxos/without-one-proposal", tally, Simulation(200, 20, 1)) == []
+    assert tally["invariant"] == 1 and tally["formulas checked"] > 1
+
+
+@pytest.mark.slow
+def test_the_audit_notices_a_wrong_binding(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> None:
+    def first_choice(evaluator, bounds, scope):
+        return chosen(evaluator, bounds, next(evaluator.instances(bounds, scope)))
+
+    chosen = predicates.chosen
+    monkeypatch.setattr(predicates, "chosen", first_choice)
+    assert audit("paxos/without-majority", Counter()) != []
