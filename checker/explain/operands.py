@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Callable, Iterator, Sequence
 
 from ...model.semantics import ir
+from ...model.source import Span
 from ...model.values import Value, expanded, is_function, is_member, is_sequence, is_set
 from ...model.values.persistent_sets import written_out
 from ..difference import Change, changes, nearest_element, step
@@ -58,20 +59,24 @@ def _since(evaluator: Evaluator, expr: ir.Expr, scope: Scope, test: Callable[[Va
     return None
 
 
-def values_read(evaluator: Evaluator, exprs: Sequence[ir.Expr], scope: Scope) -> tuple[Binding, ...]:
+def values_read(
+    evaluator: Evaluator, exprs: Sequence[ir.Expr], scope: Scope, place: Span | None = None
+) -> tuple[Binding, ...]:
     """Return the values of `exprs`, and then of the variables, function entries and calls within them.
 
-    Bound variables and parameters are left out, because they are shown where they are bound.
+    Bound variables and parameters are left out, because they are shown where they are bound. An argument that
+    comes from another module than the formula at `place` is marked, because its names may mean something else there.
     """
     found: dict[str, Binding] = {}
     for expr in (*exprs, *(part for one in exprs for part in _named_parts(one))):
-        name = source_text(expr.span)
+        is_foreign = place is not None and expr.span.source.name != place.source.name
+        name = "the argument " * is_foreign + source_text(expr.span)
         if len(found) == MAX_VALUES:
             break
         if name in found or isinstance(expr, ir.Literal | ir.LocalRef) or len(name) > SHORT:
             continue
         one = observed(evaluator, name, expr, scope)
-        if one is None or one.text == name:
+        if one is None or one.text == source_text(expr.span):
             continue
         facts = evaluator.facts(expr, scope)
         if facts.reads or (len(one.text) <= SHORT and (facts.free or not isinstance(expr, ir.SetEnumeration))):

@@ -190,7 +190,9 @@ class _Tree:
         is_relation = isinstance(expr, ir.Builtin | ir.Call) and bool(expr.args)
         parts = [part for part in ir.children(expr) if isinstance(part, ir.Expr)] if is_relation else [expr]
         text = formula_text(expr)
-        values = tuple(one for one in values_read(evaluator, parts, scope) if one.name != source_text(expr.span))
+        values = tuple(
+            one for one in values_read(evaluator, parts, scope, expr.span) if one.name != source_text(expr.span)
+        )
         return Reason(
             expr.span, text, holds, values=values, note=None if holds else broken_part(evaluator, expr, scope)
         )

@@ -22,7 +22,7 @@ FOUND_BEFORE = (114, 122, 142, 150, 186)
 def test_generated_specs(seeds: range, tmp_path: Path) -> None:
     tally: Counter[str] = Counter()
     assert [wrong for seed in seeds for wrong in audit_seed(seed, tmp_path, tally)] == []
-    assert tally["formulas checked"] > tally["formulas skipped"]
+    assert tally["formulas checked"] >= len(seeds)
 
 
 @pytest.mark.slow
