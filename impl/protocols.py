@@ -92,6 +92,10 @@ class ReplicationProtocol:
     """True if `make_core` takes `keys`, a function that returns a command's keys. Disjoint commands commute."""
     settings: Mapping[str, Sequence[int]] = field(default_factory=dict, compare=False)
     """Keyword arguments of `make_core`, each with the values that the simulator's scenario `random` chooses from."""
+    read_messages: Callable[[int], int] | None = None
+    """The messages that a read costs. If it is given, the scenario `random` also checks a cluster without faults."""
+    heartbeat_ticks: int = 0
+    """The interval between a leader's heartbeats, for those checks."""
 
 
 def find_protocol(name: str) -> ReplicationProtocol:

@@ -24,6 +24,7 @@ PROTOCOL = ReplicationProtocol(
     make_tracer=Tracer,
     messages=lambda servers: 3 * (servers - 1),
     delays=2,
+    read_messages=lambda servers: 2 * (servers - 1),
     has_leader=False,
     takes_keys=True,
     settings={"window": (8, 25), "barrier_commands": (4, 20)},

@@ -29,7 +29,6 @@ from .messages import (
     PreAccepted,
     Recover,
     Refuse,
-    Snapshot,
     Validate,
     Validated,
     Vector,
@@ -121,7 +120,7 @@ class EPaxosCore(CatchingUpReplica):
     def _receive(self, message: object) -> None:
         if not is_well_formed(message, len(self.members)):
             return
-        if message.dest != self.node_id or message.source not in self.peers:  # type: ignore[attr-defined]
+        if message.dest != self.node_id or message.source not in self.peers:
             return
         id = getattr(message, "id", None)
         if id is not None and id[1] > self._window_end(id[0]):
@@ -157,7 +156,7 @@ class EPaxosCore(CatchingUpReplica):
                 self._on_known(message)
             case Fetch():
                 self._on_fetch(message)
-            case Snapshot():
+            case _:
                 self._on_snapshot(message)
 
     # The first round -------------------------------------------------------------------------------------------------

@@ -8,16 +8,15 @@ also stay on disk; see `catch_up`.
 from __future__ import annotations
 
 from collections.abc import Iterable, Iterator
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 
 from .interference import Index
 from .messages import BLANK, Entry, Id, Snapshot, Vector
 
+FORMAT = 2
+"""The format of the durable state. Format 1 is stored without a number, and lacks `reserved_rounds` and `floor`."""
 ROUND_BLOCK = 2**32
-"""Numbers for read rounds are reserved on disk in blocks of this size, so only the first read after a start writes.
-
-The first block is never used: earlier releases counted from 1 after every start.
-"""
+"""Numbers for read rounds are reserved on disk in blocks of this size, so only the first read after a start writes."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -32,6 +31,7 @@ class Persist:
     snapshot: bytes | None = None
     reserved_rounds: int = 0
     floor: Vector = ()
+    format: int = 1
 
 
 @dataclass(frozen=True, slots=True)
@@ -51,6 +51,7 @@ class DurableState:
     """No read round of this server has had a higher number."""
     floor: Vector = ()
     """The entries after this vector are kept although the snapshot covers them. If it is empty, none are."""
+    format: int = 1
 
     def after(self, *persists: Persist) -> DurableState:
         """Return the state after `persists` have been written."""
@@ -63,13 +64,24 @@ class DurableState:
         if last is not self:
             entries = {id: entry for id, entry in entries.items() if id[1] > (last.floor or last.base)[id[0]]}
         rounds = max(one.reserved_rounds for one in (self, *persists))
-        return DurableState(entries, last.base, last.applied, last.heard, last.done, last.snapshot, rounds, last.floor)
+        latest = max(one.format for one in (self, *persists))
+        return DurableState(
+            entries, last.base, last.applied, last.heard, last.done, last.snapshot, rounds, last.floor, latest
+        )
+
+    def migrated(self) -> DurableState:
+        """Return this state in the current format. Raises ValueError if a later version wrote it."""
+        if self.format > FORMAT:
+            raise ValueError(f"the state of EPaxos* has format {self.format}; this version reads up to {FORMAT}")
+        # A server of format 1 counted its read rounds from 1 after every start, so the first block is used up.
+        return replace(self, reserved_rounds=max(self.reserved_rounds, ROUND_BLOCK), format=FORMAT)
 
 
 class Log:
     """The log entries of one server in a cluster of `servers` servers."""
 
     def __init__(self, durable: DurableState, servers: int, commutes: bool = False) -> None:
+        durable = durable.migrated()
         self._commutes = commutes
         self.base = durable.base or (0,) * servers
         self.applied = durable.applied
@@ -88,7 +100,7 @@ class Log:
     @property
     def last_round(self) -> int:
         """An upper bound on the numbers that this server has given to read rounds."""
-        return max(self._reserved_rounds, ROUND_BLOCK)
+        return self._reserved_rounds
 
     @property
     def _durable_floor(self) -> Vector:
@@ -97,7 +109,7 @@ class Log:
     def reserve_round(self, number: int) -> None:
         """Make sure that the read round `number` is not used again after a restart."""
         if number > self._reserved_rounds:
-            self._reserved_rounds = self.last_round + ROUND_BLOCK
+            self._reserved_rounds += ROUND_BLOCK
             self._has_new_reservation = True
 
     def get(self, id: Id) -> Entry:
@@ -153,7 +165,7 @@ class Log:
         changed, self._changed = self._changed, {}
         rounds, self._has_new_reservation = self._reserved_rounds, False
         if not self._has_new_snapshot:
-            return Persist(changed, reserved_rounds=rounds)
+            return Persist(changed, reserved_rounds=rounds, format=FORMAT)
         self._has_new_snapshot = False
         return Persist(
             changed,
@@ -164,6 +176,7 @@ class Log:
             self.snapshot,
             rounds,
             self._durable_floor,
+            FORMAT,
         )
 
     def durable_state(self) -> DurableState:
@@ -181,4 +194,5 @@ class Log:
             self.snapshot,
             self._reserved_rounds,
             self._durable_floor,
+            FORMAT,
         )

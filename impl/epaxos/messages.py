@@ -8,7 +8,7 @@ server. A proposed value is the command itself, or None for a no-op.
 from __future__ import annotations
 
 from dataclasses import dataclass
-from typing import TypeAlias
+from typing import TypeAlias, TypeGuard
 
 from ..ballots import is_ballot
 
@@ -233,7 +233,7 @@ MESSAGE_TYPES = (
 )
 
 
-def is_well_formed(message: object, servers: int) -> bool:
+def is_well_formed(message: object, servers: int) -> TypeGuard[Message]:
     """Return True if a correct member of a cluster of `servers` servers could have sent `message`."""
 
     def is_id(id: object) -> bool:
@@ -263,18 +263,21 @@ def is_well_formed(message: object, servers: int) -> bool:
                 is_id(id)
                 and is_ballot(ballot)
                 and isinstance(entry, Entry)
-                and (entry.phase == HEARD or (entry.phase in (PREACCEPTED, ACCEPTED) and is_vector(entry.deps)))
-                and _are_numbers(entry.voted)
+                and (entry.deps == () if entry.phase == HEARD else is_vector(entry.deps))
+                and entry.phase in (HEARD, PREACCEPTED, ACCEPTED)
+                and _are_numbers(entry.phase, entry.ballot, entry.voted)
+                and isinstance(entry.is_noop, bool)
                 and _is_value(entry.command)
                 and (entry.offer == () or is_vector(entry.offer))
                 and (entry.phase != PREACCEPTED or (entry.command is not None and entry.offer != ()))
             )
-        case Refuse(_, _, id, _, joined):
-            fits = is_id(id) and is_ballot(joined)
+        case Refuse(_, _, id, ballot, joined):
+            fits = is_id(id) and _are_numbers(ballot) and is_ballot(joined)
         case Validate(_, _, id, ballot, command, deps):
             fits = is_id(id) and is_ballot(ballot) and type(command) is bytes and is_vector(deps)
         case Validated(_, _, id, ballot, conflicts):
             fits = is_id(id) and is_ballot(ballot) and isinstance(conflicts, dict) and all(map(is_id, conflicts))
+            fits = fits and all(isinstance(is_committed, bool) for is_committed in conflicts.values())
         case Waiting(_, _, id, agreeing):
             fits = is_id(id) and _are_numbers(agreeing)
         case Ask(_, _, number):

@@ -75,7 +75,8 @@ class RecoveringReplica(Replica):
         if conflicts is None:
             conflicts = self._checked[id] = self._conflicts(id, command, deps)
             entry = self.log.get(id)
-            self.log.write(id, replace(entry, command=command, offer=deps))
+            if (entry.command, entry.offer) != (command, deps):
+                self.log.write(id, replace(entry, command=command, offer=deps))
             self._hear(id, command)
             self.steps.append(("Check", id, (entry.ballot, conflicts)))
         return conflicts

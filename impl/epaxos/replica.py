@@ -265,9 +265,11 @@ class Replica:
     def _count(self, id: Id, attempt: Attempt, voter: str) -> None:
         attempt.votes.add(voter)
         if len(attempt.votes) >= self.quorum and attempt.proposal is not None:
-            self._commit(id, *attempt.proposal)
+            self._commit(id, attempt, *attempt.proposal)
 
-    def _commit(self, id: Id, command: bytes | None, deps: Vector) -> None:
+    def _commit(self, id: Id, attempt: Attempt, command: bytes | None, deps: Vector) -> None:
+        if attempt.ballot:
+            self.steps.append(("Count", id, (attempt.ballot, sorted(attempt.votes))))
         self._learn(id, command, deps)
         self._broadcast(lambda peer: Commit(self.node_id, peer, id, command, deps))
 

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Collection, Iterable, Mapping, Sequence
+from dataclasses import replace
 from typing import Any
 
 from ..replication import Core
@@ -58,8 +59,22 @@ class Tracer:
     def take(self) -> list[Event]:
         """Return the events of the last `handle`, preceded by the restart event on the first call after a crash."""
         events, self._restart = self._restart, []
-        events += [self._event(*step) for step in self._core.steps]
+        counted: dict[Id, dict[str, Value]] = {}
+        for action, id, detail in self._core.steps:
+            if action == "Count":
+                counted[id] = self._votes(id, *detail)
+                continue
+            event = self._event(action, id, detail)
+            if action == "Learn" and id in counted:
+                event = replace(event, observations={**event.observations, **counted.pop(id)})
+            events.append(event)
         return events
+
+    def _votes(self, id: Id, ballot: int, voters: Sequence[str]) -> dict[str, Value]:
+        """Return the observation that the servers that a recovery has counted have voted in its ballot."""
+        proposal = f'[id |-> [owner |-> "{self._members[id[0]]}", number |-> {id[1]}], ballot |-> {ballot}]'
+        names = ", ".join(f'"{voter}"' for voter in voters)
+        return {f"{{{names}}} \\subseteq {{a_vote.replica : a_vote \\in VotesFor({proposal})}}": True}
 
     def _event(self, action: str, id: Id, detail: Any) -> Event:
         node = self._core.node_id

@@ -15,7 +15,7 @@ from typing import Any, TypeAlias
 from ..ballots import Ballots
 from ..quorum import distinct_peers, index_held_by_majority, majority
 from ..reads import Reads, ReadStep
-from ..replication import Compaction, Decided, Effects, Input, Proposal, Read, Receipt, Tick
+from ..replication import Decided, Effects, Input, Proposal, Read, Receipt, Tick
 from ..transfers import SnapshotTransfers, backoff_factor
 from .log import DurableState, Log
 from .messages import (
@@ -149,8 +149,8 @@ class MultiPaxosCore:
                     self._tick()
                 case Read(context):
                     self._read(context)
-                case Compaction(data):
-                    self._compact(data)
+                case _:
+                    self._compact(cause.data)
         if self.role is Role.LEADER:
             self._lead()
         return self._effects()
@@ -245,7 +245,7 @@ class MultiPaxosCore:
     # Messages --------------------------------------------------------------------------------------------------------
 
     def _receive(self, message: object) -> None:
-        if not is_well_formed(message) or message.dest != self.node_id or message.source not in self.peers:  # type: ignore[attr-defined]
+        if not is_well_formed(message) or message.dest != self.node_id or message.source not in self.peers:
             return
         if isinstance(message, Prepare | Accept | Commit) and self._ballots.owner(message.ballot) != message.source:
             return
@@ -270,7 +270,7 @@ class MultiPaxosCore:
                 self._on_fetch(message)
             case Entries():
                 self._on_entries(message)
-            case Snapshot():
+            case _:
                 self._on_snapshot(message)
 
     # Acceptor --------------------------------------------------------------------------------------------------------
@@ -493,6 +493,7 @@ class MultiPaxosCore:
         self._heard = set()
         self._wait()
         commands = self._recover()
+        self._promises = {}
         self._recovered = self.start + len(commands)
         self.steps.append(("Elect", self.start, (self.ballot, commands)))
         for command in commands:
@@ -600,6 +601,7 @@ class MultiPaxosCore:
                 self._undecided.append(self._contexts.pop(slot))
         self.role = Role.FOLLOWER
         self.leader = None
+        self._promises = {}
         self._wait()
 
 

@@ -6,7 +6,7 @@ Slots and ballots are numbered from 1. A command of None is a no-op with which a
 from __future__ import annotations
 
 from dataclasses import dataclass
-from typing import TypeAlias
+from typing import TypeAlias, TypeGuard
 
 from ..ballots import is_ballot
 
@@ -135,7 +135,7 @@ Message: TypeAlias = Prepare | Promise | Accept | Accepted | Commit | Alive | Re
 MESSAGE_TYPES = (Prepare, Promise, Accept, Accepted, Commit, Alive, Refuse, Fetch, Entries, Snapshot)
 
 
-def is_well_formed(message: object) -> bool:
+def is_well_formed(message: object) -> TypeGuard[Message]:
     """Return True if a correct server could have sent `message`."""
     match message:
         case Accept(_, _, ballot, first, commands, chosen):

@@ -33,6 +33,7 @@ PROTOCOL = ReplicationProtocol(
     make_tracer=LogTracer,
     messages=lambda servers: 5 * (servers - 1),
     delays=4,
+    read_messages=lambda servers: 5 * (servers - 1),
     has_leader=False,
     settings={"max_message_bytes": (50, 2**14), "max_applied": (2, 4096), "retained_slots": (0, 4, 20)},
 )

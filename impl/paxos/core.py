@@ -163,9 +163,9 @@ class PaxosCore:
                 self._on_accept(message)
             case Accepted():
                 self._on_accepted(message)
-            case Refuse(ballot=ballot, promised=promised):
-                self._highest = max(self._highest, promised)
-                if ballot == self._ballot:
+            case _:
+                self._highest = max(self._highest, message.promised)
+                if message.ballot == self._ballot:
                     self._rest()
         return self._effects()
 

@@ -19,7 +19,7 @@ from dataclasses import dataclass, field
 from typing import Protocol, TypeAlias, TypeGuard
 
 from ..ballots import is_ballot
-from ..replication import Compaction, Decided, Effects, Input, Proposal, Read, Receipt, Tick
+from ..replication import Decided, Effects, Input, Proposal, Read, Receipt, Tick
 from ..transfers import SnapshotTransfers
 from . import core
 from .core import DurableState, PaxosCore, Snapshot
@@ -221,8 +221,8 @@ class PaxosLog:
                     self._reads_asked += 1
                     self._reads.append((self._reads_asked, context))
                     self.read_steps.asked.append(self._reads_asked)
-                case Compaction(data):
-                    self._compact(data)
+                case _:
+                    self._compact(cause.data)
         self._propose()
         return self._effects()
 
@@ -461,6 +461,7 @@ def _is_sound(message: object) -> TypeGuard[LogMessage]:
             fits = is_ballot(slot)
         case Choices(source, dest, slot, values, known):
             fits = is_ballot(slot) and is_ballot(known) and isinstance(values, tuple)
+            fits = fits and all(isinstance(value, bytes) for value in values)
         case Installation(source, dest, slot, commands, state):
             fits = is_ballot(slot) and type(commands) is int and commands >= 0 and isinstance(state, bytes)
         case _:

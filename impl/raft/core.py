@@ -52,7 +52,6 @@ from .messages import (
     PreVoteRequest,
     PreVoteResponse,
     SnapshotRequest,
-    SnapshotResponse,
     TimeoutNow,
     VoteRequest,
     VoteResponse,
@@ -193,8 +192,8 @@ class RaftCore(Elections):
                 outcome = self._on_change(membership)
             case Transfer(successor):
                 outcome = self._on_transfer(successor)
-            case Compaction(index, data):
-                outcome = self._on_compaction(index, data)
+            case _:
+                outcome = self._on_compaction(cause.index, cause.data)
         if isinstance(outcome, Refusal):
             self.refusals[outcome] += 1
         return outcome
@@ -256,7 +255,7 @@ class RaftCore(Elections):
                 self._on_timeout_now(message)
             case SnapshotRequest():
                 self._on_snapshot_request(message)
-            case SnapshotResponse():
+            case _:
                 self._on_snapshot_response(message)
 
     def _on_proposals(self, commands: Sequence[Command]) -> Position | Refusal:

@@ -27,7 +27,7 @@ class Disk(Generic[DurableState]):
         self._clock = clock
         self._random = random
         self._write_ms = write_ms
-        self._writes_begun = 0
+        self.writes_begun = 0
         self._write_under_way: int | None = None
         self._written: object = None
 
@@ -38,8 +38,8 @@ class Disk(Generic[DurableState]):
     def write(self, persist: object, then: Callable[[], None]) -> None:
         """Make `persist` durable, and call `then` when it is; one write at a time."""
         assert not self.is_writing
-        self._writes_begun += 1
-        number = self._write_under_way = self._writes_begun
+        self.writes_begun += 1
+        number = self._write_under_way = self.writes_begun
         self._written = persist
 
         def complete() -> None:

@@ -42,7 +42,8 @@ class Workload:
     load.
 
     In the safety phase, reads are also sent when they are most likely to be stale: to a server that has just begun to
-    lead, and to the other leaders when one has acknowledged a write.
+    lead, and to the other leaders when one has acknowledged a write. With `chaos_servers`, that phase has no such
+    reads, and only this many random servers get a request at a time.
     """
 
     steady_ms: int = 0
@@ -51,6 +52,7 @@ class Workload:
     read_share: float = 0.5
     chaos_interval_ms: Range | None = None
     chaos_read_share: float = 0.8
+    chaos_servers: int | None = None
     burst: int = 0
     command_bytes: int = 0
     snapshot_bytes: int = 0
@@ -114,7 +116,7 @@ def vary_load(scenario: AnyScenario, random: Random, timeout_ms: int, leaders: i
     transfer_ms = MAX_COPIES * state_bytes // bytes_per_ms if bytes_per_ms else 0
     scenario = replace(
         scenario,
-        link=replace(scenario.link, bytes_per_ms=bytes_per_ms, garbled_share=random.choice((0.0, 0.02))),
+        link=replace(scenario.link, bytes_per_ms=bytes_per_ms, selective_share=random.choice((0.0, 0.0, 0.15, 0.3))),
         timed_faults=timed_faults,
         liveness_phase_ms=PROGRESS_TIMEOUTS * timeout_ms + workload.steady_ms + transfer_ms,
     )
@@ -178,8 +180,13 @@ class OpenLoop:
         if self._workload.chaos_interval_ms is None:
             self._schedule()
         for server in self._leaders(self._servers)[:1]:
-            burst = [self._request(server, 0.0) for _ in range(self._workload.burst)]
+            burst = [self.request(server, 0.0) for _ in range(self._workload.burst)]
             self._burst = burst if server in quorum else []
+
+    @property
+    def waiting(self) -> int:
+        """The number of requests without an answer."""
+        return sum(map(len, self._waiting.values()))
 
     def stop(self) -> None:
         self._is_stopped = True
@@ -206,9 +213,9 @@ class OpenLoop:
     def _probe(self, server: str, delay_ms: int, read_share: float) -> None:
         def send() -> None:
             if not self._quorum and self._leaders([server]) and len(self._waiting[server]) < MAX_WAITING:
-                self._request(server, read_share)
+                self.request(server, read_share)
 
-        if self._workload.chaos_interval_ms is not None:
+        if self._workload.chaos_interval_ms is not None and self._workload.chaos_servers is None:
             self._clock.after(delay_ms, send)
 
     def crashed(self, server: str) -> None:
@@ -238,15 +245,18 @@ class OpenLoop:
         if self._quorum and known.isdisjoint(leaders):
             self._watched.append(Ticket(0, "no leader", False, self._clock.now_ms, Fate.FAILED))
         read_share = self._workload.read_share if self._quorum else self._workload.chaos_read_share
+        if self._workload.chaos_servers and not self._quorum:
+            leaders = self._random.sample(leaders, min(len(leaders), self._workload.chaos_servers))
         for server in leaders:
             if server in known:
-                self._watched.append(self._request(server, read_share))
+                self._watched.append(self.request(server, read_share))
             elif len(self._waiting[server]) < MAX_WAITING:
-                self._request(server, read_share)
+                self.request(server, read_share)
         self.is_steady = self.is_steady or self._has_steady_period()
         self._schedule()
 
-    def _request(self, server: str, read_share: float) -> Ticket:
+    def request(self, server: str, read_share: float) -> Ticket:
+        """Send one request, which is a read with probability `read_share`."""
         self._sent += 1
         ticket = Ticket(self._sent, server, self._random.random() < read_share, self._clock.now_ms)
         self._waiting[server].add(ticket)

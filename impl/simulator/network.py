@@ -4,14 +4,16 @@ from __future__ import annotations
 
 import random
 from collections.abc import Callable, Collection, Iterable
-from dataclasses import dataclass, fields, replace
-from typing import Any, Generic, TypeVar
+from dataclasses import dataclass, replace
+from functools import partial
+from typing import Generic, TypeVar
 
 from .clock import Clock
 from .resources import message_bytes
 from .scenarios import LinkConditions
 
 Message = TypeVar("Message")
+_SELECTIVE_FAULTS = ("lost_share", "lost_share", "late_share")
 
 
 @dataclass(frozen=True, slots=True)
@@ -49,6 +51,12 @@ class Network(Generic[Message]):
         self._outsiders: frozenset[str] = frozenset()
         self._outside = conditions
         self._busy_until_ms: dict[tuple[str, str], float] = {}
+        self._resets = 0
+        # The selective faults of the current period: for each type of message the share of affected links and their
+        # conditions, and for each type and link whether it is affected.
+        self._selected_types: dict[type, tuple[float, LinkConditions]] = {}
+        self._selected: dict[tuple[type, str, str], bool] = {}
+        self._period = 0
 
     def send(self, envelope: Envelope[Message]) -> None:
         """Send `envelope`. It may arrive twice, or never."""
@@ -57,16 +65,16 @@ class Network(Generic[Message]):
         is_outside = envelope.source in self._outsiders or envelope.dest in self._outsiders
         conditions = self._outside if is_outside else self.conditions
         queued_ms = self._transmit(envelope, conditions.bytes_per_ms) if conditions.bytes_per_ms else 0
+        if conditions.selective_share:
+            conditions = self._conditions_for(envelope, conditions)
         if self._random.random() < conditions.lost_share:
             self.lost += 1
             return
-        self._clock.after(queued_ms + self._delay_ms(conditions), lambda: self._arrive(envelope))
+        arrive = partial(self._arrive, envelope, self._resets)
+        self._clock.after(queued_ms + self._delay_ms(conditions), arrive)
         if self._random.random() < conditions.duplicated_share:
             self.duplicated += 1
-            self._clock.after(queued_ms + self._delay_ms(conditions), lambda: self._arrive(envelope))
-        if conditions.garbled_share and self._random.random() < conditions.garbled_share:
-            garbled = replace(envelope, payload=_garble(envelope.payload, self._random))
-            self._clock.after(queued_ms + self._delay_ms(conditions), lambda: self._arrive(garbled))
+            self._clock.after(queued_ms + self._delay_ms(conditions), arrive)
 
     def connects(self, one: str, other: str) -> bool:
         """Return True unless the link between the two addresses is cut in either direction."""
@@ -86,6 +94,26 @@ class Network(Generic[Message]):
         self.conditions = self.conditions.healed()
         self._cut = {link for link in self._cut if not self._outsiders.isdisjoint(link)}
 
+    def reset(self, conditions: LinkConditions) -> None:
+        """Lose all messages in flight, and give all links `conditions`."""
+        self._resets += 1
+        self.heal_except(())
+        self.conditions = conditions
+
+    def _conditions_for(self, envelope: Envelope[Message], usual: LinkConditions) -> LinkConditions:
+        """Return the conditions for a type of message on one link. A selective fault loses or delays them all."""
+        period, kind, random = self._clock.now_ms // usual.selective_ms, type(envelope.payload), self._random
+        if period != self._period:
+            self._period, self._selected_types, self._selected = period, {}, {}
+        if kind not in self._selected_types:
+            share = random.choice((0.5, 0.75, 1.0, 1.0)) if random.random() < usual.selective_share else 0.0
+            self._selected_types[kind] = share, replace(usual, **{random.choice(_SELECTIVE_FAULTS): 1.0})
+        share, faulty = self._selected_types[kind]
+        route = kind, envelope.source, envelope.dest
+        if route not in self._selected:
+            self._selected[route] = random.random() < share
+        return faulty if self._selected[route] else usual
+
     def _transmit(self, envelope: Envelope[Message], bytes_per_ms: int) -> int:
         """Queue `envelope` on its link, and return the time until its last byte has left."""
         link, now_ms = (envelope.source, envelope.dest), self._clock.now_ms
@@ -99,21 +127,8 @@ class Network(Generic[Message]):
         late = self._random.random() < conditions.late_share
         return self._random.randint(*(conditions.late_delay_ms if late else conditions.delay_ms))
 
-    def _arrive(self, envelope: Envelope[Message]) -> None:
-        if (envelope.source, envelope.dest) in self._cut:
+    def _arrive(self, envelope: Envelope[Message], resets: int) -> None:
+        if (envelope.source, envelope.dest) in self._cut or resets != self._resets:
             self.lost += 1
         else:
             self._deliver(envelope)
-
-
-def _garble(message: Any, random: random.Random) -> Any:
-    """Return something that no correct server sends: `message` misaddressed, or with a field of the wrong type."""
-    match random.randrange(8):
-        case 0:
-            return None
-        case 1:
-            return replace(message, dest=message.source)
-        case 2:
-            return replace(message, source=message.dest)
-        case _:
-            return replace(message, **{random.choice(fields(message)).name: 0.5})

@@ -190,6 +190,16 @@ class BatchingServer(Server[BusyCore, Cause, Effects, Message, DurableState]):
     def _handle(self, core: BusyCore, ticks: int, tasks: list[Task[Cause, Effects]]) -> None:
         """Give these inputs to the core, and carry out the effects."""
 
+    @property
+    def writes(self) -> int:
+        """The number of writes to the disk so far."""
+        return self._disk.writes_begun
+
+    @property
+    def idle_core(self) -> BusyCore | None:
+        """The core, if all its effects are carried out and it has nothing more to do."""
+        return None if self.core is None or self._disk.is_writing or self.core.has_more else self.core
+
     def start(self) -> None:
         self._due_ticks = 0
         super().start()

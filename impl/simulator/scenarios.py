@@ -17,7 +17,9 @@ class LinkConditions:
     """The faults and the speed of each link. Shares are probabilities for a single message.
 
     A late message takes `late_delay_ms`, so that others overtake it. A link transmits `bytes_per_ms` in each direction,
-    one message after the other; 0 means no limit. A garbled message arrives once more, malformed or misaddressed.
+    one message after the other; 0 means no limit. In each period of `selective_ms`, a type of message is singled
+    out with probability `selective_share`: on many links, all such messages are lost or late. That stops a protocol at
+    the same step again and again.
     """
 
     lost_share: float = 0.0
@@ -26,11 +28,12 @@ class LinkConditions:
     late_share: float = 0.0
     late_delay_ms: Range = (20, 250)
     bytes_per_ms: int = 0
-    garbled_share: float = 0.0
+    selective_share: float = 0.0
+    selective_ms: int = 500
 
     def healed(self) -> LinkConditions:
         """Return the conditions of a link that is as fast as this one, and has no faults."""
-        return replace(self, lost_share=0.0, duplicated_share=0.0, late_share=0.0, garbled_share=0.0)
+        return replace(self, lost_share=0.0, duplicated_share=0.0, late_share=0.0, selective_share=0.0)
 
 
 @dataclass(frozen=True, slots=True)

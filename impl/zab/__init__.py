@@ -22,6 +22,8 @@ PROTOCOL = ReplicationProtocol(
     make_tracer=Tracer,
     messages=lambda servers: 3 * (servers - 1),
     delays=2,
+    read_messages=lambda servers: 2 * (servers - 1),
+    heartbeat_ticks=2,
     settings={
         "max_message_bytes": (50, 2**14),
         "max_unanswered": (2, 64),

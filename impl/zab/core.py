@@ -18,7 +18,7 @@ from enum import Enum
 
 from ..quorum import distinct_peers, index_held_by_majority, majority
 from ..reads import Reads, ReadStep
-from ..replication import Compaction, Decided, Effects, Input, Proposal, Read, Receipt, Tick
+from ..replication import Decided, Effects, Input, Proposal, Read, Receipt, Tick
 from .history import DurableState, History
 from .messages import (
     MAX_NUMBER,
@@ -149,8 +149,8 @@ class ZabCore:
                         self._read(context)
                     else:
                         self._refused.append(context)
-                case Compaction(data):
-                    self._compact(applied, data)
+                case _:
+                    self._compact(applied, cause.data)
         if commands:
             self._propose(commands)
         if self.role is Role.LEADING:
@@ -505,7 +505,7 @@ class ZabCore:
     # Messages --------------------------------------------------------------------------------------------------------
 
     def _receive(self, message: object) -> None:
-        if not is_well_formed(message) or message.dest != self.node_id or message.source not in self.peers:  # type: ignore[attr-defined]
+        if not is_well_formed(message) or message.dest != self.node_id or message.source not in self.peers:
             return
         match message:
             case Candidacy():
@@ -521,7 +521,7 @@ class ZabCore:
                     self._stand()
             case AckEpoch() | Received() | Ack():
                 self._on_answer(message)
-            case Propose() | Commit() | Ping() | Snap() | Diff():
+            case _:
                 if self._hear(message):
                     self._on_word(message)
 
@@ -540,7 +540,7 @@ class ZabCore:
                         self._synchronise(answer)
                 case Received():
                     follower.received(answer, self._ticks)
-                case Ack():
+                case _:
                     self._on_ack(answer)
 
     def _on_word(self, message: Propose | Commit | Ping | Snap | Diff) -> None:
@@ -556,5 +556,5 @@ class ZabCore:
                     self._owes_ack = True
                     self._round = max(self._round, message.round)
                     self._learn(committed)
-            case Snap() | Diff():
+            case _:
                 self._on_part(message)

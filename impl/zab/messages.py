@@ -7,7 +7,7 @@ its epoch and place, which ZooKeeper calls its zxid.
 from __future__ import annotations
 
 from dataclasses import dataclass
-from typing import TypeAlias
+from typing import TypeAlias, TypeGuard
 
 MAX_NUMBER = 2**63 - 1
 
@@ -187,10 +187,8 @@ MESSAGE_TYPES = (
 )
 
 
-def is_well_formed(message: object) -> bool:
+def is_well_formed(message: object) -> TypeGuard[Message]:
     """Return True if a correct server could have sent `message`."""
-    if not isinstance(message, MESSAGE_TYPES):
-        return False
     match message:
         case Candidacy(recency=recency):
             fits = _is_recency(recency)
@@ -226,6 +224,8 @@ def is_well_formed(message: object) -> bool:
             fits = _are_numbers(epoch, committed, number)
         case Ack(epoch=epoch, last=last, round=number):
             fits = _are_numbers(epoch, last, number)
+        case _:
+            return False
     return fits and isinstance(message.source, str) and isinstance(message.dest, str)
 
 

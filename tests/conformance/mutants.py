@@ -38,6 +38,8 @@ class Mutant:
     line: int
     original: str
     replacement: ast.AST
+    lines: range
+    """The lines of the innermost statement around the node. For a compound statement they include its body."""
 
     def __str__(self) -> str:
         return f"{self.path.parent.name}/{self.path.name}:{self.line}: {self.original} -> {_shown(self.replacement)}"
@@ -45,9 +47,14 @@ class Mutant:
 
 def mutants_of(path: Path) -> Iterator[Mutant]:
     """Yield every mutant of a file, in source order."""
-    for site, (_, node) in enumerate(_sites(ast.parse(path.read_text(encoding="utf-8")))):
+    for site, (function, node) in enumerate(_sites(ast.parse(path.read_text(encoding="utf-8")))):
         for replacement in _replacements(node):
-            yield Mutant(path, site, node.lineno, _shown(node), replacement)
+            around = (one for one in ast.walk(function) if isinstance(one, ast.stmt) and node.lineno in _lines(one))
+            yield Mutant(path, site, node.lineno, _shown(node), replacement, min(map(_lines, around), key=len))
+
+
+def _lines(statement: ast.stmt) -> range:
+    return range(statement.lineno, (statement.end_lineno or statement.lineno) + 1)
 
 
 def apply(mutant: Mutant) -> None:

@@ -5,6 +5,7 @@ from __future__ import annotations
 from dataclasses import dataclass, replace
 
 from ..load import NO_LOAD, PART_BYTES, Workload, vary_load
+from ..quiet import QuietBounds
 from ..scenarios import LinkConditions, Range, Scenario, parameters_of, vary_faults
 
 
@@ -32,7 +33,8 @@ class ServiceScenario(RaftScenario):
     over or to change the membership. With `rejoins` it removes a member instead, which is wiped and added again; the
     trace ends at the first wipe, which the specification lacks. Servers pause for `pause_ms` at random intervals, and a
     tick takes between `tick_ms` and `slowest_tick_ms`. A snapshot is taken after every `compaction_entries` entries. At
-    the end of the load, no collection in a core may have more than `max_items` items.
+    the end of the load, no collection in a core may have more than `max_items` items. With `has_bad_inputs`, the
+    cores also get malformed messages and wrong calls. `quiet` adds a quiet phase.
     """
 
     spares: int = 0
@@ -50,6 +52,8 @@ class ServiceScenario(RaftScenario):
     rejoins: bool = False
     workload: Workload = NO_LOAD
     max_items: int | None = None
+    has_bad_inputs: bool = False
+    quiet: QuietBounds | None = None
 
     @property
     def all_ids(self) -> tuple[str, ...]:
@@ -140,6 +144,7 @@ def draw_scenario(seed: int) -> RaftScenario:
         max_inflight_messages=random.choice((1, 4, 64)),
         retained_entries=random.choice((0, 4, 20)),
         defer_commit_index=random.random() < 0.5,
+        has_bad_inputs=random.random() < 0.4,
     )
     scenario = vary_faults(scenario, random)
     if kind == "membership":
@@ -155,4 +160,29 @@ def draw_scenario(seed: int) -> RaftScenario:
         scenario = replace(scenario, timed_faults=replace(scenario.timed_faults, stops_clock=False))
     if workload.needs_batches:
         scenario = replace(scenario, max_entries_per_message=64, max_bytes_per_message=PART_BYTES)
+    elif kind in ("service", "leases") and random.random() < 0.8:
+        scenario = _with_quiet_phase(scenario)
     return replace(scenario, workload=workload, max_items=None if workload.snapshot_bytes else 150)
+
+
+def _with_quiet_phase(scenario: ServiceScenario) -> ServiceScenario:
+    """Return `scenario` with a quiet phase, and with short timeouts and logs, which make it cheap and strict."""
+    timeout_ticks, followers = (10, 13), scenario.nodes - 1
+    bounds = QuietBounds(
+        timeout_ticks,
+        scenario.slowest_tick_ms,
+        scenario.heartbeat_ticks,
+        write_messages=(2 if scenario.defer_commit_index else 4) * followers,
+        read_messages=2 * followers,
+        max_items=40,
+        heartbeat_exchanges=2 if scenario.lease_ticks else 1,
+        defers_commits=scenario.defer_commit_index,
+    )
+    return replace(
+        scenario,
+        election_timeout_ticks=timeout_ticks,
+        compaction_entries=3,
+        retained_entries=min(scenario.retained_entries, 4),
+        safety_phase_ms=min(scenario.safety_phase_ms, 800),
+        quiet=bounds,
+    )

@@ -20,12 +20,15 @@ from ...raft import (
     Refusal,
     Snapshot,
 )
-from ...raft.inputs import Compaction, Input, Tick
+from ...raft.inputs import Compaction, Input, Receipt, Tick
 from ...raft.tracing import Tracer
 from ...trace import Event
 from ..clock import Clock
-from ..network import Network
+from ..garbling import Garbler
+from ..network import Envelope, Network
 from ..node import BatchingServer, Observer, Task
+from ..violations import Finding
+from .misuse import check_misuse
 from .node import CoreFactory, RaftNode
 from .scenarios import ServiceScenario
 
@@ -56,6 +59,7 @@ class Machine:
 class ServiceObserver(Observer[Input, Effects, Snapshot], Protocol):
     """The callbacks through which servers report to the run."""
 
+    def object(self, finding: Finding | None) -> None: ...
     def traced(self, events: Iterable[Event]) -> None: ...
     def handled(self, node: ServiceNode, core: RaftCore) -> None: ...
     def restored(self, node: ServiceNode, snapshot: MachineSnapshot) -> None: ...
@@ -83,6 +87,7 @@ class ServiceNode(BatchingServer[RaftCore, Input, Effects, Message, DurableState
         self._tick_ms = stream(f"{node_id}/clock").randint(scenario.tick_ms, scenario.slowest_tick_ms)
         self._voters = scenario.node_ids if node_id in scenario.node_ids else ()
         self.machine = Machine()
+        self._garbler = Garbler(stream(f"{node_id}/garbling"))
 
     def make_core(self, durable: DurableState) -> RaftCore:
         scenario = self._service
@@ -96,6 +101,7 @@ class ServiceNode(BatchingServer[RaftCore, Input, Effects, Message, DurableState
                 max_bytes_per_message=scenario.max_bytes_per_message,
                 max_inflight_messages=scenario.max_inflight_messages,
                 max_entries_per_apply=10,
+                max_snapshot_bytes=scenario.workload.snapshot_bytes + 2**16,
                 retained_entries=scenario.retained_entries,
                 conflict_hints=True,
                 pre_vote=True,
@@ -104,7 +110,7 @@ class ServiceNode(BatchingServer[RaftCore, Input, Effects, Message, DurableState
                 lease_ticks=scenario.lease_ticks,
                 overlap_persist=True,
                 defer_commit_index=scenario.defer_commit_index,
-                membership_changes=True,
+                membership_changes=bool(scenario.spares or scenario.rejoins),
             ),
             lambda: self._timeouts.randint(least, most),
             durable,
@@ -115,6 +121,16 @@ class ServiceNode(BatchingServer[RaftCore, Input, Effects, Message, DurableState
         self.machine = Machine(self._disk.durable.snapshot)
         self._tracer = Tracer(core, is_restart=self._lives > 1)
         self._listener.traced(self._tracer.take())
+
+    def receive(self, envelope: Envelope[Message]) -> None:
+        core = self.idle_core if self._service.has_bad_inputs else None
+        if core is not None and (garbled := self._garbler.copies_of(envelope.payload)):
+            for message in garbled:
+                if core.step(message).refused is None:
+                    self._listener.object(Finding("refusals", f"{self.node_id} does not refuse {message!r:.300}"))
+            if self._crashes.random() < 0.2:
+                self._listener.object(check_misuse(core))
+        super().receive(envelope)
 
     def wipe(self) -> None:
         """Crash and lose the disk. The server restarts as a spare."""
@@ -127,6 +143,9 @@ class ServiceNode(BatchingServer[RaftCore, Input, Effects, Message, DurableState
             inputs.append(Compaction(self.machine.applied, self.machine.save(self._service.workload.snapshot_bytes)))
         effects = core.handle(inputs)
         outcomes = effects.outcomes[ticks:]
+        for cause, outcome in zip(inputs, effects.outcomes, strict=True):
+            if outcome is not None and isinstance(cause, Receipt):
+                self._listener.object(Finding("refusals", f"{self.node_id} refuses {cause.message!r:.300}: {outcome}"))
         self._listener.traced(self._tracer.take())
         self._listener.handled(self, core)
         for message in effects.early:

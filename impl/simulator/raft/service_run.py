@@ -10,6 +10,9 @@ acknowledged writes    the members of the healed quorum have them in the end
 progress               under load, the healed quorum reaches steady service and catches up
 liveness               after the load, its members apply the leader's whole log
 memory, traffic        see `comitia.impl.simulator.resources` and `comitia.impl.simulator.load`
+refusals               a core refuses no message of a correct server, and all the bad inputs of `misuse`
+
+Some scenarios add the checks of `comitia.impl.simulator.quiet`.
 """
 
 from __future__ import annotations
@@ -19,13 +22,14 @@ from collections.abc import Collection, Iterable
 from dataclasses import dataclass
 
 from ...raft import CommittedEntry, Effects, Entry, MachineSnapshot, Membership, Message, RaftCore, Role, Snapshot
-from ...raft.inputs import Change, Input, Read, Transfer
+from ...raft.inputs import Change, Input, Proposals, Read, Transfer
 from ...raft.messages import HeartbeatResponse, PreVoteResponse
 from ...raft.tracing import make_extended_header
 from ...trace import Event
 from ..faults import FaultInjector
 from ..load import Fate, OpenLoop, Ticket, TrafficMeter
 from ..network import Envelope
+from ..quiet import QuietPhase
 from ..resources import check_memory
 from ..simulation import Simulation
 from ..violations import Finding
@@ -79,6 +83,7 @@ class ServiceSimulation(Simulation[Message]):
         self._settled = 0, first
         self._appended: set[tuple[int, Membership]] = set()
         self._is_traced = True
+        self._is_quiet = False
 
     def run(self) -> Run:
         """Simulate both phases. Raises OracleViolation."""
@@ -97,6 +102,12 @@ class ServiceSimulation(Simulation[Message]):
             self._run_under_load()
         self.clock.run_until(self.clock.now_ms + scenario.liveness_phase_ms, self._has_converged)
         self.object(self._end())
+        if scenario.quiet is not None:
+            self._is_quiet, self._quorum = True, scenario.node_ids
+            self._load.stop()
+            self._client.set_commands(())
+            quiet = QuietPhase(self, scenario, scenario.quiet, self._nodes, self._load, self._has_converged)
+            self.object(quiet.run(self._faults))
         self._name_commands()
         cores = [node.core for node in self._nodes.values() if node.core is not None]
         return Run(
@@ -155,7 +166,7 @@ class ServiceSimulation(Simulation[Message]):
             node.take(Read(_Read(self._answered, ticket)), taken)
         else:
             self._commands.append(f"load {ticket.number}".encode().ljust(self._scenario.workload.command_bytes))
-            node.propose(self._commands[-1], taken)
+            node.take(Proposals((self._commands[-1],)), taken)
 
     # Reads, pauses and changes of membership -------------------------------------------------------------------------
 
@@ -164,6 +175,8 @@ class ServiceSimulation(Simulation[Message]):
         return self.clock.now_ms >= self._scenario.safety_phase_ms
 
     def _read(self, random: random.Random) -> None:
+        if self._is_quiet:
+            return
         node = random.choice(list(self._nodes.values()))
         if node.core is not None and node.core.leader in self._nodes:
             node = self._nodes[node.core.leader]

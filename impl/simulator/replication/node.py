@@ -10,8 +10,11 @@ from ...protocols import CoreFactory, ReplicationProtocol
 from ...replication import Compaction, Core, Decided, Effects, Input, Receipt, Tick
 from ...trace import Event
 from ..clock import Clock
+from ..garbling import Garbler
 from ..network import Envelope, Network
 from ..node import BatchingServer, Task
+from ..violations import Finding
+from .contract import Contract
 from .machine import Registers
 from .scenarios import ReplicationScenario
 
@@ -19,6 +22,7 @@ from .scenarios import ReplicationScenario
 class Listener(Protocol):
     """The callbacks through which servers report to the run."""
 
+    def object(self, finding: Finding | None) -> None: ...
     def traced(self, events: Iterable[Event]) -> None: ...
     def crashed(self, node: str) -> None: ...
     def stepped(self, node: str) -> None: ...
@@ -54,6 +58,8 @@ class ReplicatedServer(BatchingServer[Core, Input, Effects, Any, Any]):
         # The number of commands in the core's last snapshot.
         self._compacted = 0
         self._steps: list[Event] = []
+        self._whims = stream(f"{node_id}/whims")
+        self._garbler = Garbler(stream(f"{node_id}/garbling"))
 
     def make_core(self, durable: Any) -> Core:
         scenario = self._scenario
@@ -65,7 +71,13 @@ class ReplicatedServer(BatchingServer[Core, Input, Effects, Any, Any]):
     def receipt(self, envelope: Envelope[Any]) -> Input:
         return Receipt(envelope.payload)
 
+    def receive(self, envelope: Envelope[Any]) -> None:
+        if self._scenario.has_bad_inputs and self.idle_core and (garbled := self._garbler.copies_of(envelope.payload)):
+            self._listener.object(self._contract.ignores(garbled))
+        super().receive(envelope)
+
     def _started(self, core: Core) -> None:
+        self._contract = Contract(core)
         if self._lives == 1:
             self._disk.durable = core.durable_state()
         self.machine = Registers()
@@ -86,7 +98,10 @@ class ReplicatedServer(BatchingServer[Core, Input, Effects, Any, Any]):
 
     def _handle(self, core: Core, ticks: int, tasks: list[Task[Input, Effects]]) -> None:
         inputs: list[Input] = [Tick()] * ticks + [task.cause for task in tasks]
-        compacts = self.machine.applied - self._compacted >= self._scenario.compaction_commands
+        scenario = self._scenario
+        compacts = self.machine.applied - self._compacted >= scenario.compaction_commands
+        if scenario.compaction_share and self._clock.now_ms < scenario.safety_phase_ms:
+            compacts = compacts or self._whims.random() < scenario.compaction_share
         if compacts:
             data = self.machine.save(self._scenario.workload.snapshot_bytes)
             self._compacted = self.machine.applied
@@ -94,8 +109,13 @@ class ReplicatedServer(BatchingServer[Core, Input, Effects, Any, Any]):
             inputs.append(Compaction(data))
         effects = core.handle(inputs)
         self._steps = self._tracer.take()
+        before = self._disk.durable
+        if scenario.checks_contract:
+            self._listener.object(self._contract.handled(inputs, effects))
 
         def durable() -> None:
+            if scenario.checks_contract:
+                self._listener.object(self._contract.written(None if compacts else before, self._disk.durable))
             if compacts:
                 # Write a checkpoint, as a driver does that discards its old log.
                 self._disk.durable = core.durable_state()

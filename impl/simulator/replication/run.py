@@ -6,6 +6,8 @@ linearizability  the results that the closed-loop clients get for a register fit
 progress         under load, the healed quorum reaches steady service, finishes the clients' operations and catches up
 liveness         after the load, the members of that quorum apply every command that any server has applied
 memory, traffic  see `comitia.impl.simulator.resources` and `comitia.impl.simulator.load`
+
+The scenario `random` adds the checks of `contract` and of `comitia.impl.simulator.quiet`.
 """
 
 from __future__ import annotations
@@ -24,6 +26,7 @@ from .. import simulation
 from ..entry import Simulator
 from ..faults import FaultInjector
 from ..load import Fate, OpenLoop, Ticket, TrafficMeter
+from ..quiet import QuietPhase
 from ..resources import check_memory
 from ..simulation import Simulation
 from ..violations import Finding
@@ -135,6 +138,11 @@ class _ServiceSimulation(Simulation[Any]):
         for client in self._clients.values():
             client.end()
         self.object(self._end())
+        if scenario.quiet is not None:
+            self._load.stop()
+            self._quorum = scenario.node_ids
+            quiet = QuietPhase(self, scenario, scenario.quiet, self._servers, self._load, self._has_converged)
+            self.object(quiet.run(self._faults))
         self._name_commands()
         return Run(
             self.seed,
@@ -177,12 +185,13 @@ class _ServiceSimulation(Simulation[Any]):
     def _send_load(self, ticket: Ticket) -> None:
         server = self._servers[ticket.server]
         # Most of a server's writes go to the same register, so that many of them commute with those of other servers.
-        key = "uv"[(self._scenario.node_ids.index(ticket.server) + (self._keys.random() < 0.1)) % 2]
+        stray_share = self._scenario.stray_share
+        key = "uv"[(self._scenario.node_ids.index(ticket.server) + (self._keys.random() < stray_share)) % 2]
         context = _Load(ticket, dict(self._oracles.seen))
         if ticket.is_read:
             server.take(Read(context))
         else:
-            request = Request("load", ticket.number, 0, EVERY_KEY if ticket.number % 32 == 0 else key)
+            request = Request("load", ticket.number, 0, EVERY_KEY if stray_share and ticket.number % 32 == 0 else key)
             command = request.to_command(self._scenario.workload.command_bytes)
             self._history.proposed.add(command)
             server.take(Proposal(command, context))

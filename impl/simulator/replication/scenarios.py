@@ -3,10 +3,12 @@
 from __future__ import annotations
 
 from dataclasses import dataclass, replace
+from random import Random
 
 from ...protocols import ReplicationProtocol
 from ..load import NO_LOAD, PART_BYTES, Workload, vary_load
-from ..scenarios import LinkConditions, Range, Scenario, parameters_of, vary_faults
+from ..quiet import QuietBounds
+from ..scenarios import LinkConditions, Range, Scenario, TimedFaults, parameters_of, vary_faults
 
 
 @dataclass(frozen=True, slots=True)
@@ -20,6 +22,10 @@ class ReplicationScenario(Scenario):
 
     `settings` are keyword arguments for the core. With `commutes`, the core also gets `keys`. At the end of the load,
     no collection in a core may have more than `max_items` items.
+
+    In the safety phase, `compaction_share` of the steps take a snapshot regardless of the commands applied. The load
+    sends `stray_share` of a server's writes to the registers of other servers. With `has_bad_inputs`, the cores also
+    get malformed messages. `checks_contract` switches on the checks of `contract`, and `quiet` adds a quiet phase.
     """
 
     nodes: int = 3
@@ -38,6 +44,11 @@ class ReplicationScenario(Scenario):
     settings: tuple[tuple[str, int], ...] = ()
     commutes: bool = False
     max_items: int | None = None
+    compaction_share: float = 0.0
+    stray_share: float = 0.1
+    has_bad_inputs: bool = False
+    checks_contract: bool = False
+    quiet: QuietBounds | None = None
 
     @property
     def node_ids(self) -> tuple[str, ...]:
@@ -97,6 +108,10 @@ def draw_scenario(protocol: ReplicationProtocol, seed: int) -> ReplicationScenar
         clients=random.choice((1, 3)),
         operations=random.choice((2, 8)),
         commutes=protocol.takes_keys and random.random() < 0.6,
+        compaction_share=random.choice((0.0, 0.0, 0.03)),
+        stray_share=random.choice((0.0, 0.1)),
+        has_bad_inputs=random.random() < 0.3,
+        checks_contract=True,
     )
     timeout_ms = scenario.timeout_ticks[1] * scenario.slowest_tick_ms
     leaders = 1 if protocol.has_leader else scenario.nodes
@@ -105,9 +120,65 @@ def draw_scenario(protocol: ReplicationProtocol, seed: int) -> ReplicationScenar
         # Servers that are behind must catch up without the help of new commands.
         scenario = replace(scenario, last_operations=0)
     settings = {name: random.choice(values) for name, values in protocol.settings.items()}
+    if not protocol.has_leader and random.random() < (0.45 if protocol.takes_keys else 0.1):
+        return _contended(replace(scenario, settings=tuple(settings.items())), workload, random)
     if workload.needs_batches:
         limits = {"max_message_bytes": PART_BYTES, "window": 2**16 if workload.is_heavy else 30}
         settings = {name: limits.get(name, value) for name, value in settings.items()}
+    elif protocol.read_messages is not None and leaders <= 3 and random.random() < 0.6:
+        settings = {name: min(values) for name, values in protocol.settings.items()}
+        scenario = _with_quiet_phase(scenario, protocol, protocol.read_messages(scenario.nodes))
     # A core keeps its log for as long as the transfer of a large snapshot may take.
     max_items = None if workload.snapshot_bytes or workload.is_heavy else 120 + 30 * leaders
     return replace(scenario, workload=workload, settings=tuple(settings.items()), max_items=max_items)
+
+
+def _contended(scenario: ReplicationScenario, workload: Workload, random: Random) -> ReplicationScenario:
+    """Return a short scenario for a leaderless protocol, with concurrent writes and only faults of the network."""
+    scenario = replace(
+        scenario,
+        disk_write_ms=(0, 0),
+        crash_interval_ms=None,
+        crash_before_sending_share=0.0,
+        partition_interval_ms=None,
+        pause_interval_ms=None,
+        timed_faults=TimedFaults(),
+        compaction_commands=3,
+        operations=0,
+        last_operations=0,
+        stray_share=0.0,
+    )
+    workload = Workload(latency_ms=workload.latency_ms, chaos_read_share=0.0, chaos_servers=2)
+    if scenario.commutes and random.random() < 0.5:
+        # A steady load of commuting commands lets the servers' logs drift apart.
+        link = LinkConditions(selective_share=0.3, selective_ms=200)
+        workload = replace(workload, chaos_interval_ms=(10, 25))
+        return replace(scenario, nodes=2, safety_phase_ms=600, timeout_ticks=(10, 20), link=link, workload=workload)
+    # Few commands and short timeouts: most ballots are interrupted, and their messages arrive during later ones.
+    lost_share, late_share, selective_share = random.choice(((0.0, 0.0, 0.4), (0.35, 0.4, 0.1), (0.45, 0.3, 0.2)))
+    link = LinkConditions(
+        lost_share, late_share=late_share, late_delay_ms=(20, 150), selective_share=selective_share, selective_ms=300
+    )
+    workload = replace(workload, chaos_interval_ms=(200, 300))
+    # With very different clocks, the same server leads one ballot after the other.
+    scenario = replace(scenario, slowest_tick_ms=random.choice((13, 50, 50)))
+    return replace(scenario, nodes=5, safety_phase_ms=1200, timeout_ticks=(3, 7), link=link, workload=workload)
+
+
+def _with_quiet_phase(
+    scenario: ReplicationScenario, protocol: ReplicationProtocol, read_messages: int
+) -> ReplicationScenario:
+    """Return `scenario` with a quiet phase, and with short timeouts and logs, which make it cheap and strict."""
+    timeout_ticks = (6, 12)
+    # If commands commute, any step may trigger a barrier at every server.
+    barrier_messages = 2 * scenario.nodes * protocol.messages(scenario.nodes) if scenario.commutes else 0
+    write_messages = protocol.messages(scenario.nodes) + barrier_messages
+    read_messages += barrier_messages
+    max_items = 40 if protocol.has_leader else 100
+    bounds = QuietBounds(
+        timeout_ticks, scenario.slowest_tick_ms, protocol.heartbeat_ticks, write_messages, read_messages, max_items
+    )
+    safety_phase_ms = min(scenario.safety_phase_ms, 800)
+    return replace(
+        scenario, timeout_ticks=timeout_ticks, compaction_commands=3, safety_phase_ms=safety_phase_ms, quiet=bounds
+    )

@@ -34,17 +34,21 @@ class Bug:
     make_core: type | None = None
     suits: Callable[[Any], bool] = lambda scenario: True
 
-    def run(self, seed: int, simulator: Simulator | None = None, *, is_fixed: bool = False) -> Outcome:
+    def run(self, seed: int, simulator: Simulator | None = None, *, is_fixed: bool = False, **options: Any) -> Outcome:
         """Simulate one seed with the bug, or without it if `is_fixed`."""
-        variant = {} if is_fixed or self.make_core is None else {"make_core": self.make_core}
+        options.setdefault("validate", self.failure == "trace")
+        if self.make_core is not None and not is_fixed:
+            options["make_core"] = self.make_core
         with _edited(() if is_fixed else self.edits):
-            return run_seed(simulator or self.protocol, seed, validate=self.failure == "trace", **variant)
+            return run_seed(simulator or self.protocol, seed, **options)
 
     def search(self, seeds: Iterable[int]) -> Outcome | None:
         """Return the first failure with a seed that the correct core passes."""
         for seed in seeds:
             if self.suits(SIMULATORS[self.protocol].draw(seed)):
-                outcome = self.run(seed)
+                # Validation is the main cost, and needless if the bug has not changed the run.
+                digest = self.run(seed, is_fixed=True, validate=False).digest if self.failure == "trace" else None
+                outcome = self.run(seed, conforming_digest=digest)
                 if outcome.failure and not self.run(seed, is_fixed=True).failure:
                     return outcome
         return None

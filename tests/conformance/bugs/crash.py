@@ -2,6 +2,9 @@
 
 from __future__ import annotations
 
+from collections.abc import Callable
+from typing import Any
+
 from comitia.impl.epaxos import EPaxosCore as EPaxos
 from comitia.impl.multipaxos import MultiPaxosCore as MultiPaxos
 from comitia.impl.paxos import PaxosCore, PaxosLog
@@ -14,21 +17,42 @@ from comitia.impl.zab.synchronisation import Follower
 from .bug import Bug, Edit
 
 
-def _bug(seed: int, failure: str, *edits: Edit) -> Bug:
-    return Bug(edits[0][0].__module__.split(".")[2], seed, failure, edits)
+def _bug(seed: int, failure: str, *edits: Edit, suits: Callable[[Any], bool] = lambda _: True) -> Bug:
+    return Bug(edits[0][0].__module__.split(".")[2], seed, failure, edits, suits=suits)
 
+
+def _has(feature: str) -> Callable[[Any], bool]:
+    return lambda scenario: bool(getattr(scenario, feature, False))
+
+
+def _is_contended(scenario: Any) -> bool:
+    return scenario.workload.chaos_servers is not None
+
+
+_NO_BARRIERS = (EPaxos._compact, "not self._is_ordered", "False")
 
 BUGS = {
     # Bugs that the cores have had.
     "epaxos-reuses-read-rounds": _bug(47, "linearizability", (EPaxos.__init__, "self.log.last_round", "0")),
     "epaxos-starves-execution": _bug(
-        31, "progress", (EPaxos._is_blocked, "return self._is_committed(", "return 0 and (")
+        31,
+        "progress",
+        (EPaxos._is_blocked, "return self._is_committed(", "return 0 and ("),
+        suits=lambda one: one.link.delay_ms[0] > 1,
+    ),
+    "epaxos-drops-needed-entries": _bug(0, "liveness", _NO_BARRIERS, suits=_has("commutes")),
+    "epaxos-refuses-incomparable-snapshots": _bug(
+        0,
+        "liveness",
+        _NO_BARRIERS,
+        (EPaxos._install_commuting, "executed, self.log.floor", "executed, self.executed"),
+        suits=_has("commutes"),
     ),
     "multipaxos-obeys-deaf-candidates": _bug(
         29, "progress", (MultiPaxos._on_prepare, "self._has_other_leader(request.source)", "False")
     ),
     "raft-counts-a-wiped-member": _bug(
-        133, "log matching", (Flow.admits, "return response", "return True or response")
+        133, "log matching", (Flow.admits, "return response", "return True or response"), suits=_has("rejoins")
     ),
     "zab-restarts-transfers": _bug(
         213,
@@ -36,6 +60,7 @@ BUGS = {
         (Follower.acknowledged, "last >= self._until", "True"),
         (Zab._ping, "not follower.is_synchronising", "True"),
         (Zab._serve, " if follower.is_in_broadcast", ""),
+        suits=lambda one: one.workload.snapshot_bytes > 0,
     ),
     # Bugs that an earlier simulator missed.
     "multipaxos-confirms-reads-alone": _bug(
@@ -46,9 +71,19 @@ BUGS = {
         76, "trace", (MultiPaxos._obeys, "request.ballot, 0", "request.ballot, self._held")
     ),
     "zab-reads-before-recovery": _bug(2, "trace", (Zab._read, "self._initial_last", "0")),
-    "zab-keeps-the-read-round": _bug(113, "linearizability", (Zab._follow, "self._round = 0", "pass")),
+    "zab-keeps-the-read-round": _bug(113, "trace", (Zab._follow, "self._round = 0", "pass")),
     "paxos-keeps-old-votes": _bug(2, "trace", (PaxosCore._start_ballot, "self._votes = set()", "pass")),
     "paxos-reuses-tags": _bug(32, "linearizability", (PaxosLog._propose, "self._start,", "1,")),
-    "raft-votes-during-a-lease": _bug(63, "lease", (RaftServer.__init__, "0 if config.lease_ticks else ", "")),
-    "raft-keeps-a-cut-membership": _bug(46, "membership", (RaftLog._forget_memberships_from, ">= index", "> index")),
+    "raft-votes-during-a-lease": _bug(
+        63, "lease", (RaftServer.__init__, "0 if config.lease_ticks else ", ""), suits=_has("lease_ticks")
+    ),
+    "raft-keeps-a-cut-membership": _bug(
+        46, "membership", (RaftLog._forget_memberships_from, ">= index", "> index"), suits=_has("spares")
+    ),
+    "epaxos-counts-old-votes": _bug(
+        0, "trace", (EPaxos._on_accepted, "attempt.ballot == vote.ballot", "True"), suits=_is_contended
+    ),
+    "epaxos-prefers-joined-ballots": _bug(
+        0, "trace", (EPaxos._choose, "entry.voted", "entry.ballot"), suits=_is_contended
+    ),
 }

@@ -7,7 +7,18 @@ from collections.abc import Iterable
 
 import pytest
 from comitia.impl.epaxos import EPaxosCore
-from comitia.impl.epaxos.messages import COMMITTED, MESSAGE_TYPES, Accept, Commit, Entry, PreAccept, Recover
+from comitia.impl.epaxos.messages import (
+    COMMITTED,
+    MESSAGE_TYPES,
+    Accept,
+    Commit,
+    Entry,
+    Joined,
+    PreAccept,
+    Recover,
+    Validated,
+    Waiting,
+)
 from comitia.impl.replication import Compaction, Effects, Proposal, Read, Receipt, Tick
 from hypothesis import given
 from hypothesis import strategies as st
@@ -186,6 +197,17 @@ def test_no_vote_below_a_ballot_that_was_joined() -> None:
     core.handle([Receipt(PreAccept("a", "b", (0, 1), b"x", (0, 0, 0))), Receipt(Recover("c", "b", (0, 1), 3))])
     core.handle([Receipt(Accept("a", "b", (0, 1), 0, b"x", (0, 0, 0)))])
     assert core.log.get((0, 1)).phase < COMMITTED and core.log.get((0, 1)).ballot == 3
+
+
+@pytest.mark.parametrize(("agreeing", "gives_up"), [(1, False), (2, True)])
+def test_a_recovery_yields_only_if_its_command_cannot_have_been_committed(agreeing: int, gives_up: bool) -> None:
+    # With one agreeing server, the conflicting command leaves a, b and e as a fast quorum for this one.
+    core, id, other = EPaxosCore("b", ["a", "c", "d", "e"], lambda: 1), (0, 1), (2, 1)
+    ballot = core.handle([Receipt(PreAccept("a", "b", id, b"x", (0,) * 5)), Tick()]).persist.entries[id].ballot
+    core.handle([Receipt(Joined(peer, "b", id, ballot, Entry())) for peer in "cd"])
+    core.handle([Receipt(Validated(peer, "b", id, ballot, {other: False})) for peer in "cd"])
+    sent = core.handle([Receipt(Waiting("d", "b", other, agreeing))]).send
+    assert [message.command for message in sent] == ([None] * 4 if gives_up else [])
 
 
 def test_wrong_use_raises() -> None:

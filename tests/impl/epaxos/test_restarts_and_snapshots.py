@@ -4,9 +4,11 @@ from __future__ import annotations
 
 from dataclasses import replace
 
+import msgspec
 import pytest
-from comitia.impl.epaxos import EPaxosCore
+from comitia.impl.epaxos import DurableState, EPaxosCore, Persist
 from comitia.impl.epaxos.catch_up import MAX_FETCHED
+from comitia.impl.epaxos.log import FORMAT, ROUND_BLOCK
 from comitia.impl.epaxos.messages import Commit, Fetch, Known, Recover, Snapshot
 from comitia.impl.replication import Compaction, Proposal, Read, Receipt, Tick
 
@@ -102,3 +104,32 @@ def test_a_command_known_only_as_a_dependency_is_recovered_after_a_restart() -> 
     core.handle([Receipt(Commit("b", "a", (1, 1), b"x", (0, 0, 1)))])
     core = EPaxosCore("a", ["b", "c"], lambda: 10, core.durable_state())
     assert {message.id for message in core.handle([Tick()] * 10).send if isinstance(message, Recover)} == {(2, 1)}
+
+
+RELEASED_CHECKPOINT = bytes.fromhex(
+    "86a7656e747269657380a4626173659101a76170706c69656401a5686561726481c4009101a4646f6e6581c4009101a8736e617073686f74"
+    "c4096166746572206f6e65"
+)
+RELEASED_RECORD = bytes.fromhex(
+    "86a7656e74726965738192000287a5706861736503a662616c6c6f7400a5766f74656400a769735f6e6f6f70c2a7636f6d6d616e64c40374"
+    "776fa4646570739101a56f6666657290a46261736590a76170706c69656400a5686561726480a4646f6e6580a8736e617073686f74c0"
+)
+"""A snapshot after the command `one`, and the command `two`, written in format 1 by the release 2dbf04e."""
+
+
+def test_a_state_of_the_first_format_is_migrated() -> None:
+    durable = msgspec.msgpack.decode(RELEASED_CHECKPOINT, type=DurableState)
+    durable = durable.after(msgspec.msgpack.decode(RELEASED_RECORD, type=Persist))
+    assert durable.format == 1
+    core = EPaxosCore("a", [], lambda: 10, durable)
+    effects = core.handle([Read("read")])
+    assert (effects.restore, [one.command for one in effects.apply]) == (b"after one", [b"two"])
+    assert effects.reads == ("read",)
+    migrated = durable.after(effects.persist)
+    assert migrated == core.durable_state()
+    assert (migrated.format, migrated.reserved_rounds) == (FORMAT, 2 * ROUND_BLOCK)
+
+
+def test_a_state_of_a_later_format_is_refused() -> None:
+    with pytest.raises(ValueError, match="has format 3"):
+        EPaxosCore("a", [], lambda: 10, DurableState().after(Persist({}, format=FORMAT + 1)))

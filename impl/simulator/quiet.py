@@ -1,0 +1,200 @@
+"""The last phase of some runs: all servers are up, and the network has no faults and one fixed delay.
+
+Retries and elections hide many defects under random faults. Here nothing is left to them:
+
+stability  an idle cluster keeps its leader, writes nothing to its disks, and sends only heartbeats or polls
+cost       while all clocks stand still, every request is served, with no more messages than the protocol needs
+recovery   after an outage that no timer could notice, all servers catch up soon, under the same leader
+requests   every request gets an answer, also from a leader that is cut off
+memory     an idle core holds only a few items
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Mapping
+from dataclasses import dataclass
+from itertools import permutations
+from typing import Any
+
+from .faults import FaultInjector
+from .load import Fate, OpenLoop
+from .node import BatchingServer
+from .resources import check_memory
+from .scenarios import LinkConditions, Range, Scenario
+from .simulation import Simulation
+from .violations import Finding
+
+DELAY_MS = 5
+BURST = 6
+"""The number of requests that are sent at once. It is less than the smallest window that a core is given."""
+_DRAIN_MS = 400
+"""Time enough for all that can happen while the clocks stand still."""
+
+
+@dataclass(frozen=True, slots=True)
+class QuietBounds:
+    """The timing of a cluster, and the most that it may need when it has no faults.
+
+    `heartbeat_ticks` is 0 without a leader: each server then polls one peer in each timeout. Otherwise the leader has
+    up to `heartbeat_exchanges` exchanges with each follower for each heartbeat. With `defers_commits`, followers learn
+    of a commit only with the next heartbeat.
+    """
+
+    timeout_ticks: Range
+    slowest_tick_ms: int
+    heartbeat_ticks: int
+    write_messages: int
+    read_messages: int
+    max_items: int
+    heartbeat_exchanges: int = 1
+    defers_commits: bool = False
+
+    @property
+    def timeout_ms(self) -> int:
+        """The longest timeout."""
+        return self.timeout_ticks[1] * self.slowest_tick_ms
+
+
+class QuietPhase:
+    """Runs the quiet phase. `has_converged` returns True if all servers have applied all commands."""
+
+    def __init__(
+        self,
+        simulation: Simulation[Any],
+        scenario: Scenario,
+        bounds: QuietBounds,
+        servers: Mapping[str, BatchingServer[Any, Any, Any, Any, Any]],
+        load: OpenLoop,
+        has_converged: Callable[[], bool],
+    ) -> None:
+        self._clock, self._network = simulation.clock, simulation.network
+        self._random = simulation.randomness.stream("quiet")
+        self._scenario = scenario
+        self._bounds = bounds
+        self._servers = servers
+        self._load = load
+        self._has_converged = has_converged
+
+    def run(self, faults: FaultInjector) -> Finding | None:
+        """Heal everything, and return the first violation."""
+        faults.stop()
+        self._network.reset(LinkConditions(delay_ms=(DELAY_MS, DELAY_MS)))
+        return (
+            self._settle()
+            or self._check_cost()
+            or self._check_recovery()
+            or self._settle()
+            or self._check_idling()
+            or self._check_isolation()
+        )
+
+    def _settle(self) -> Finding | None:
+        """Wait until all servers agree, and nothing has changed for a timeout, or for a round of polls."""
+        timeouts = 1 if self._bounds.heartbeat_ticks else len(self._servers) + 1
+        end_ms = self._clock.now_ms + self._scenario.liveness_phase_ms
+        while self._clock.now_ms < end_ms:
+            self._clock.run_until(end_ms, self._is_settled)
+            if self._stays_unchanged(timeouts * self._bounds.timeout_ms) and self._is_settled():
+                return None
+        return Finding("stability", f"the cluster does not come to rest: {self._describe()}")
+
+    def _check_cost(self) -> Finding | None:
+        self._stop_clocks()
+        bounds = self._bounds
+        for is_read, most in ((False, bounds.write_messages), (True, bounds.read_messages)):
+            sent = self._network.sent
+            if not self._serves([is_read]):
+                return Finding("cost", f"a request needs a timeout: {self._describe()}")
+            if self._network.sent - sent > most:
+                kind = "read" if is_read else "write"
+                return Finding("cost", f"a {kind} takes {self._network.sent - sent} messages, more than {most}")
+        if not self._serves([self._random.random() < 0.3 for _ in range(BURST)]):
+            return Finding("cost", f"a burst of requests needs a timeout: {self._describe()}")
+        return None
+
+    def _check_recovery(self) -> Finding | None:
+        leaders, bounds = self._leaders(), self._bounds
+        share = self._random.choice((0.3, 0.7))
+        links = [link for link in permutations(self._servers, 2) if self._random.random() < share]
+        self._network.cut([(source, dest) for source, dest in links])
+        for _ in range(self._random.randint(1, 3)):
+            self._serves([self._random.random() < 0.2 for _ in range(self._random.randint(1, BURST))])
+        self._network.heal([(source, dest) for source, dest in links])
+        for server in self._servers.values():
+            server.clock_stopped_until_ms = 0
+        limit_ms = bounds.timeout_ms * (2 if bounds.heartbeat_ticks else 3 * len(self._servers))
+        self._clock.run_until(self._clock.now_ms + limit_ms, lambda: self._is_settled() or self._leaders() != leaders)
+        if self._leaders() != leaders:
+            return Finding("recovery", f"lost messages have changed the leader: {self._describe()}")
+        if not self._is_settled():
+            return Finding("recovery", f"lost messages are not made up for in {limit_ms} ms: {self._describe()}")
+        return None
+
+    def _check_idling(self) -> Finding | None:
+        bounds, servers = self._bounds, len(self._servers)
+        sent, idle_ms = self._network.sent, bounds.timeout_ms
+        if not self._stays_unchanged(idle_ms):
+            return Finding("stability", f"an idle cluster writes or changes its leader: {self._describe()}")
+        most_ticks, fewest_ticks = idle_ms // self._scenario.tick_ms + 1, idle_ms // bounds.slowest_tick_ms
+        if bounds.heartbeat_ticks:
+            fewest = 2 * (servers - 1) * (fewest_ticks // bounds.heartbeat_ticks - 1)
+            most = 2 * (servers - 1) * (most_ticks // bounds.heartbeat_ticks + 2) * bounds.heartbeat_exchanges
+        else:
+            fewest, most = servers if servers > 1 else 0, 2 * servers * (most_ticks // bounds.timeout_ticks[0] + 1)
+        if not fewest <= self._network.sent - sent <= most:
+            detail = f"an idle cluster sends {self._network.sent - sent} messages, not {fewest} to {most}"
+            return Finding("stability", detail)
+        findings = (check_memory(name, server.core, bounds.max_items) for name, server in self._servers.items())
+        return next(filter(None, findings), None)
+
+    def _check_isolation(self) -> Finding | None:
+        """Cut the leader off. Within two timeouts it must notice, and give up the requests that it has taken."""
+        if not self._bounds.heartbeat_ticks or len(self._servers) == 1:
+            return None
+        (leader,) = self._leaders()
+        self._network.cut((other, leader) for other in self._servers)
+        tickets = [self._load.request(leader, read_share) for read_share in (0.0, 1.0)]
+
+        def has_given_up() -> bool:
+            return all(ticket.fate is not Fate.WAITING for ticket in tickets)
+
+        self._clock.run_until(self._clock.now_ms + 2 * self._bounds.timeout_ms + 4 * DELAY_MS, has_given_up)
+        if not has_given_up() or (self._leaders() == {leader} and self._servers[leader].core.leader == leader):
+            return Finding("requests", f"{leader} hears nobody, and keeps its requests or goes on leading")
+        return None
+
+    def _stop_clocks(self) -> None:
+        for server in self._servers.values():
+            server.clock_stopped_until_ms = self._clock.now_ms + 100 * _DRAIN_MS
+        self._clock.run_until(self._clock.now_ms + _DRAIN_MS)
+
+    def _serves(self, are_reads: list[bool]) -> bool:
+        """Send requests to one leader while the clocks stand still. Return True if they are served everywhere."""
+        leader = self._random.choice(sorted(self._leaders()))
+        tickets = [self._load.request(leader, float(is_read)) for is_read in are_reads]
+        self._clock.run_until(self._clock.now_ms + _DRAIN_MS)
+        is_spread = self._bounds.defers_commits or self._has_converged()
+        return is_spread and all(ticket.fate is Fate.SERVED for ticket in tickets)
+
+    def _leaders(self) -> set[Any]:
+        """Return the leaders that the servers name, and None if one knows none."""
+        return {server.core and server.core.leader for server in self._servers.values()}
+
+    def _is_settled(self) -> bool:
+        leaders = self._leaders()
+        is_led = None not in leaders and (len(leaders) == 1 or not self._bounds.heartbeat_ticks)
+        return is_led and not self._load.waiting and self._has_converged()
+
+    def _stays_unchanged(self, time_ms: int) -> bool:
+        """Run for `time_ms`. Return False as soon as a server writes or names another leader."""
+
+        def observe() -> list[object]:
+            return [(server.writes, server.core and server.core.leader) for server in self._servers.values()]
+
+        before = observe()
+        self._clock.run_until(self._clock.now_ms + time_ms, lambda: observe() != before)
+        return observe() == before
+
+    def _describe(self) -> str:
+        leaders = ", ".join(f"{name} names {one.core and one.core.leader}" for name, one in self._servers.items())
+        return f"{leaders}; {self._load.waiting} requests wait; {'all' if self._has_converged() else 'not all'} applied"
