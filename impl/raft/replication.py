@@ -306,8 +306,14 @@ class Replication(Server):
         )
 
     def _on_heartbeat_request(self, request: HeartbeatRequest) -> None:
-        if request.term == self.current_term:
-            self._follow(request.source)
+        """Answer a round of the current term only.
+
+        An answer to an earlier term's round would bear the current term. If the sender leads again, it would take that
+        for an answer to its new round with the same number, and could confirm a stale read.
+        """
+        if request.term < self.current_term:
+            return
+        self._follow(request.source)
         self._outbox.append(HeartbeatResponse(self.node_id, request.source, self.current_term, request.round))
         self._act("HandleHeartbeatRequest", m=request)
 

@@ -7,6 +7,7 @@ from collections.abc import Callable, Iterable
 from typing import Protocol
 
 from ...raft import (
+    AppendResponse,
     CommittedEntry,
     Config,
     DurableState,
@@ -144,7 +145,7 @@ class ServiceNode(BatchingServer[RaftCore, Input, Effects, Message, DurableState
         effects = core.handle(inputs)
         outcomes = effects.outcomes[ticks:]
         for cause, outcome in zip(inputs, effects.outcomes, strict=True):
-            if outcome is not None and isinstance(cause, Receipt):
+            if outcome is not None and isinstance(cause, Receipt) and not _is_rejection(cause.message):
                 self._listener.object(Finding("refusals", f"{self.node_id} refuses {cause.message!r:.300}: {outcome}"))
         self._listener.traced(self._tracer.take())
         self._listener.handled(self, core)
@@ -206,3 +207,8 @@ class ServiceNode(BatchingServer[RaftCore, Input, Effects, Message, DurableState
                 )
             case _:
                 return durable.after(persist)
+
+
+def _is_rejection(message: Message) -> bool:
+    """Return True for a rejected append. It may concern a longer log that the leader had in an earlier term."""
+    return isinstance(message, AppendResponse) and not message.success

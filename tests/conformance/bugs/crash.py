@@ -10,6 +10,7 @@ from comitia.impl.multipaxos import MultiPaxosCore as MultiPaxos
 from comitia.impl.paxos import PaxosCore, PaxosLog
 from comitia.impl.raft.flow import Flow
 from comitia.impl.raft.log import Log as RaftLog
+from comitia.impl.raft.replication import Replication
 from comitia.impl.raft.server import Server as RaftServer
 from comitia.impl.zab import ZabCore as Zab
 from comitia.impl.zab.synchronisation import Follower
@@ -29,33 +30,38 @@ def _is_contended(scenario: Any) -> bool:
     return scenario.workload.chaos_servers is not None
 
 
+_IGNORE = "return\n    self._follow(request.source)"
+_ANSWER = "pass\n    else:\n        self._follow(request.source)"
 _NO_BARRIERS = (EPaxos._compact, "not self._is_ordered", "False")
 
 BUGS = {
     # Bugs that the cores have had.
-    "epaxos-reuses-read-rounds": _bug(47, "linearizability", (EPaxos.__init__, "self.log.last_round", "0")),
+    "epaxos-reuses-read-rounds": _bug(4, "linearizability", (EPaxos.__init__, "self.log.last_round", "0")),
     "epaxos-starves-execution": _bug(
-        31,
+        388,
         "progress",
         (EPaxos._is_blocked, "return self._is_committed(", "return 0 and ("),
         suits=lambda one: one.link.delay_ms[0] > 1,
     ),
-    "epaxos-drops-needed-entries": _bug(0, "liveness", _NO_BARRIERS, suits=_has("commutes")),
+    "epaxos-drops-needed-entries": _bug(60, "liveness", _NO_BARRIERS, suits=_has("commutes")),
     "epaxos-refuses-incomparable-snapshots": _bug(
-        0,
+        60,
         "liveness",
         _NO_BARRIERS,
         (EPaxos._install_commuting, "executed, self.log.floor", "executed, self.executed"),
         suits=_has("commutes"),
     ),
     "multipaxos-obeys-deaf-candidates": _bug(
-        29, "progress", (MultiPaxos._on_prepare, "self._has_other_leader(request.source)", "False")
+        19, "progress", (MultiPaxos._on_prepare, "self._has_other_leader(request.source)", "False")
     ),
     "raft-counts-a-wiped-member": _bug(
-        133, "log matching", (Flow.admits, "return response", "return True or response"), suits=_has("rejoins")
+        2, "log matching", (Flow.admits, "return response", "return True or response"), suits=_has("rejoins")
+    ),
+    "raft-answers-old-rounds": _bug(
+        244, "refusals", (Replication._on_heartbeat_request, _IGNORE, _ANSWER), suits=_has("lease_ticks")
     ),
     "zab-restarts-transfers": _bug(
-        213,
+        242,
         "progress",
         (Follower.acknowledged, "last >= self._until", "True"),
         (Zab._ping, "not follower.is_synchronising", "True"),
@@ -64,26 +70,26 @@ BUGS = {
     ),
     # Bugs that an earlier simulator missed.
     "multipaxos-confirms-reads-alone": _bug(
-        2, "linearizability", (MultiPaxos._round_answered, "index_held_by_majority", "max")
+        27, "linearizability", (MultiPaxos._round_answered, "index_held_by_majority", "max")
     ),
     "multipaxos-reads-before-recovery": _bug(9, "linearizability", (MultiPaxos._read, "self._recovered", "0")),
     "multipaxos-claims-old-votes": _bug(
-        76, "trace", (MultiPaxos._obeys, "request.ballot, 0", "request.ballot, self._held")
+        3, "trace", (MultiPaxos._obeys, "request.ballot, 0", "request.ballot, self._held")
     ),
-    "zab-reads-before-recovery": _bug(2, "trace", (Zab._read, "self._initial_last", "0")),
-    "zab-keeps-the-read-round": _bug(113, "trace", (Zab._follow, "self._round = 0", "pass")),
-    "paxos-keeps-old-votes": _bug(2, "trace", (PaxosCore._start_ballot, "self._votes = set()", "pass")),
-    "paxos-reuses-tags": _bug(32, "linearizability", (PaxosLog._propose, "self._start,", "1,")),
+    "zab-reads-before-recovery": _bug(0, "trace", (Zab._read, "self._initial_last", "0")),
+    "zab-keeps-the-read-round": _bug(0, "trace", (Zab._follow, "self._round = 0", "pass")),
+    "paxos-keeps-old-votes": _bug(0, "trace", (PaxosCore._start_ballot, "self._votes = set()", "pass")),
+    "paxos-reuses-tags": _bug(1, "trace", (PaxosLog._propose, "self._start,", "1,")),
     "raft-votes-during-a-lease": _bug(
-        63, "lease", (RaftServer.__init__, "0 if config.lease_ticks else ", ""), suits=_has("lease_ticks")
+        67, "lease", (RaftServer.__init__, "0 if config.lease_ticks else ", ""), suits=_has("lease_ticks")
     ),
     "raft-keeps-a-cut-membership": _bug(
-        46, "membership", (RaftLog._forget_memberships_from, ">= index", "> index"), suits=_has("spares")
+        89, "membership", (RaftLog._forget_memberships_from, ">= index", "> index"), suits=_has("spares")
     ),
     "epaxos-counts-old-votes": _bug(
-        0, "trace", (EPaxos._on_accepted, "attempt.ballot == vote.ballot", "True"), suits=_is_contended
+        67, "trace", (EPaxos._on_accepted, "attempt.ballot == vote.ballot", "True"), suits=_is_contended
     ),
     "epaxos-prefers-joined-ballots": _bug(
-        0, "trace", (EPaxos._choose, "entry.voted", "entry.ballot"), suits=_is_contended
+        61, "trace", (EPaxos._choose, "entry.voted", "entry.ballot"), suits=_is_contended
     ),
 }

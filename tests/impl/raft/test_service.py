@@ -335,3 +335,10 @@ def test_a_snapshot_that_is_too_large_is_refused() -> None:
     core = make(config=replace(SERVICE, max_snapshot_bytes=3))
     part = SnapshotRequest("n2", "n1", 1, 1, 1, THREE, 0, b"1234", 4)
     assert core.step(part).refused is Refusal.OVERSIZED
+
+
+def test_a_round_of_an_earlier_term_gets_no_answer() -> None:
+    """The sender may lead the current term too, and would count the answer for its new round of that number."""
+    core = RaftCore("n2", ("n1", "n3"), Config.service(), lambda: 10)
+    assert core.step(HeartbeatRequest("n1", "n2", 2, 1)).send == (HeartbeatResponse("n2", "n1", 2, 1),)
+    assert core.step(HeartbeatRequest("n1", "n2", 1, 30)).send == ()
