@@ -3,10 +3,11 @@
 from __future__ import annotations
 
 import itertools
+import os
 import sys
 import time
 from collections.abc import Iterator, Sequence
-from contextlib import ExitStack, redirect_stderr
+from contextlib import ExitStack, contextmanager, redirect_stderr
 from pathlib import Path
 from tempfile import TemporaryDirectory
 
@@ -26,6 +27,7 @@ from ..commands.output import (
     write_json,
     write_output,
 )
+from ..commands.streams import STANDARD_ERROR, STANDARD_OUTPUT
 from ..engine import Checkpointing, Interrupted, Interruption, Options, Simulation
 from ..result import CheckResult, Counterexample, Stats, Verdict
 from . import files, sany
@@ -90,7 +92,7 @@ class Check:
         result = self._result()
         STOP_REQUESTS.report()
         for warning in result.warnings:
-            if warning not in self._early_warnings:
+            if warning not in self._early_warnings and not (self._report and warning == self._report.last.hint):
                 self.output.warning(warning)
         if self._report is None or self._problem is None:
             return self._not_loaded(result.error)
@@ -167,8 +169,8 @@ class Check:
             require_output(path, filter(None, [self._spec, target.config, flags.loaded_trace]))
         simulation = self._simulation()
         with naming_errors(flags.user_file or "-"):
-            printed = stack.enter_context(flags.user_file.open("w", encoding="utf-8")) if flags.user_file else None
-        stack.enter_context(redirect_stderr(printed or sys.stdout))
+            printed = stack.enter_context(flags.user_file.open("wb")).fileno() if flags.user_file else STANDARD_OUTPUT
+        stack.enter_context(_printing_to(printed))
         workers = f"with {flags.workers} worker{'' if flags.workers == 1 else 's'}"
         if simulation is not None and flags.simulates:
             self.output.message(Code.SIMULATION_MODE, f"Running Random Simulation with seed {flags.seed} {workers}.")
@@ -275,6 +277,19 @@ class Check:
             write_output(flags.dump, files.state_dump(problem, result.graph))
         else:
             write_output(flags.dump, files.dot_dump(problem, result.graph, flags.dot_options))
+
+
+@contextmanager
+def _printing_to(descriptor: int) -> Iterator[None]:
+    """Redirect standard error, where Print writes. The descriptor is replaced because a compiled search inherits it."""
+    saved = os.dup(STANDARD_ERROR)
+    os.dup2(descriptor, STANDARD_ERROR)
+    try:
+        with open(STANDARD_ERROR, "w", 1, "utf-8", closefd=False) as stream, redirect_stderr(stream):
+            yield
+    finally:
+        os.dup2(saved, STANDARD_ERROR)
+        os.close(saved)
 
 
 def _config_file(given: Path, spec: Path) -> Path:

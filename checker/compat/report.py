@@ -85,6 +85,8 @@ class Report:
             self._output.message(Code.COMPUTED_INITIAL, f"Finished computing initial states: {states} at {now()}.")
 
     def progress(self, stats: Stats) -> None:
+        if stats.hint is not None and self.last.hint is None:
+            self._output.warning(stats.hint)
         self.last = stats
         if time.monotonic() >= self._due:
             self._due = time.monotonic() + PROGRESS_SECONDS

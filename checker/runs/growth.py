@@ -5,7 +5,7 @@ from __future__ import annotations
 from functools import cached_property
 
 from ...model.structs import replace
-from ..engine import Observer
+from ..engine import InitialObserver, Observer
 from ..interpreted.program import Program
 from ..result import Stats
 
@@ -33,6 +33,10 @@ class GrowthWatch:
     def progress(self, stats: Stats) -> None:
         if self._observer is not None:
             self._observer.progress(replace(stats, hint=self._warning) if self._is_long(stats) else stats)
+
+    def initial_states(self, generated: int, distinct: int) -> None:
+        if isinstance(self._observer, InitialObserver):
+            self._observer.initial_states(generated, distinct)
 
     def warnings(self, stats: Stats) -> tuple[str, ...]:
         """Return the warning, if any, for a search that was stopped with these statistics."""

@@ -8,13 +8,16 @@ import subprocess
 import sys
 from collections.abc import Callable
 from pathlib import Path
+from typing import Any
 from xml.sax.saxutils import quoteattr
 
 import pytest
 from click.testing import CliRunner
+from comitia.checker import api
 from comitia.checker.cli import main as comitia
-from comitia.checker.compat import flags
+from comitia.checker.compat import check, flags
 from comitia.checker.compat.main import main
+from comitia.checker.result import CheckResult
 
 MODULE = """---- MODULE M ----
 EXTENDS Naturals, TLC
@@ -52,7 +55,7 @@ def configure(text: str) -> None:
 
 
 @pytest.fixture
-def tlc(tmp_path: Path, monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]) -> Run:
+def tlc(tmp_path: Path, monkeypatch: pytest.MonkeyPatch, capfd: pytest.CaptureFixture[str]) -> Run:
     monkeypatch.chdir(tmp_path)
     Path("M.tla").write_text(MODULE)
     configure("SPECIFICATION Spec")
@@ -62,7 +65,7 @@ def tlc(tmp_path: Path, monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureF
         with pytest.raises(SystemExit) as end:
             main()
         assert isinstance(end.value.code, int)
-        return end.value.code, capsys.readouterr().out
+        return end.value.code, capfd.readouterr().out
 
     return run
 
@@ -154,6 +157,19 @@ def test_files_of_states(tlc: Run) -> None:
     assert Path("graph.dot").read_text().count('[label="Reset"') == 3
     assert tlc("M -simulate num=2,file=run -depth 3 -seed -5")[0] == 0
     assert [path.read_text().count("STATE_") for path in sorted(Path().glob("run_0_*"))] == [4, 4]
+
+
+def test_what_a_child_process_prints_is_redirected(tlc: Run, monkeypatch: pytest.MonkeyPatch) -> None:
+    """A compiled search writes the output of Print to the standard error that it inherits."""
+
+    def run_check(*arguments: Any) -> CheckResult:
+        subprocess.run("echo child >&2", shell=True, check=True)
+        return api.run_check(*arguments)
+
+    monkeypatch.setattr(check, "run_check", run_check)
+    assert "\nchild\n" in tlc("M")[1]
+    assert "\nchild\n" not in tlc("M -userFile printed")[1]
+    assert Path("printed").read_text() == 'child\n"hello"\n'
 
 
 def test_syntax_and_semantic_errors_are_located(tlc: Run) -> None:
