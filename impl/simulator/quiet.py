@@ -159,7 +159,7 @@ class QuietPhase:
             return all(ticket.fate is not Fate.WAITING for ticket in tickets)
 
         self._clock.run_until(self._clock.now_ms + 2 * self._bounds.timeout_ms + 4 * DELAY_MS, has_given_up)
-        if not has_given_up() or (self._leaders() == {leader} and self._servers[leader].core.leader == leader):
+        if not has_given_up() or self._leaders() == {leader}:
             return Finding("requests", f"{leader} hears nobody, and keeps its requests or goes on leading")
         return None
 
