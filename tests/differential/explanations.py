@@ -207,6 +207,15 @@ def audit(target: str, tally: Counter[str], simulation: Simulation | None = None
         return failures + Audit(session, result.violations[0], tally).run()
 
 
+def _with_longest_action(definition: re.Match[str]) -> str:
+    """Keep one disjunct of Next, which makes a deadlock likely. The shorter ones tend to be always enabled."""
+    parts = [""]
+    for piece in definition[1].split(" \\/ "):
+        is_open = parts[-1].count("(") > parts[-1].count(")")
+        parts[-1:] = [f"{parts[-1]} \\/ {piece}"] if is_open else [parts[-1], piece]
+    return definition[0] if parts[-1].count("(") != parts[-1].count(")") else f"Next == {max(parts, key=len)}"
+
+
 def audit_seed(seed: int, folder: Path, tally: Counter[str]) -> list[str]:
     """Audit a generated spec. Deadlocks are looked for if it checks no property, and every third one is simulated."""
     focus = FOCUSES[seed % len(FOCUSES)]
@@ -214,6 +223,7 @@ def audit_seed(seed: int, folder: Path, tally: Counter[str]) -> list[str]:
     if focus == "counts":
         config = module.with_suffix(".cfg")
         config.write_text(config.read_text().replace("CHECK_DEADLOCK FALSE", ""))
+        module.write_text(re.sub(r"(?m)^Next == (.*)$", _with_longest_action, module.read_text()))
     simulation = Simulation(10, 10, seed) if seed % 3 == 0 and focus != "liveness" else None
     return [f"seed {seed}: {one}" for one in audit(str(module), tally, simulation)]
 
