@@ -34,6 +34,8 @@ from .generator.specs import generate
 
 FOCUSES = ("invariant", "action", "liveness", "counts")
 CONNECTIVES = {r"\lnot": operator.not_, "=>": operator.le, r"\equiv": operator.eq}
+INSTANCED = re.compile(r"\bM\d+\.tla$")
+"""Matches the files of the modules that generated specs instantiate. Names mean something else in them."""
 Names = dict[str, Value]
 
 
@@ -99,7 +101,7 @@ class Audit:
         return [one.name for let in self.lets if _contains(let.span, span) for one in let.definitions]
 
     def _evaluate(self, text: str, span: Span, names: Names, index: int) -> Value:
-        if any(_contains(one, span) for one in self.foreign):
+        if any(_contains(one, span) for one in self.foreign) or INSTANCED.search(span.source.name):
             raise Skipped
         for let in self.lets:
             earlier = [one for one in let.definitions if one.span and not _contains(one.body.span, span)]
