@@ -9,7 +9,7 @@ from comitia.impl.simulator.registry import SIMULATORS
 
 from .bugs import byzantine, crash
 
-SHORT_BOUND_MS = 4000
+SHORT_BOUND_MS = 4200
 """A bound for progress that the correct Byzantine cores meet with these seeds. It ends a stuck run sooner."""
 
 

@@ -12,14 +12,14 @@ from .scenarios import AgreementScenario
 
 
 def simulator_of(
-    name: str, simulate: Callable[..., Run], scenarios: Mapping[str, AgreementScenario], without: Theme | None = None
+    name: str, simulate: Callable[..., Run], scenarios: Mapping[str, AgreementScenario], *without: Theme
 ) -> Simulator:
-    """Return the simulator for `scenarios`, all of which are attacks except `calm`. It never draws `without`."""
+    """Return the simulator for `scenarios`, all of which are attacks except `calm`. It omits the themes `without`."""
     attacks = {kind: scenario for kind, scenario in scenarios.items() if kind != "calm"}
 
     def draw(seed: int) -> AgreementScenario:
         random = parameters_of(seed)
-        return vary_attack(list(attacks.values()), seed, random, without).vary(random)
+        return vary_attack(list(attacks.values()), seed, random, *without).vary(random)
 
     totals = "{decided} values decided, {rounds} rounds given up, {accused} replicas convicted"
     return Simulator(name, simulate, scenarios, "mixed", draw, attacks, totals)

@@ -28,6 +28,8 @@ _RECORDS_BYTES = 1000
 """The most bytes that the clients' records add to a snapshot."""
 _MAX_ITEMS = 48
 """The most items in any collection of a core, beyond one for each undecided round or each old decision."""
+_PIPELINE = 4
+"""The number of heights beyond its last decision for which a replica may already store the values."""
 _REUNION_MS = 150
 """The time for which the two sides of a fork hear each other again."""
 
@@ -82,7 +84,8 @@ class AgreementSimulation(AttackSimulation):
             self._run_split()
         else:
             self.run_phases()
-            self.object(self._oracles.audit(self.cores[0]))
+            # The audit assumes valid certificates, which a run with a violation may lack.
+            self.object(None if self.findings else self._oracles.audit(self.cores[0]))
         return Run(
             self.seed,
             self._scenario,
@@ -215,6 +218,13 @@ class AgreementSimulation(AttackSimulation):
 
     def max_items(self, core: Any) -> int:
         return _MAX_ITEMS + max(self.undecided_rounds(core), self._oracles.max_history(core))
+
+    def is_safety_phase_over(self) -> bool:
+        """Return True in a busy TRANSFER run, once the others have pruned what the absent replica lacks."""
+        if self._scenario.theme is not Theme.TRANSFER or not self._scenario.is_busy or self.absent is None:
+            return False
+        absent = self.correct[self.absent]
+        return absent.core is None and all(core.pruned > absent.ledger.height + _PIPELINE for core in self.cores)
 
     def begin_liveness_phase(self) -> None:
         super().begin_liveness_phase()

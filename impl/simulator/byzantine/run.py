@@ -22,7 +22,7 @@ from ..rounds import RoundFaults
 from ..simulation import Simulation
 from ..twins import sides_of, twin_of
 from ..violations import Finding
-from .behaviours import Behaviour, Collusion, Halting
+from .behaviours import Attacker, Behaviour, Collusion, Halting
 from .clients import FAULTY_OPERATIONS, LOAD_OPERATION, Client, FaultyClient, LoadClient
 from .conduct import Budget, check_accepted, check_malformed, check_signed
 from .mutations import kind_of
@@ -86,7 +86,7 @@ class AttackSimulation(ABC, Simulation[Any]):
         self._make_replicas()
         self._make_clients()
         self._outages = self._draw_outages()
-        self._absent: str | None = None
+        self.absent: str | None = None
         self._messages_between_replicas = 0
         self._faults = FaultInjector(
             scenario, self.clock, list(self.correct.values()), self.network, self.randomness.stream("faults")
@@ -162,6 +162,10 @@ class AttackSimulation(ABC, Simulation[Any]):
         """Record that a client has signed `request`, possibly not for the first time."""
         self.history.invoked(request)
 
+    def is_safety_phase_over(self) -> bool:
+        """Return True to end the safety phase before its time."""
+        return False
+
     def accepted(self, request: Request, result: bytes) -> None:
         """Check the result that a correct client has accepted."""
         self.object(self.history.accepted(request, result))
@@ -171,7 +175,7 @@ class AttackSimulation(ABC, Simulation[Any]):
     def run_phases(self) -> None:
         """Run both phases. The liveness phase ends as soon as clients are served and the quorum has caught up."""
         self.start_replicas()
-        self.clock.run_until(self.scenario.safety_phase_ms)
+        self.clock.run_until(self.scenario.safety_phase_ms, self.is_safety_phase_over)
         self._check_memory(*self.correct)
         self.begin_liveness_phase()
         end_ms = self.clock.now_ms + self.scenario.liveness_phase_ms
@@ -195,10 +199,14 @@ class AttackSimulation(ABC, Simulation[Any]):
                 node.start()
         if self.scenario.theme is Theme.FAILOVER:
             self._copies[self.faulty[0]][0].attacker.settle_on(Halting)
-        elif self.scenario.theme is Theme.ABSENCE:
+        elif self.scenario.theme in (Theme.ABSENCE, Theme.TRANSFER):
             chance = self.randomness.stream("absence")
-            self._absent = absent = chance.choice(list(self.correct))
+            self.absent = absent = chance.choice(list(self.correct))
             self.clock.after(chance.randint(0, 150), lambda: self._crash(absent))
+        if self.scenario.theme is Theme.TRANSFER:
+            # Without the absent replica, a quorum needs the faulty ones.
+            for attacker in self._attackers:
+                attacker.settle_on(Behaviour)
 
     def begin_liveness_phase(self) -> None:
         """Heal the quorum and submit the last commands. With lasting faults, most attackers keep one behaviour."""
@@ -207,17 +215,24 @@ class AttackSimulation(ABC, Simulation[Any]):
         self.quorum = self._faults.end_chaos(self.scenario.must_progress)
         for client in self.clients:
             self._submit(client, self.scenario.last_commands)
+        chance = self.randomness.stream("lasting")
+        if self.scenario.theme is Theme.TRANSFER and self._kinds:
+            for attacker in self._attackers:
+                attacker.settle_on(chance.choice(self._kinds))
         if not self.scenario.has_lasting_faults:
             if self._faulty_client is not None:
                 self._faulty_client.stop()
             return
-        chance = self.randomness.stream("lasting")
-        for node in (node for replica in self.faulty for node in self._copies[replica]):
+        for attacker in self._attackers:
             draw = chance.random()
             if draw < 0.3 and self.scenario.theme is not Theme.UNDISTURBED:
-                node.attacker.settle_on(Halting)
+                attacker.settle_on(Halting)
             elif draw < 0.85 and self._kinds:
-                node.attacker.settle_on(chance.choice(self._kinds))
+                attacker.settle_on(chance.choice(self._kinds))
+
+    @property
+    def _attackers(self) -> list[Attacker]:
+        return [node.attacker for replica in self.faulty for node in self._copies[replica]]
 
     @property
     def cores(self) -> list[Any]:
@@ -272,7 +287,7 @@ class AttackSimulation(ABC, Simulation[Any]):
         """Do nothing: `stepped` has already checked what is applied."""
 
     def crashed(self, node: str) -> None:
-        if node != self._absent:
+        if node != self.absent:
             self._faults.restart_later(self.correct[node])
 
     def restarted(self, node: str, after: Any) -> None:

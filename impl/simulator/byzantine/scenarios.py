@@ -26,6 +26,7 @@ class Theme(Enum):
     CHAOS        random faults and attacks
     UNDISTURBED  an attack that lasts, on a network without faults
     ABSENCE      chaos, and one correct replica misses most of the safety phase
+    TRANSFER     one correct replica is down until the others have pruned what it lacks; attacks begin at its return
     PATIENCE     random faults, no attack and no timeouts: retransmission alone must bring every replica up to date
     CALM         no faults at all, and each command has a `Budget`
     FAILOVER     the same with one replica down
@@ -35,6 +36,7 @@ class Theme(Enum):
     CHAOS = "chaos"
     UNDISTURBED = "undisturbed"
     ABSENCE = "absence"
+    TRANSFER = "transfer"
     PATIENCE = "patience"
     CALM = "calm"
     FAILOVER = "failover"
@@ -43,7 +45,7 @@ class Theme(Enum):
 
 _THEMES = (
     *(Theme.CALM, Theme.FAILOVER, Theme.CHAOS, Theme.ABSENCE, Theme.PATIENCE, Theme.SPLIT, Theme.UNDISTURBED),
-    *(Theme.CHAOS, Theme.CHAOS, Theme.ABSENCE, Theme.CHAOS, Theme.UNDISTURBED, Theme.CHAOS),
+    *(Theme.CHAOS, Theme.TRANSFER, Theme.ABSENCE, Theme.CHAOS, Theme.UNDISTURBED, Theme.CHAOS),
 )
 """The themes of consecutive seeds. Their number is prime, so that each meets every attack."""
 
@@ -113,14 +115,14 @@ class AttackScenario(Scenario):
 AnyScenario = TypeVar("AnyScenario", bound=AttackScenario)
 
 
-def vary_attack(attacks: Sequence[AnyScenario], seed: int, random: Random, without: Theme | None = None) -> AnyScenario:
+def vary_attack(attacks: Sequence[AnyScenario], seed: int, random: Random, *without: Theme) -> AnyScenario:
     """Return one of the scenarios in `attacks` with a random cluster size, workload, network and set of faults.
 
-    Consecutive seeds take the attacks and the themes in turn. Chaos replaces the theme `without`.
+    Consecutive seeds take the attacks and the themes in turn. Chaos replaces the themes `without`.
     """
     theme = _THEMES[seed % len(_THEMES)]
     scenario = _vary_chaos(attacks[seed % len(attacks)], attacks, random)
-    scenario = replace(scenario, theme=Theme.CHAOS if theme is without else theme)
+    scenario = replace(scenario, theme=Theme.CHAOS if theme in without else theme)
     benign = replace(scenario, attack=type(scenario.attack)("none"), other_attacks=(), faulty=0)
     match scenario.theme:
         case Theme.UNDISTURBED:
@@ -137,6 +139,8 @@ def vary_attack(attacks: Sequence[AnyScenario], seed: int, random: Random, witho
                 commands=6,
                 command_interval_ms=(5, 30),
             )
+        case Theme.TRANSFER:
+            return _vary_transfer(scenario, random)
         case Theme.PATIENCE:
             return replace(benign, has_lasting_faults=False, load_interval_ms=None)
         case Theme.CALM | Theme.FAILOVER | Theme.SPLIT:
@@ -155,6 +159,21 @@ def without_faults(scenario: AnyScenario) -> AnyScenario:
         partition_interval_ms=None,
         has_power_cut=False,
         has_outages=False,
+    )
+
+
+def _vary_transfer(scenario: AnyScenario, random: Random) -> AnyScenario:
+    """Return a scenario of the theme TRANSFER. Its safety phase may end early."""
+    link = replace(
+        scenario.link.healed(), delay_ms=random.choice(((1, 2), (1, 8))), bytes_per_ms=random.choice((0, 500, 2000))
+    )
+    return replace(
+        without_faults(scenario),
+        link=link,
+        replicas=max(4, scenario.replicas),
+        has_power_cut=scenario.has_power_cut,
+        has_lasting_faults=False,
+        safety_phase_ms=2000,
     )
 
 

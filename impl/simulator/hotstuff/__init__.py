@@ -7,8 +7,8 @@ from .scenarios import ATTACKS, BASIC_ATTACKS, BASIC_SCENARIOS, SCENARIOS, HotSt
 
 # HotStuff repeats no proposal, so it needs its timeouts to recover from a loss.
 SIMULATORS = (
-    simulator_of("hotstuff", simulate, SCENARIOS, without=Theme.PATIENCE),
-    simulator_of("basic-hotstuff", simulate, BASIC_SCENARIOS, without=Theme.PATIENCE),
+    simulator_of("hotstuff", simulate, SCENARIOS, Theme.PATIENCE),
+    simulator_of("basic-hotstuff", simulate, BASIC_SCENARIOS, Theme.PATIENCE),
 )
 
 __all__ = ["ATTACKS", "BASIC_ATTACKS", "BASIC_SCENARIOS", "SCENARIOS", "Attack", "HotStuffScenario", "Run", "simulate"]

@@ -28,6 +28,7 @@ from ...signing import Signature, make_votes
 from .. import agreement, byzantine
 from ..agreement import INVALID, behaviours
 from ..byzantine import Arsenal, Behaviour, Unicast
+from ..byzantine.mutations import kind_of
 
 
 @dataclass
@@ -220,20 +221,19 @@ class OldProofs(Behaviour):
     """
 
     def transform(self, dest: str, message: Any) -> Iterable[Unicast]:
-        if not isinstance(message, Proposal):
-            return []
-        position, header = self.arsenal.core().position, message.header.content
-        older, value = position.locked, dest.encode()
-        fork = Header(header.view, max(1, header.height - 1), older.vote.block, digest_of(value))
-        return [(dest, Proposal(self.arsenal.sign(fork), value, older, message.entry or message.justify))]
+        return [(dest, _on_locked_block(self.arsenal, message, dest.encode()))] if isinstance(message, Proposal) else []
 
 
 class Staggering(Behaviour):
-    """As leader, brings the replicas into views at different times, so that their timers expire out of step.
+    """As leader, brings one backup into the next view long before that view's leader, so the view always fails.
 
-    It shows its block to one replica, and to a second when the first has timed out. Only the second gets the block's
-    certificate. The next leader hears of its view too late.
+    It hides its block from the next leader, certifies it from the votes in flight, and gives the certificate to one
+    backup. Just afterwards it brings the next leader into the old view, which restarts that leader's timer. The block
+    extends an old one, so that it does not complete a chain of three views itself.
     """
+
+    LAG_MS = 15
+    """The delay of the next leader's timer. It is longer than a tick, because each view may last a tick longer."""
 
     def __init__(self, arsenal: Arsenal) -> None:
         super().__init__(arsenal)
@@ -241,25 +241,30 @@ class Staggering(Behaviour):
 
     def transform(self, dest: str, message: Any) -> Iterable[Unicast]:
         if not isinstance(message, Proposal):
-            return []
-        self._proposal = message
-        return [(dest, message)] if dest == self._backups(message)[-1] else []
+            return [(dest, message)] if kind_of(message) is Fetch else []
+        self._proposal = _on_locked_block(self.arsenal, message, b"")
+        return [] if dest == self.arsenal.config.leader(message.header.content.view + 1) else [(dest, self._proposal)]
 
-    def spontaneous(self) -> Iterable[Unicast]:
+    def preempt(self, dest: str, message: Any) -> Iterable[Any]:
         arsenal, proposal = self.arsenal, self._proposal
-        if proposal is None:
-            return
+        if proposal is None or not isinstance(message, Signed) or not isinstance(message.content, Vote):
+            return ()
+        arsenal.collusion.learn(message)
         vote = Vote(proposal.header.content.view, PREPARE, proposal.block.digest)
-        if any(isinstance(one, NewView) and one.timeout.content.view == vote.view for one in arsenal.collusion.seen):
-            second = self._backups(proposal)[-2]
-            signatures = {**arsenal.collusion.votes[vote], arsenal.me: arsenal.sign(vote).proof.value}
-            is_certified = arsenal.config.is_quorum(signatures)
-            yield second, Certificate(vote, make_votes(arsenal.config, signatures)) if is_certified else proposal
+        signatures = {**arsenal.collusion.votes[vote], arsenal.me: arsenal.sign(vote).proof.value}
+        if arsenal.config.is_quorum(signatures):
+            self._proposal = None
+            certificate = Certificate(vote, make_votes(arsenal.config, signatures))
+            arsenal.post_later(0, arsenal.config.leader(vote.view + 2), certificate)
+            arsenal.post_later(self.LAG_MS, arsenal.config.leader(vote.view + 1), proposal.entry)
+        return ()
 
-    def _backups(self, proposal: Proposal) -> list[str]:
-        """Return the other replicas in the order in which they will lead."""
-        config, view = self.arsenal.config, proposal.header.content.view
-        return [config.leader(view + turn) for turn in range(1, len(config.replicas))]
+
+def _on_locked_block(arsenal: Arsenal, proposal: Proposal, value: bytes) -> Proposal:
+    """Return a proposal of `value` for the same view that extends the locked block instead of the highest one."""
+    header, older = proposal.header.content, arsenal.core().position.locked
+    fork = Header(header.view, max(1, header.height - 1), older.vote.block, digest_of(value))
+    return Proposal(arsenal.sign(fork), value, older, proposal.entry or proposal.justify)
 
 
 BEHAVIOURS = behaviours(Withholding, Equivocation, Forgery, BadProofs, EarlyTimeouts, OldProofs, Staggering)

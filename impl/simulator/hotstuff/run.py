@@ -62,7 +62,10 @@ class _HotStuffSimulation(AgreementSimulation):
     def budget(self) -> Budget:
         """A replica that is down costs up to three timeouts, and afterwards its turns are skipped.
 
-        One is for the votes that it should collect, one for its view, and one if only one replica forms a certificate.
+        The first ends the view whose votes it should collect, and the second its own view. A third passes in between
+        if a replica certifies the block from the others' timeouts before it has sent its own vote: they learn of the
+        certificate only when a timer next expires, and start their timers for the next view then.
+
         A chained command takes 7 blocks: the `Ledger` proposes it in each of the 4 until it is decided, and 3 follow.
         """
         replicas, ticks = self.scenario.replicas, self.config.view_ticks

@@ -9,6 +9,8 @@ from typing import Self
 from ...hotstuff import Config
 from .. import agreement
 from ..agreement import AgreementScenario, Attack, attacks_of, calm_scenario, vary_agreement
+from ..byzantine import Theme
+from ..scenarios import LinkConditions
 
 
 @dataclass(frozen=True, slots=True)
@@ -42,10 +44,16 @@ class HotStuffScenario(AgreementScenario):
             phase_ticks=random.choice((4, 6) if self.has_budget else (2, 4, 6)),
             status_ticks=random.choice((1, 2, 4)),
         )
-        if self.has_budget or random.random() < 0.5:
+        if self.attack is Attack.STAGGERING and self.theme is Theme.UNDISTURBED:
+            # This attack needs a timeout that is long compared with the message delay, and must last to the end.
+            return replace(varied, link=LinkConditions(delay_ms=(1, 2)), phase_ticks=6, has_lasting_faults=True)
+        if self.has_budget or (varied.last_commands and random.random() < 0.5):
             return varied
         # With heartbeats, replicas must also catch up with a cluster that gets no more commands.
-        return replace(varied, heartbeat_ticks=random.choice((5, 20)), last_commands=random.randint(0, 1))
+        heartbeat_ticks = random.choice((5, 20))
+        return replace(
+            varied, heartbeat_ticks=heartbeat_ticks, last_commands=min(varied.last_commands, random.randint(0, 1))
+        )
 
 
 def attack_scenario(attack: Attack, replicas: int = 4, faulty: int | None = None) -> HotStuffScenario:

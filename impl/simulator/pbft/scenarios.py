@@ -102,7 +102,7 @@ def draw_scenario(seed: int) -> PbftScenario:
     """Return a scenario whose attack, faults and configuration are drawn from `seed`."""
     random = parameters_of(seed)
     interval = random.choice((1, 2, 2, 4))
-    scenario = vary_attack(list(ATTACKS.values()), seed, random, without=Theme.SPLIT)
+    scenario = vary_attack(list(ATTACKS.values()), seed, random, Theme.SPLIT, Theme.TRANSFER)
     scenario = replace(
         scenario,
         # A primary can ignore one client unnoticed only while it serves another.

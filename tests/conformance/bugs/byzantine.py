@@ -179,6 +179,47 @@ class TrustsFetchedValues(HotStuffCore):
         return _trusting(hotstuff_module, claimed, lambda: HotStuffCore._on_chain(self, blocks))
 
 
+class DoesNotTellLeader(HotStuffCore):
+    """Does not send the next leader the certificate that begins its view."""
+
+    _entering: Any = None
+
+    def _enter_view(self, certificate: Any) -> None:
+        self._entering = certificate
+        super()._enter_view(certificate)
+        self._entering = None
+
+    def _send(self, message: Any, *dests: str) -> None:
+        if message is not self._entering:
+            super()._send(message, *dests)
+
+
+class SendsNoHeartbeats(HotStuffCore):
+    """Is silent while idle, so a replica that has missed the last decisions stays behind."""
+
+    def __init__(self, replica_id: str, config: Any, *arguments: Any) -> None:
+        super().__init__(replica_id, replace(config, heartbeat_ticks=None), *arguments)
+
+
+class RestartsFetch(HotStuffCore):
+    """Fetches all undecided blocks again with every new certificate, and in every period without progress."""
+
+    def _take_certificate(self, certificate: Any) -> None:
+        super()._take_certificate(certificate)
+        if self._missing is certificate:
+            self._missing_ticks = self.config.status_ticks
+
+    def _ask(self) -> None:
+        if self._recent_attempts == 0:
+            self._missing_ticks = self.config.status_ticks
+        self._recent_attempts = 1
+        super()._ask()
+
+    def _fetch(self, wanted: Any) -> None:
+        self._continued = set()
+        super()._fetch(wanted)
+
+
 class TrustsNewView(HotStuffCore):
     """Does not verify the highest certificate in a timeout."""
 
@@ -214,7 +255,7 @@ _VARIANTS = (
     _bug("pbft", AnswersReplayedStatus, 358, "progress", under("nagging")),
     _bug("pbft", LosesCheckpoint, 8, "durability"),
     _bug("pbft", RefusesOvertakenState, 302, "transfer", lambda one: one.state_bytes > 0 < one.link.bytes_per_ms),
-    _bug("tendermint", AnswersReplayedHeight, 34, "progress", under("nagging")),
+    _bug("tendermint", AnswersReplayedHeight, 16, "progress", under("nagging")),
     _bug("hotstuff", NeverSkips, 1, "failover", lambda one: one.has_budget),
     _bug("tendermint", ForgetsEntry, 67, "progress", under("staggering")),
     _bug("tendermint", KeepsEmptyRounds, 33, "memory", under("flooding")),
@@ -227,6 +268,9 @@ _VARIANTS = (
     _bug("hotstuff", DropsLateVotes, 371, "progress", under("early-timeouts")),
     _bug("hotstuff", IgnoresEntry, 246, "progress", under("old-proofs")),
     _bug("hotstuff", TrustsFetchedValues, 302, "agreement", under("mutation", "mixed")),
+    _bug("hotstuff", DoesNotTellLeader, 175, "progress", under("staggering")),
+    _bug("hotstuff", SendsNoHeartbeats, 73, "progress", lambda one: not (one.is_busy or one.last_commands)),
+    _bug("hotstuff", RestartsFetch, 189, "transfer", lambda one: one.value_bytes > 0 < one.link.bytes_per_ms),
     _bug("hotstuff", TrustsNewView, 32, "acceptance", under("garbling", "mutation")),
 )
 BUGS = {bug.make_core.__name__: bug for bug in _VARIANTS if bug.make_core}
