@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Container
+from contextlib import suppress
 from enum import IntEnum
 from typing import Protocol
 
@@ -134,6 +135,18 @@ class KeyValueStore:
             self._coordination = Coordination(self._values, saved)
         else:
             self._values, self._coordination = _decode_state(state), None
+
+
+STORE_CLASS = KeyValueStore.__name__
+
+
+def is_store_command(command: bytes) -> bool:
+    """Return True if `command` is a well-formed command of the store."""
+    for decode in (_decode_command, decode_request):
+        with suppress(ValueError, RecursionError):
+            decode(command)
+            return True
+    return False
 
 
 class Submitter(Protocol):

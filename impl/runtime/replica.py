@@ -15,6 +15,7 @@ import random
 import time
 from collections.abc import AsyncIterator, Callable, Collection, Mapping
 from concurrent.futures import ThreadPoolExecutor
+from functools import wraps
 from pathlib import Path
 from types import TracebackType
 from typing import Any, TypeVar
@@ -23,6 +24,7 @@ import msgspec  # pyright: ignore[reportMissingImports]
 
 from .errors import MachineFailed, ServiceError, StorageDamaged, StorageFailed, StorageRefused
 from .exports import BARRIER, EXPORT_KINDS, Exports
+from .keyvalue import STORE_CLASS
 from .limits import Limit
 from .logs import Log
 from .machine import CheckedMachine, StateMachine
@@ -40,7 +42,7 @@ from .snapshots.files import StateFiles
 from .snapshots.keeper import StateKeeper
 from .storage.disk import DiskStorage
 from .storage.interface import Notebook, Recovered, Storage
-from .storage.roster import MANUAL, Origin, Roster, listed
+from .storage.roster import MANUAL, Origin, Roster, listed, machine_of, require_machine
 
 TICK_SECONDS = 0.05
 MAX_TICKS_A_ROUND = 100
@@ -112,6 +114,7 @@ class Replica(Receiver):
         self.nodes = dict(nodes)
         self.cluster = cluster
         self.machine = machine
+        self._machine_class = type(machine).__name__
         self.log = Log(member=name)
         self._protocol: Consensus = protocol or Raft()
         self._seal = Seal()
@@ -121,7 +124,8 @@ class Replica(Receiver):
         identity = {"cluster": cluster, "member": name, "protocol": self._protocol.name}
         self._storage: Storage = storage or DiskStorage(folder or "", identity, replaces=replaces)
         traits = self._protocol.traits
-        home = self._storage.path_of_note("state").parent if isinstance(self._storage, Notebook) else None
+        self._notebook = self._storage if isinstance(self._storage, Notebook) else None
+        home = None if self._notebook is None else self._notebook.path_of_note("state").parent
         self._states = StateFiles(home, traits.large_state_bytes)
         limit = Limit("state bytes", traits.max_state_bytes, self.log)
         self._checked = CheckedMachine(as_machine(machine), limit, self._states)
@@ -191,7 +195,7 @@ class Replica(Receiver):
 
     def status(self) -> dict[str, object]:
         """Return `role`, `leader`, `applied` and more of this started replica, as JSON values."""
-        status = {"name": self.name, **self._member.status()}
+        status = {"name": self.name, **self._member.status(), "machine": self._machine_class}
         if self._peers.mismatch is not None:
             status["disagrees"] = {"on": self._peers.mismatch.place, "with": list(self._peers.mismatch.peers)}
         if self._peers.awaited:
@@ -269,11 +273,27 @@ class Replica(Receiver):
             self._running.exception()  # It has been logged; `run` raises it.
         await self._client.close()
 
-    async def salvage(self) -> tuple[tuple[int, int], bytes]:
-        """Apply every stored command, instead of starting, and return the position and the state; see `recover`."""
+    async def salvage(self, note_failure: Callable[[bytes], None]) -> tuple[tuple[int, int], bytes, bool]:
+        """Apply every stored command, instead of starting, and pass those that raise to `note_failure`; see `survey`.
+
+        Return the position, the state, and whether the folder records that it belongs to this state machine.
+        """
+        apply = self._checked.apply
+
+        @wraps(apply)
+        def apply_and_note(command: bytes, **context: Any) -> bytes:
+            try:
+                return apply(command, **context)
+            except Exception:
+                note_failure(command)
+                raise
+
+        self._checked.apply = apply_and_note
         try:
-            self._make_member(await self._in_writer(self._storage.recover), self.nodes)
-            return self._member.salvage(), self._checked.save()
+            recovered = await self._in_writer(self._storage.recover)
+            require_machine(self._notebook, self._machine_class, "name its class with --machine MODULE:CLASS")
+            self._make_member(recovered, self.nodes)
+            return self._member.salvage(), self._checked.save(), bool(machine_of(self._notebook))
         finally:
             self._storage.close()
             self._writer.shutdown()
@@ -293,7 +313,10 @@ class Replica(Receiver):
     def _restore(self, recovered: Recovered) -> None:
         """Rebuild the member from its stored data. Raises ServiceError if the data does not fit the settings."""
         traits, state, is_new = self._protocol.traits, self._initial_state, recovered == Recovered()
-        notebook = self._storage if isinstance(self._storage, Notebook) else None
+        notebook = self._notebook
+        # A user's class may be renamed. But the store would refuse all its commands, and then save an empty state.
+        if self._machine_class == STORE_CLASS:
+            require_machine(notebook, STORE_CLASS, "start the member with the service's own program")
         origin = Origin(
             {} if traits.is_joining else self.nodes,
             "" if state is None else hashlib.sha256(state).hexdigest(),
@@ -316,6 +339,7 @@ class Replica(Receiver):
         self._peers = Peers(self.name, self.nodes, self._member, roster, self._repair, self._stop, self._seal)
         self._seal.restore(notebook, self._member.signer)
         roster.begin_run()
+        roster.note_machine(self._machine_class)
         logged_bytes = sum(map(len, recovered.records))
         self._stored_bytes = self._bytes_after_checkpoint(len(recovered.checkpoint or b"")) + logged_bytes
         if self._peers.awaited:

@@ -5,30 +5,40 @@ from __future__ import annotations
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass, field
 from pathlib import Path
+from typing import Any
 
 from ..cluster import Cluster, open_replica, read_cluster
 from ..errors import MachineFailed, ServiceError, StorageDamaged, StorageRefused
+from ..keyvalue import KeyValueStore, is_store_command
 from ..machine import StateMachine
 from ..storage.disk import read_owner
 from ..storage.interface import STOPPED
 from ..storage.roster import listed
 from .succession import folders_beside, install, make_backup, require_stopped, successor_of
 
+_NAME_THE_CLASS = "name the service's class with --machine MODULE:CLASS (see docs/operations.md)"
+
 
 @dataclass(frozen=True, slots=True)
 class Survivor:
-    """The folder of the member `name`. Its log ends at `position`, or is unusable. `problem` says what is wrong."""
+    """The folder of the member `name`. Its log ends at `position`, or is unusable. `problem` says what is wrong.
+
+    `failures` counts the commands that raised when the log was replayed.
+    """
 
     name: str
     folder: Path
     position: tuple[int, int] | None
     problem: str = ""
+    failures: int = 0
 
     def __str__(self) -> str:
         if self.position is None:
             return f"{self.name} in {self.folder}: unusable ({self.problem})"
         term, last = self.position
         found = f"{self.name} in {self.folder}: its log ends at position {last}{f' of term {term}' * bool(term)}"
+        if self.failures:
+            found += f"; {self.failures} of its commands raised (if they did not before, this is the wrong class)"
         return f"{found}; it had stopped itself ({self.problem})" if self.problem else found
 
 
@@ -61,12 +71,14 @@ class Survey:
 
 
 async def survey(
-    file: str | Path, make_machine: Callable[[], StateMachine], folders: Sequence[str | Path] = ()
+    file: str | Path, make_machine: Callable[[], StateMachine | Any] | None = None, folders: Sequence[str | Path] = ()
 ) -> Survey:
     """Replay the surviving `folders` of the stopped cluster in `file`, and choose the most recent. No data changes.
 
     The default is the folders beside the file. A member that had stopped itself, as after it diverged, is chosen only
-    if there is no other. Raises ServiceError if a member is running, a folder is another cluster's, or none is usable.
+    if there is no other. `make_machine` is the service's class; without it, the folders must be the key-value store's.
+
+    Raises ServiceError if a member is running, a folder is another cluster's or state machine's, or none is usable.
     """
     file = Path(file)
     cluster = read_cluster(file)
@@ -78,15 +90,21 @@ async def survey(
         if owner.get("cluster") != cluster.cluster or owner.get("member") not in cluster.nodes:
             raise ServiceError(f"{folder}: this is not the folder of a member that {file} lists")
         name = owner["member"]
-        replica = open_replica(file, name, make_machine(), folder, administrators=None)
+        replica = open_replica(file, name, (make_machine or KeyValueStore)(), folder, administrators=None)
+        failed: list[bytes] = []
         try:
-            position, state = await replica.salvage()
+            position, state, is_confirmed = await replica.salvage(failed.append)
         except (StorageDamaged, StorageRefused, MachineFailed) as error:
+            # Another folder may have no checkpoint yet, and would pass for the store's.
+            if isinstance(error, MachineFailed) and make_machine is None:
+                raise ServiceError(f"{folder}: the key-value store cannot load its state; {_NAME_THE_CLASS}") from error
             survivors.append(Survivor(name, folder, None, str(error)))
             continue
+        if make_machine is None and not is_confirmed and not all(map(is_store_command, failed)):
+            raise ServiceError(f"{folder}: its log has commands that are not the key-value store's; {_NAME_THE_CLASS}")
         note = folder / STOPPED
         problem = note.read_text("utf-8", "replace").split(". ")[0].strip() if note.exists() else ""
-        survivors.append(Survivor(name, folder, position, problem))
+        survivors.append(Survivor(name, folder, position, problem, len(failed)))
         if best is None or (not problem, position) > best[0]:
             best = (not problem, position), survivors[-1], state
     if best is None:

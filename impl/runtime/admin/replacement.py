@@ -20,6 +20,7 @@ from ..client import Client
 from ..cluster import KEYS_FOLDER, Cluster, check_nodes, open_client, public_keys_of, read_cluster, write_cluster
 from ..errors import ServiceError, reason_of
 from ..exports import ask_each, ask_one
+from ..keyvalue import STORE_CLASS
 from ..network.requests import Kind
 from ..network.tls import Tls
 from ..protocol import ServiceClient
@@ -87,11 +88,13 @@ async def _rejoin(file: Path, client: ServiceClient, cluster: Cluster, name: str
             raise ServiceError(f"{error}; {advice}") from error
     if name in status["voters"]:
         raise ServiceError(f"{name} has the data of a voter; {advice}")
+    leader = await client.status(await client.find_leader())
+    classes = status.get("machine"), leader.get("machine")
+    if classes.count(STORE_CLASS) == 1 and None not in classes:
+        raise ServiceError(f"{name} runs {classes[0]}, and the cluster {classes[1]}; start it with the same program")
     # A learner is the new member, left by an interrupted call.
-    if name not in status["learners"]:
-        leader = await client.status(await client.find_leader())
-        if name in leader["voters"] + leader["learners"]:
-            await client.remove_member(name)
+    if name not in status["learners"] and name in leader["voters"] + leader["learners"]:
+        await client.remove_member(name)
     await client.add_member(name, address)
     try:
         if cluster != read_cluster(file):

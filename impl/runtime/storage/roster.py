@@ -3,6 +3,7 @@
     member.json   the cluster's founders and initial state, the folder's history, and the sightings of other members
     location      identifies the folder's files, so that a copy is noticed
     upgraded      exists once every member has run a version that has these notes
+    machine       the class of the state machine, so that no command replays the log on another
     stopped       the reason why the member must not start again
     replaced      the same, if the reason is that another cluster has taken the place of this one
 
@@ -15,8 +16,8 @@ from collections.abc import Collection
 
 import msgspec  # pyright: ignore[reportMissingImports]
 
-from ..errors import StorageDamaged, StorageRefused
-from .interface import LOCATION, MEMBER, REPLACED, STOPPED, UPGRADED, Notebook
+from ..errors import ServiceError, StorageDamaged, StorageRefused
+from .interface import LOCATION, MACHINE, MEMBER, REPLACED, STOPPED, UPGRADED, Notebook
 from .lineage import Lineage, Sighting
 
 FORMAT = 1
@@ -157,6 +158,11 @@ class Roster:
             self._notebook.write_note(UPGRADED, b"every member has run wire protocol 3\n")
         self.is_upgraded = True
 
+    def note_machine(self, name: str) -> None:
+        """Record the class of the state machine, once it has loaded the folder's data."""
+        if self._notebook is not None and machine_of(self._notebook) != name:
+            self._notebook.write_note(MACHINE, name.encode() + b"\n")
+
     def forbid_start(self, reason: str, note: str = STOPPED) -> None:
         """Refuse every later start with `reason`, so that a supervisor's restart does not hide it."""
         if self._notebook is not None:
@@ -177,6 +183,22 @@ class Roster:
 def listed(names: Collection[str]) -> str:
     """Return names in alphabetical order, for a message."""
     return ", ".join(sorted(names))
+
+
+def machine_of(notebook: Notebook | None) -> str:
+    """Return the class of the state machine that last ran on a folder, or "" if the folder does not record it."""
+    note = None if notebook is None else notebook.read_note(MACHINE)
+    return (note or b"").decode(errors="replace").strip()
+
+
+def require_machine(notebook: Notebook | None, name: str, advice: str) -> None:
+    """Raise ServiceError with `advice` if a folder records another class of state machine than `name`."""
+    if notebook is not None and (found := machine_of(notebook)) not in ("", name):
+        path = notebook.path_of_note(MACHINE)
+        raise ServiceError(
+            f"{path.parent} has the data of the state machine {found}, not of {name}; {advice}."
+            f" If both have the same commands and state, delete {path}"
+        )
 
 
 def _read(notebook: Notebook) -> _Note | None:
