@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import os
+from itertools import count
 from json import detect_encoding
 from pathlib import Path
 
@@ -22,11 +24,20 @@ class EditableFile:
 
     def __init__(self, path: Path, data: bytes) -> None:
         self.path = path
+        self._data = data
         self.source = decode(data, str(path), path)
         # With these encodings, a byte-order mark is decoded as a character, and so is written back.
         marked = (encoding for mark, encoding in BYTE_ORDER_MARKS.items() if data.startswith(mark))
         self._encoding = next(marked, detect_encoding(data) if b"\0" in data[:4] else "utf-8")
         self._text = data.decode(self._encoding, "surrogateescape")
+
+    def back_up(self) -> Path:
+        """Save the content beside the file as `M.old`, or as `M.old2` and so on if that exists. Raises OSError."""
+        names = (self.path.with_suffix(f".old{number if number > 1 else ''}") for number in count(1))
+        backup = next(name for name in names if not os.path.lexists(name))
+        with open_output(backup, is_durable=True) as file:
+            file.write(self._data)
+        return backup
 
     def replace_lines(self, lines: range, text: str) -> None:
         """Write the file with `text` in place of the lines with these numbers, counted from 1. Raises OSError."""

@@ -61,8 +61,9 @@ def translate_file(file: EditableFile, *, only_checks: bool, force: bool, adds_l
         click.echo(f"{file.path} {STATES[result.state]}; --force replaces it", err=True)
         return 1
     try:
+        backup = f"; the old file is {file.back_up()}" if result.needs_backup else ""
         file.replace_lines(result.lines, result.text)
     except OSError as error:
         raise InputError(f"cannot write {file.path}: {error.strerror}") from error
-    click.echo(f"{file.path} translated")
+    click.echo(f"{file.path} translated{backup}")
     return 0

@@ -23,10 +23,10 @@ class Translated(Struct):
     warnings: tuple[tuple[Span, str], ...] = ()
 
 
-def find_algorithm(source: Source) -> re.Match[str] | None:
+def find_algorithm(source: Source, start: int = 0) -> re.Match[str] | None:
     """Return the first `--algorithm Name` of the file, except where a sentence or a line comment only mentions it."""
     text = source.text
-    for match in ALGORITHM.finditer(text) if "algorithm" in text else ():
+    for match in ALGORITHM.finditer(text, start) if "algorithm" in text else ():
         before = text[text.rfind("\n", 0, match.start()) + 1 : match.start()]
         if "\\*" not in before and (not before.strip("(* \t") or BODY.match(text, match.end())):
             return match
@@ -34,7 +34,10 @@ def find_algorithm(source: Source) -> re.Match[str] | None:
 
 
 def find_markers(source: Source) -> tuple[re.Match[str], re.Match[str]] | None:
-    """Return the lines BEGIN TRANSLATION and END TRANSLATION, if the file has both."""
+    """Return the lines BEGIN TRANSLATION and END TRANSLATION, if the file has both.
+
+    Of several lines that look like the beginning, the one nearest to the end counts. The others are prose.
+    """
     begin = BEGIN.search(source.text)
     end = begin and END.search(source.text, begin.end())
-    return (begin, end) if begin and end else None
+    return (list(BEGIN.finditer(source.text, 0, end.start()))[-1], end) if end else None

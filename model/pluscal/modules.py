@@ -13,7 +13,6 @@ from ..diagnostics import ParseError, SemanticError, SpecError
 from ..source import Source, Span
 from ..structs import Struct, names_of, replace
 from ..syntax import tree
-from ..syntax.lexer import COMMENT_EDGE
 from ..syntax.parser import parse_module
 from .algorithm import Translated, find_algorithm, find_markers
 from .comparison import declared_names, differences, is_identical
@@ -22,6 +21,7 @@ from .options import Options, read_options
 from .translation import Translation
 
 SHOWN_NAMES = 3
+EDGE_OR_LINE_END = re.compile(r"\(\*|\*\)|\n")
 
 
 class Site(Struct):
@@ -40,11 +40,10 @@ def site_of(source: Source, header: re.Match[str]) -> Site:
     if markers := find_markers(source):
         return Site(markers[0].end(), markers[1].start(), True)
     depth = 1
-    for edge in COMMENT_EDGE.finditer(source.text, header.end()):
-        depth += 1 if edge[0] == "(*" else -1
-        if depth == 0:
-            start = source.text.find("\n", edge.end()) + 1 or len(source.text)
-            return Site(start, start, False)
+    for edge in EDGE_OR_LINE_END.finditer(source.text, header.end()):
+        depth += (edge[0] == "(*") - (edge[0] == "*)")
+        if depth == 0 and edge[0] == "\n":
+            return Site(edge.end(), edge.end(), False)
     return Site(len(source.text), len(source.text), False)
 
 
@@ -75,7 +74,7 @@ def parse_with_algorithm(source: Source, *, prefers_algorithm: bool = False) -> 
             raise
         text = f"the PlusCal algorithm has an error, so only the TLA+ in the file is checked: {error.message}"
         return Translated(module, warnings=((error.span or source.place(header.start()), text),))
-    warnings = tuple(dict.fromkeys(translation.warnings))
+    warnings = tuple(dict.fromkeys(translation.warnings)) if present else translation.all_warnings()
     if present:
         kept, warning = _merged(present, units)
         changed = replace(host, units=tuple(kept.get(unit, unit) for unit in host.units))

@@ -12,6 +12,7 @@ from collections.abc import Iterator
 from enum import IntEnum
 
 from ..diagnostics import SemanticError, did_you_mean
+from ..source import Span
 from ..structs import Struct, replace
 from . import tree
 from .algorithm import DEFAULT_VALUE
@@ -45,13 +46,13 @@ class Symbol(Struct, frozen=False):
     new: str = ""
 
 
-def rename(algorithm: tree.Algorithm) -> tuple[tree.Algorithm, list[str]]:
+def rename(algorithm: tree.Algorithm) -> tuple[tree.Algorithm, list[tuple[Span, str]]]:
     """Return the algorithm with distinct names, and a sentence on each changed name. Raises SemanticError."""
     symbols = list(_symbols(algorithm))
     _check(symbols, algorithm)
     uses = Counter(symbol.name.text for symbol in symbols)
     procedures = {one.name.text for one in algorithm.procedures}
-    changes: list[str] = []
+    changes: list[tuple[Span, str]] = []
     for symbol in sorted(symbols, key=lambda symbol: symbol.kind):
         old = symbol.new = symbol.name.text
         uses[old] -= 1
@@ -62,7 +63,8 @@ def rename(algorithm: tree.Algorithm) -> tuple[tree.Algorithm, list[str]]:
         if symbol.new != old:
             owner = symbol.scope and f" of {'procedure' if symbol.scope in procedures else 'process'} {symbol.scope}"
             place = f"line {symbol.name.span.line} col {column_of(symbol.name.span)}"
-            changes.append(f"{symbol.kind.words.capitalize()} {old}{owner} at {place} changed to {symbol.new}")
+            sentence = f"{symbol.kind.words.capitalize()} {old}{owner} at {place} changed to {symbol.new}"
+            changes.append((symbol.name.span, sentence))
     renamed = replace(
         algorithm,
         procedures=tuple(_Scope(symbols, one, Kind.PROCEDURE).routine() for one in algorithm.procedures),

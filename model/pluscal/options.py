@@ -10,7 +10,7 @@ from ..diagnostics import ParseError, did_you_mean
 from ..source import Source, Span
 from ..structs import Struct
 
-OPTIONS = re.compile(r"(?<!\S)PlusCal\s+options\s*\(([^)]*)\)")
+OPTIONS = re.compile(r"\bPlusCal\s+options\s*\(([^)]*)\)")
 FAIRNESS = ("wf", "sf", "wfNext", "nof")
 SWITCHES = {"termination": "checks_termination", "noDoneDisjunct": "omits_terminating", "label": "adds_labels"}
 WITHOUT_EFFECT = ("nocfg", "noold")

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import re
+from collections.abc import Iterator
 from functools import cache
 from itertools import pairwise
 from pathlib import Path
@@ -14,11 +15,13 @@ from ..structs import replace
 from ..syntax.lalr import Parser, UnexpectedToken, tables_of
 from ..syntax.lexer import Token
 from . import tree
+from .algorithm import find_algorithm
 from .expressions import words_of
 from .scanner import STATEMENT_WORDS, TERMINALS, ExpressionToken, Scanner, keyword_hint
 
 GRAMMAR = Path(__file__).with_name("pluscal.lark")
 START = "algorithm"
+MORE_CODE = re.compile(r"(?:[\s;]|\\\*.*\n)*+((?:fair|process|procedure|macro|end)\b|[{}]|.*:=)")
 RESERVED_LABELS = ("Done", "Error")
 DESCRIPTIONS = {
     **{terminal: f"`{text}`" for text, terminal in sorted(TERMINALS.items(), reverse=True)},
@@ -33,7 +36,7 @@ def parse_algorithm(source: Source, header: re.Match[str]) -> tree.Algorithm:
     parser, states = _parser(), list[int]()
     read: list[Token] = []
 
-    def tokens() -> Any:
+    def tokens() -> Iterator[Token]:
         for token in Scanner(source, header.end()).tokens(lambda terminal: parser.accepts(states, terminal, START)):
             read.append(token)
             yield token
@@ -44,6 +47,18 @@ def parse_algorithm(source: Source, header: re.Match[str]) -> tree.Algorithm:
         raise _explained(read, error.accepts) from None
     span = source.place(header.start()).to(end.span)
     return tree.Algorithm(span, header["name"], bool(header["fair"]), *parts)
+
+
+def ignored_text(source: Source, algorithm: tree.Algorithm) -> Iterator[tuple[Span, str]]:
+    """Yield a warning for each text after the algorithm that looks like PlusCal."""
+    end = sum(len(line) + 1 for line in source.lines[: algorithm.span.end_line - 1]) + algorithm.span.end_column
+    if more := MORE_CODE.match(source.text, end):
+        yield (
+            source.place(more.start(1)),
+            "the algorithm has already ended, so this text is ignored",
+        )
+    if second := find_algorithm(source, end):
+        yield source.place(second.start()), "this is ignored, because only the first algorithm of a file is translated"
 
 
 @cache
@@ -59,7 +74,9 @@ def _explained(read: list[Token], accepts: frozenset[str]) -> ParseError:
         descriptions = {DESCRIPTIONS[terminal] for terminal in accepts - STARTS_STATEMENT} | {"a statement"}
     hint = keyword_hint(token.value) if accepts & {"EXPR", "NAME"} and "SKIP" not in accepts else None
     notes: list[tuple[str, Span | None]] = []
-    if "SEMICOLON" in accepts and token.type in STARTS_STATEMENT | {"BECOMES"}:
+    if token.type == "BECOMES" and "EQUALS" in accepts:
+        hint = "an initial value is written with `=`"
+    elif "SEMICOLON" in accepts and token.type in STARTS_STATEMENT | {"BECOMES"}:
         hint = "a `;` is missing before this statement"
     elif isinstance(previous, ExpressionToken) and "BECOMES" in accepts:
         is_equation = any(word.text == "=" for word in words_of(previous.expression))

@@ -25,6 +25,8 @@ class Rewrite(Struct):
     state: str
     """The state of the file's translation: `missing`, `current`, `outdated`, or `edited` if it was changed by hand."""
     warnings: tuple[str, ...]
+    needs_backup: bool = False
+    """True if no checksum proves that the replaced lines hold only generated text."""
 
 
 def rewrite(source: Source, options: Options) -> Rewrite:
@@ -39,17 +41,18 @@ def rewrite(source: Source, options: Options) -> Rewrite:
         expected = "a line `\\* BEGIN TRANSLATION` and a later line `\\* END TRANSLATION`"
         raise ParseError("this marker of the translation has no partner", source.place(lone.start()), expected=expected)
     if markers is None and site.start == len(source.text):
-        hint = "put the lines `\\* BEGIN TRANSLATION` and `\\* END TRANSLATION` where it belongs"
+        hint = "an algorithm stands in a comment inside the module: `(* --algorithm … *)`"
         raise ParseError("there is no place for the translation", source.place(header.start()), hint=hint)
     checksums = {"p": algorithm_checksum(translation), "t": translation_checksum(translation.text)}
-    begin = MARKERS[0] if markers is None else markers[0][0]
+    is_bare = markers is None or markers[0][0].rstrip().endswith("TRANSLATION")
+    begin = markers[0][0] if markers and not is_bare else MARKERS[0]
     text = CHECKSUM.sub(lambda match: match[1] + checksums[match[2][0].lower()], begin) + translation.text
-    warnings = tuple(f"{span.place}: {text}" for span, text in dict.fromkeys(translation.warnings))
+    warnings = tuple(f"{span.place}: {text}" for span, text in translation.all_warnings())
     lines = site.lines(source)
     if markers is None:
         return Rewrite(lines, text + MARKERS[1], "missing", warnings)
     old = source.text[site.start : site.end]
-    stated = {name[0].lower(): digits.lower() for _, name, digits in CHECKSUM.findall(begin)}
+    stated = {name[0].lower(): digits.lower() for _, name, digits in CHECKSUM.findall(markers[0][0])}
     is_intact = stated.get("t", translation_checksum(old)) == translation_checksum(old)
     try:
         is_same = not differences(units, units_of(old))
@@ -59,4 +62,5 @@ def rewrite(source: Source, options: Options) -> Rewrite:
         state = "current" if is_intact and stated.get("p", checksums["p"]) == checksums["p"] else "outdated"
     else:
         state = "missing" if not old.strip() else "outdated" if is_intact else "edited"
-    return Rewrite(range(lines.start - 1, lines.stop), text, state, warnings)
+    needs_backup = bool(old.strip()) and not ("t" in stated and is_intact)
+    return Rewrite(range(lines.start - 1, lines.stop), text, state, warnings, needs_backup)

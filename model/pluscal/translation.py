@@ -18,7 +18,7 @@ from .layout import Block, Part, above, beside, block_of, bulleted, filled, line
 from .macros import expand_macros
 from .names import check_calls, rename
 from .options import Options
-from .parser import parse_algorithm
+from .parser import ignored_text, parse_algorithm
 from .steps import Lowering, first_label, has_inner_labels, initial_value
 
 SELF = generated("self")
@@ -37,7 +37,7 @@ class Translation:
         self.options = options
         algorithm = add_labels(expand_macros(written), options)
         check_calls(algorithm)
-        algorithm, self._renamings = rename(algorithm)
+        algorithm, self.renamings = rename(algorithm)
         if options.fairness in ("wf", "sf") and algorithm.has_processes:
             processes = (replace(one, fairness=one.fairness or options.fairness) for one in algorithm.processes)
             algorithm = replace(algorithm, processes=tuple(processes))
@@ -46,16 +46,27 @@ class Translation:
         self._variables = Variables(algorithm, has_pc=self.has_pc)
         if not self._variables.all:
             raise SemanticError("the algorithm has no variables", algorithm.span)
-        self.warnings: list[tuple[Span, str]] = []
+        self.warnings = list(ignored_text(source, written))
+        if options.checks_termination and not (self.has_pc and self._can_terminate):
+            text = "the option `termination` cannot hold, and is not checked: a process is one endless `while TRUE`"
+            self.warnings.append((algorithm.span, text))
         self.block = above(*(line for part in self._parts() for line in (part, "")))
 
     @cached_property
     def text(self) -> str:
         return "".join(f"{line}\n" for line in lines_of(self.block))
 
+    def all_warnings(self) -> tuple[tuple[Span, str], ...]:
+        """Return the warnings, and one on renamed names for users who have not seen the translation yet."""
+        if not self.renamings:
+            return tuple(dict.fromkeys(self.warnings))
+        changes = "; ".join(re.sub(r" at line .* changed to ", " is ", sentence) for _, sentence in self.renamings)
+        text = f"names that occur twice are changed, and properties must use the new ones: {changes}"
+        return (*dict.fromkeys(self.warnings), (self.renamings[0][0], text))
+
     def _parts(self) -> Iterator[Part]:
         algorithm, variables = self.algorithm, self._variables
-        head: list[Part] = [f"\\* {sentence}" for sentence in self._renamings]
+        head: list[Part] = [f"\\* {sentence}" for _, sentence in self.renamings]
         head += [f"CONSTANT {DEFAULT_VALUE}"] * any(not one.value for one in algorithm.declarations)
         if algorithm.definitions:
             yield above(*head, self._declared(variables.shared))

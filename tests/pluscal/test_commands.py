@@ -152,3 +152,40 @@ def test_an_export_has_the_translation_and_the_default_value(run, tmp_path):
     assert "Take(self) ==" in (tmp_path / "out/Lock.tla").read_text()
     (config,) = (tmp_path / "out").glob("*.cfg")
     assert "defaultInitValue = defaultInitValue" in config.read_text()
+
+
+@pytest.mark.parametrize(
+    ("old", "new", "warning"),
+    [
+        (
+            "end algorithm",
+            "process p = 3 begin Take: skip; end process; end algorithm",
+            "client is Take_",
+        ),
+        ("end algorithm;", "end algorithm; process p = 3 begin A: skip; end process;", "has already ended"),
+        ("Safe ==", "(* --algorithm newer { { skip } } *)\nSafe ==", "only the first algorithm"),
+    ],
+)
+def test_what_a_user_cannot_see_gives_a_warning(run, old, new, warning):
+    assert warning in run("check", text=LOCK.replace(old, new))[1]
+    assert warning in run("translate")[1]
+
+
+def test_the_option_termination_is_not_dropped_silently(run):
+    endless = "begin Loop: while TRUE do owner := 1 end while; end process;"
+    text = LOCK[: LOCK.index("begin\n  Take")] + endless + LOCK[LOCK.index("end algorithm") :]
+    assert "`termination` cannot hold" in run("translate", text=f"(*PlusCal options (termination)*)\n{text}")[1]
+
+
+def test_translate_loses_no_text(run, tmp_path):
+    markers = "\\* BEGIN TRANSLATION comes next\nMine == 1\n\\* BEGIN TRANSLATION\nLost == 2\n\\* END TRANSLATION\n"
+    text = LOCK.replace("Safe ==", f"{markers}Safe ==")
+    assert run("translate", text=text) == (0, "Lock.tla translated; the old file is Lock.old\n")
+    assert (tmp_path / "Lock.old").read_text() == text
+    assert "Mine == 1" in (tmp_path / "Lock.tla").read_text()
+    assert run("translate", edit=("owner := 0", "owner := 1")) == (0, "Lock.tla translated\n")
+
+
+def test_the_translation_is_not_put_into_a_comment(run, tmp_path):
+    run("translate", text=LOCK.replace("end algorithm; *)", "end algorithm; *) (* and\nmore *)"))
+    assert "more *)\n\\* BEGIN" in (tmp_path / "Lock.tla").read_text()
