@@ -439,20 +439,20 @@ def watch(ctx: click.Context, prefix: str, after: int | None, count: int | None)
 @click.argument("name")
 @click.argument("program", nargs=-1, required=True)
 @click.option("--ttl", type=NumberRange(0.5, 10**8), default=10.0, show_default=True, metavar="SECONDS")
+@click.option("--wait", type=NumberRange(min=0), metavar="SECONDS", help="Exit with 1 if the lock stays taken so long.")
 @click.pass_context
-def lock(ctx: click.Context, name: str, program: tuple[str, ...], ttl: float) -> None:
-    """Run PROGRAM under the lock NAME, with the fencing token in COMITIA_TOKEN, and exit with its code."""
-    import subprocess
+def lock(ctx: click.Context, name: str, program: tuple[str, ...], ttl: float, wait: float | None) -> None:
+    """Run PROGRAM under the lock NAME, with the fencing token in COMITIA_TOKEN, and exit with its code.
 
-    async def run(store: Any) -> int:
-        async with store.lock(name, ttl) as token:
-            try:
-                return await asyncio.to_thread(subprocess.call, program, env=os.environ | {"COMITIA_TOKEN": str(token)})
-            except OSError as error:
-                raise click.UsageError(f"{program[0]}: {error.strerror}") from error
+    Signals go to PROGRAM, and the lock is held until it exits. If the lease cannot be renewed, PROGRAM is stopped.
+    """
 
-    code = _coordinate(ctx, run)
-    ctx.exit(code if code >= 0 else 128 - code)
+    async def run_locked(store: Any) -> int:
+        from .locking import LockedProgram
+
+        return await LockedProgram(program, ttl).run(store, name, wait)
+
+    ctx.exit(_coordinate(ctx, run_locked))
 
 
 @client.command()

@@ -13,7 +13,7 @@ from typing import Any
 import msgspec  # pyright: ignore[reportMissingImports]
 
 from . import coordination as wire
-from .errors import CommandFailed, HistoryGone, LeaseExpired, NotLeader, NotUpgraded, OutcomeUnknown
+from .errors import CommandFailed, HistoryGone, LeaseExpired, NotLeader, NotUpgraded, OutcomeUnknown, ServiceError
 from .keyvalue import KeyValueClient, Submitter
 from .logs import LOGGER
 
@@ -45,6 +45,19 @@ class Outcome:
 
     def __bool__(self) -> bool:
         return self.succeeded
+
+
+@dataclass(slots=True)
+class Tenure:
+    """The time of `time.monotonic` `until` which a lease is known to last. `has_ended` is set once it is lost."""
+
+    until: float = 0.0
+    has_ended: bool = False
+
+    @property
+    def seconds_left(self) -> float:
+        """The time for which the lease lasts without a further renewal."""
+        return 0.0 if self.has_ended else self.until - time.monotonic()
 
 
 class AsyncStore:
@@ -129,10 +142,15 @@ class AsyncStore:
         return await self.send(wire.Revoke(lease), bool)
 
     @asynccontextmanager
-    async def lease(self, ttl: float = 10) -> AsyncIterator[int]:
-        """Hold a lease and renew it during a block. Raises LeaseExpired after the block if it ended too early."""
+    async def lease(self, ttl: float = 10, *, tenure: Tenure | None = None) -> AsyncIterator[int]:
+        """Hold a lease and renew it during a block. Raises LeaseExpired after the block if it ended too early.
+
+        Each renewal updates `tenure`.
+        """
+        tenure, sent_at = tenure or Tenure(), time.monotonic()
         lease = await self.grant(ttl)
-        renewing = asyncio.create_task(self._keep_alive(lease, ttl))
+        tenure.until, tenure.has_ended = sent_at + ttl, False
+        renewing = asyncio.create_task(self._keep_alive(lease, ttl, tenure))
         try:
             yield lease
         finally:
@@ -142,29 +160,32 @@ class AsyncStore:
             raise LeaseExpired(f"the lease {lease} {loss}")
 
     @asynccontextmanager
-    async def lock(self, name: str, ttl: float = 10, timeout: float | None = None) -> AsyncIterator[int]:
+    async def lock(
+        self, name: str, ttl: float = 10, timeout: float | None = None, *, tenure: Tenure | None = None
+    ) -> AsyncIterator[int]:
         """Hold the lock `name` under a `lease` during a block. Its fencing token exceeds those of earlier holders.
 
         Waiting callers get the lock in order of arrival. Raises TimeoutError if it is still taken after `timeout`.
         """
         pauses = _Pauses(timeout, f"the lock {name!r} is held by another")
-        async with self.lease(ttl) as lease:
+        async with self.lease(ttl, tenure=tenure) as lease:
             while (token := await self.send(wire.Acquire(name, lease), int | None)) == 0:
                 await pauses.wait()
             if token is None:
                 raise LeaseExpired(f"the lease ended during the wait for the lock {name!r}")
             yield token
 
-    async def _keep_alive(self, lease: int, ttl: float) -> None:
-        pause = ttl / 3
+    async def _keep_alive(self, lease: int, ttl: float, tenure: Tenure) -> None:
         while True:
-            await asyncio.sleep(pause)
+            await asyncio.sleep(max(FIRST_POLL_SECONDS, tenure.seconds_left - ttl * 2 / 3))
+            sent_at = time.monotonic()
             try:
                 await self.renew(lease)
-                pause = ttl / 3
+                tenure.until = sent_at + ttl
             except (NotLeader, OutcomeUnknown):
-                pause = FIRST_POLL_SECONDS
-            except LeaseExpired:
+                continue
+            except ServiceError:
+                tenure.has_ended = True
                 LOGGER.warning("a lease has ended while it was in use", extra={"lease": lease})
                 return
 

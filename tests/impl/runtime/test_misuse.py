@@ -3,6 +3,9 @@
 from __future__ import annotations
 
 import asyncio
+import signal
+import sys
+from contextlib import asynccontextmanager
 from dataclasses import dataclass, field
 
 import pytest
@@ -69,5 +72,60 @@ def test_the_store_does_not_replace_a_member_of_another_service(tmp_path):
             await cluster.start("n3", machine=KeyValueStore, is_joining=True)
             with pytest.raises(ServiceError, match="n3 runs KeyValueStore, and the cluster Jobs"):
                 await replace_member(cluster.file, "n3")
+
+    run(main)
+
+
+@asynccontextmanager
+async def client_process(file, *arguments):
+    line = sys.executable, "-c", "from comitia.checker.start import main; main()", "client", "--cluster", file
+    pipes = {"stdin": asyncio.subprocess.PIPE, "stdout": asyncio.subprocess.PIPE}
+    process = await asyncio.create_subprocess_exec(*line, *arguments, **pipes, start_new_session=True)
+    try:
+        yield process
+    finally:
+        if process.returncode is None:
+            process.kill()
+        await process.wait()
+
+
+@pytest.mark.slow
+def test_a_lock_is_held_until_its_program_exits(tmp_path):
+    script = "trap 'echo got' TERM HUP; echo in; until read line; do :; done; exit 7"
+
+    async def main():
+        async with (
+            deployed(tmp_path, "raft", size=1, machine=KeyValueStore) as cluster,
+            connect_async(cluster.file, timeout=PATIENCE_SECONDS) as store,
+            client_process(cluster.file, "lock", "--ttl", "60", "J", "--", "bash", "-c", script) as holder,
+        ):
+            assert await holder.stdout.readline() == b"in\n"
+            for number in (signal.SIGTERM, signal.SIGHUP):
+                holder.send_signal(number)
+                await asyncio.sleep(0.1)
+            async with client_process(cluster.file, "lock", "--wait", "0", "J", "--", "echo", "no") as second:
+                assert await second.stdout.read() == b"" and await second.wait() == 1
+            output, _ = await holder.communicate(b"end\n")
+            assert output.startswith(b"got\n") and holder.returncode == 7
+            async with store.lock("J", timeout=0) as token:
+                assert token > 0
+
+    run(main)
+
+
+@pytest.mark.slow
+def test_a_program_and_its_children_are_stopped_when_the_lease_runs_out(tmp_path):
+    script = "trap '' TERM; echo in; sleep 40; echo survived"
+
+    async def main():
+        async with (
+            deployed(tmp_path, "raft", size=1, machine=KeyValueStore) as cluster,
+            client_process(
+                cluster.file, "--timeout", "3", "lock", "--ttl", "2", "J", "sh", "--", "-c", script
+            ) as holder,
+        ):
+            assert await holder.stdout.readline() == b"in\n"
+            await cluster.stop()
+            assert await holder.stdout.read() == b"" and await holder.wait() == 255
 
     run(main)
