@@ -32,6 +32,7 @@ KEYS_FOLDER = "keys"
 """The folder beside the cluster file with the private keys of signing members and clients, one file for each."""
 SIGNING_CLIENTS = 128
 PUBLIC_KEY_BYTES = 32
+MAX_REVISION = 2**62
 
 
 @dataclass(frozen=True, slots=True)
@@ -41,7 +42,7 @@ class Cluster:
     Byzantine protocols also need the names of all clients, and all public keys in hexadecimal. `administrators` and
     `initial_state` are the options of `Replica`; the state is a path relative to the cluster file.
     `commuting` is the option of `Replicated`. `backup` is like `initial_state`, but names a backup file. `replaces` has
-    the clusters whose place this one has taken, oldest first.
+    the clusters whose place this one has taken, oldest first. `first_revision` is the option of `Replica`.
     """
 
     cluster: str
@@ -54,6 +55,7 @@ class Cluster:
     initial_state: str = ""
     backup: str = ""
     replaces: tuple[str, ...] = ()
+    first_revision: int = 0
 
 
 def read_cluster(path: Path) -> Cluster:
@@ -78,6 +80,8 @@ def parse_cluster(content: object) -> Cluster:
     check_nodes(found.nodes)
     if found.backup and found.initial_state:
         raise ValueError("a cluster begins with a `backup` or an `initial_state`, not with both")
+    if not 0 <= found.first_revision <= MAX_REVISION:
+        raise ValueError(f"`first_revision` is a number from 0 to {MAX_REVISION}")
     if found.cluster in found.replaces:
         raise ValueError("a cluster cannot replace itself")
     if found.commuting and not _can_commute(found.protocol):
@@ -183,6 +187,7 @@ def open_replica(
     if cluster.backup:
         options.setdefault("initial_state", read_backup(file.parent / cluster.backup).state)
     options.setdefault("replaces", cluster.replaces)
+    options.setdefault("first_revision", cluster.first_revision)
     protocol: Consensus
     if cluster.protocol == "raft":
         protocol = Raft(is_joining=is_joining, trace=trace)

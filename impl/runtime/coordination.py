@@ -162,6 +162,20 @@ class Coordination:
             if number in self._leases and self._leases[number].ends == ends:
                 self._revoke(number)
 
+    def skip_to(self, first_revision: int) -> None:
+        """Continue after a loss of writes, with revisions, leases and tokens from `first_revision` on.
+
+        The lost writes may have released any lock, so all locks end, with the leases that hold or await them. A state
+        that has reached `first_revision` is from after the loss, and stays as it is.
+        """
+        if self._revision >= first_revision:
+            return
+        for number in sorted(number for number, lease in self._leases.items() if lease.locks):
+            self._revoke(number)
+        self._history.clear()
+        self._revision, self._history_bytes = first_revision, 0
+        self._last_number = max(self._last_number, first_revision)
+
     def record(self, key: str, value: bytes | None) -> None:
         """Note that `key` has been set or deleted, which detaches it from its lease."""
         if key in self.owners:
@@ -218,7 +232,7 @@ class Coordination:
         return Page(changes, reached, reached < self._revision, bool(self.owners))
 
     def _next_number(self) -> int:
-        """Return a new lease number or token. It follows the time, so it also grows across a restore from a backup."""
+        """Return a new lease number or token. It follows the time, so it also grows across a move to a new cluster."""
         self._last_number = max(self._last_number + 1, int(self._now * MICROSECONDS))
         return self._last_number
 

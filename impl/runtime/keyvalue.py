@@ -124,6 +124,11 @@ class KeyValueStore:
         wanted = _decode_command(command)
         return None if wanted.operation is Operation.KEYS else [wanted.key.encode()]
 
+    def skip_to(self, first_revision: int) -> None:
+        """Continue a state that has been restored or recovered; see `Coordination.skip_to`."""
+        self._coordination = self._coordination or Coordination(self._values, Saved())
+        self._coordination.skip_to(first_revision)
+
     def save(self) -> bytes:
         if self._coordination is None:
             return _encode(self._values)

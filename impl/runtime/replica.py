@@ -24,7 +24,7 @@ import msgspec  # pyright: ignore[reportMissingImports]
 
 from .errors import MachineFailed, ServiceError, StorageDamaged, StorageFailed, StorageRefused
 from .exports import BARRIER, EXPORT_KINDS, Exports
-from .keyvalue import STORE_CLASS
+from .keyvalue import STORE_CLASS, KeyValueStore
 from .limits import Limit
 from .logs import Log
 from .machine import CheckedMachine, StateMachine
@@ -80,7 +80,8 @@ class Replica(Receiver):
     With `administrators`, only members and clients with one of these names in their certificate may transfer
     leadership, change the membership or export the state. `initial_state` is a saved state that the cluster begins
     with; every replica needs it at every start. The cluster may have taken the place of others, which it `replaces`: it
-    then stops their members when they connect, and moves their data in `folder` to a subfolder.
+    then stops their members when they connect, and moves their data in `folder` to a subfolder. If the initial state
+    of a key-value store lacks writes of an earlier cluster, `first_revision` exceeds all of its revisions and tokens.
 
     Starting raises ServiceError if the storage or the address cannot be used. The replica stops if its disk fails, its
     folder turns out to be outdated or it diverges, and `run` raises the reason. Its calls then go to the others.
@@ -103,6 +104,7 @@ class Replica(Receiver):
         administrators: Collection[str] | None = None,
         initial_state: bytes | None = None,
         replaces: Collection[str] = (),
+        first_revision: int = 0,
     ) -> None:
         if name not in nodes:
             raise ValueError(f"{name!r} is none of the nodes {', '.join(nodes)}")
@@ -120,7 +122,7 @@ class Replica(Receiver):
         self._seal = Seal()
         self._result_limit = Limit("result bytes", MAX_RESULT_BYTES, self.log)
         self._administrators = None if administrators is None else frozenset(administrators)
-        self._initial_state = initial_state
+        self._initial_state, self._first_revision = initial_state, first_revision
         identity = {"cluster": cluster, "member": name, "protocol": self._protocol.name}
         self._storage: Storage = storage or DiskStorage(folder or "", identity, replaces=replaces)
         traits = self._protocol.traits
@@ -352,6 +354,8 @@ class Replica(Receiver):
         if self._initial_state is not None:
             self._checked.load(self._initial_state)
             self._initial_state = None
+            if self._first_revision and isinstance(self.machine, KeyValueStore):
+                self.machine.skip_to(self._first_revision)
         try:
             self._member: Member = self._protocol.make_member(
                 self.name, self.nodes, self._identity.cluster, self._checked, recovered, founders

@@ -14,7 +14,7 @@ from ..machine import StateMachine
 from ..storage.disk import read_owner
 from ..storage.interface import STOPPED
 from ..storage.roster import listed
-from .succession import folders_beside, install, make_backup, require_stopped, successor_of
+from .succession import after_loss, folders_beside, install, make_backup, require_stopped, successor_of
 
 _NAME_THE_CLASS = "name the service's class with --machine MODULE:CLASS (see docs/operations.md)"
 
@@ -121,7 +121,7 @@ async def recover(found: Survey) -> Cluster:
     if read_cluster(found.file) != found.cluster:
         raise ServiceError(f"{found.file} has changed since the survey")
     await require_stopped(found.cluster)
-    successor = successor_of(found.cluster)
+    successor = after_loss(successor_of(found.cluster))
     folders = {*(one.folder for one in found.survivors), *folders_beside(found.file, found.cluster)}
     install(found.file, successor, make_backup(found.cluster, found.state), sorted(folders))
     return successor

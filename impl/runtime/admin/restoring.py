@@ -21,7 +21,7 @@ from ..errors import ServiceError, reason_of
 from ..network.tls import Tls
 from ..storage.backups import Backup, read_backup, write_backup
 from ..storage.files import make_folder
-from .succession import folders_beside, install, make_backup, renamed, require_stopped, successor_of
+from .succession import after_loss, folders_beside, install, make_backup, renamed, require_stopped, successor_of
 
 TIMEOUT_SECONDS = 60.0
 
@@ -71,7 +71,7 @@ async def restore(
     if origin not in (old.cluster, *old.replaces):
         raise ServiceError(f"{source} is a backup of the cluster {origin!r}, not of {old.cluster!r} in {file}")
     await require_stopped(old)
-    successor = successor_of(old)
+    successor = after_loss(successor_of(old))
     install(file, successor, saved, folders_beside(file, old))
     return successor
 
@@ -80,7 +80,7 @@ def _restore_elsewhere(saved: Backup, file: Path, nodes: Mapping[str, str] | Non
     if file.exists():
         raise ServiceError(f"{file}: there is a cluster already; name a new file, or replace it with --in-place")
     try:
-        cluster = renamed(parse_cluster(saved.cluster))
+        cluster = after_loss(renamed(parse_cluster(saved.cluster)))
         cluster = replace(cluster, nodes=dict(cluster.nodes if nodes is None else nodes))
         check_nodes(cluster.nodes)
         for name in (*cluster.nodes, *[KEYS_FOLDER] * bool(cluster.public_keys)):

@@ -14,6 +14,7 @@ from dataclasses import asdict, replace
 from datetime import UTC, datetime
 from pathlib import Path
 
+from ..clock import wall_clock
 from ..cluster import Cluster, write_cluster
 from ..errors import ServiceError, StorageDamaged, reason_of
 from ..network.handshake import parse_address
@@ -22,6 +23,8 @@ from ..storage.disk import fence, file_name, read_owner
 from ..storage.files import create
 
 PROBE_SECONDS = 2.0
+REVISION_GAP = 2**40
+"""Tokens follow the old cluster's clock in microseconds, so this gap allows for a clock that was 12 days ahead."""
 
 
 def make_backup(cluster: Cluster, state: bytes) -> Backup:
@@ -40,6 +43,11 @@ def renamed(cluster: Cluster) -> Cluster:
 def successor_of(cluster: Cluster) -> Cluster:
     """Return a cluster with the same settings that replaces `cluster`."""
     return replace(renamed(cluster), replaces=(*cluster.replaces, cluster.cluster))
+
+
+def after_loss(cluster: Cluster) -> Cluster:
+    """Return `cluster` with a first revision above every revision and fencing token that lost writes may have had."""
+    return replace(cluster, first_revision=max(cluster.first_revision, wall_clock()) + REVISION_GAP)
 
 
 def install(file: Path, successor: Cluster, backup: Backup, folders: Iterable[Path] = ()) -> None:

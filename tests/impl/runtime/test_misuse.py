@@ -5,13 +5,24 @@ from __future__ import annotations
 import asyncio
 import signal
 import sys
-from contextlib import asynccontextmanager
+from contextlib import AsyncExitStack, asynccontextmanager
 from dataclasses import dataclass, field
 
 import pytest
 from click.testing import CliRunner
 from comitia.checker.cli import main as comitia
-from comitia.impl.runtime import ServiceError, command, connect_async, query, replace_member
+from comitia.impl.runtime import (
+    HistoryGone,
+    ServiceError,
+    back_up,
+    command,
+    connect_async,
+    query,
+    recover,
+    replace_member,
+    restore,
+    survey,
+)
 from comitia.impl.runtime.keyvalue import KeyValueStore
 
 from .deployment import PATIENCE_SECONDS, deployed
@@ -127,5 +138,36 @@ def test_a_program_and_its_children_are_stopped_when_the_lease_runs_out(tmp_path
             assert await holder.stdout.readline() == b"in\n"
             await cluster.stop()
             assert await holder.stdout.read() == b"" and await holder.wait() == 255
+
+    run(main)
+
+
+@pytest.mark.slow(quick=1)
+@pytest.mark.parametrize("protocol", ["raft", "epaxos", "pbft"])
+def test_lost_writes_end_locks_and_watches(tmp_path, protocol):
+    async def main():
+        async with deployed(tmp_path, protocol, size=1, machine=KeyValueStore) as cluster:
+            await back_up(cluster.file, tmp_path / "before the first revision")
+            tokens, revisions = [0], []
+            for source in ("locked", "before the first revision", "locked", None, "the end"):
+                async with connect_async(cluster.file, timeout=PATIENCE_SECONDS) as store, AsyncExitStack() as held:
+                    assert not await store.transaction(fence=("L", tokens[-1]))
+                    changes = await store.watch()
+                    await store.transaction(put={f"k{number}": "" for number in range(3 + len(tokens))})
+                    assert (await anext(changes)).key == "k0"
+                    for revision in revisions:
+                        with pytest.raises(HistoryGone):
+                            await anext(store.watch(after=revision))
+                    tokens.append(await held.enter_async_context(store.lock("L", ttl=600, timeout=0)))
+                    assert tokens[-1] > tokens[-2]
+                    if not revisions:
+                        await back_up(cluster.file, tmp_path / "locked")
+                    revisions += [changes.revision, await store.revision()]
+                await cluster.stop()
+                if source is None:
+                    await recover(await survey(cluster.file))
+                elif (tmp_path / source).exists():
+                    await restore(tmp_path / source, cluster.file, in_place=True)
+                await cluster.start()
 
     run(main)
