@@ -9,7 +9,7 @@ from typing import Protocol
 
 import msgspec  # pyright: ignore[reportMissingImports]
 
-from .clock import Context
+from .clock import NOT_UPGRADED, Context
 from .coordination import Advance, Coordination, Saved, decode_request
 
 
@@ -73,8 +73,11 @@ class KeyValueStore:
     def apply(self, command: bytes, context: Context | None = None) -> bytes:
         try:
             wanted = _decode_command(command)
-        except msgspec.ValidationError:
+        except msgspec.ValidationError as error:
             if context is None:
+                # Clients repeat such a command until the members have met, so it is logged as no error.
+                if is_store_command(command):
+                    error.add_note(NOT_UPGRADED)
                 raise
             request = decode_request(command)
             self._coordination = self._coordination or Coordination(self._values, Saved())

@@ -3,8 +3,11 @@
 from __future__ import annotations
 
 import logging
+import traceback
 from collections.abc import Mapping, MutableMapping
 from typing import Any
+
+from .errors import MachineFailed, ServiceError
 
 LOGGER = logging.getLogger("comitia.runtime")
 # A program sees these records only if it configures logging.
@@ -23,6 +26,25 @@ class Log(logging.LoggerAdapter[logging.Logger]):
         return msg, kwargs
 
 
+def exception_fields(error: BaseException) -> dict[str, str]:
+    """Return the fields that describe an exception in a log: its class, and the places that it passed through.
+
+    Its text may quote a stored value, and with `exc_info` a handler may print local variables, so records have neither.
+    """
+    frames = traceback.walk_tb(error.__traceback__)
+    places = (f"{frame.f_code.co_filename}:{line} in {frame.f_code.co_name}" for frame, line in frames)
+    return {"error": type(error).__name__, "traceback": " > ".join(places)}
+
+
+def failure_fields(error: Exception) -> dict[str, str]:
+    """Return the fields for a failure of a member: the runtime's own message, or else `exception_fields`."""
+    if not isinstance(error, ServiceError):
+        return exception_fields(error)
+    if isinstance(error, MachineFailed) and error.__cause__ is not None:
+        return {"reason": "the state machine raised", **exception_fields(error.__cause__)}
+    return {"reason": str(error)}
+
+
 def write_logs(kind: str, level: str) -> None:
     """Log to standard error. `kind` is text, or json for one object per line."""
     import structlog  # pyright: ignore[reportMissingImports]
@@ -32,7 +54,9 @@ def write_logs(kind: str, level: str) -> None:
         structlog.stdlib.ExtraAdder(),
         structlog.processors.TimeStamper("iso"),
     ]
-    last: structlog.typing.Processor = structlog.dev.ConsoleRenderer(colors=False)
+    # The default formatter prints local variables, also for the exceptions that asyncio logs.
+    plain = structlog.dev.plain_traceback
+    last: structlog.typing.Processor = structlog.dev.ConsoleRenderer(colors=False, exception_formatter=plain)
     if kind == "json":
         shared.append(structlog.processors.format_exc_info)
         last = structlog.processors.JSONRenderer(ensure_ascii=False)

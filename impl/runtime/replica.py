@@ -26,7 +26,7 @@ from .errors import MachineFailed, ServiceError, StorageDamaged, StorageFailed, 
 from .exports import BARRIER, EXPORT_KINDS, Exports
 from .keyvalue import STORE_CLASS, KeyValueStore
 from .limits import Limit
-from .logs import Log
+from .logs import Log, failure_fields
 from .machine import CheckedMachine, StateMachine
 from .members.member import Letter, Member
 from .metrics import Counters
@@ -487,7 +487,7 @@ class Replica(Receiver):
             self._roster.end_run()
         except Exception as error:
             reason = str(error)
-            self.log.critical("stopped", extra={"reason": reason}, exc_info=not isinstance(error, ServiceError))
+            self.log.critical("stopped", extra=failure_fields(error))
             raise
         finally:
             self._is_serving = False
@@ -654,8 +654,7 @@ class Replica(Receiver):
         try:
             return save()
         except MachineFailed as error:
-            extra = {"reason": str(error)}
-            self.log.error("cannot write checkpoints, so the log grows", extra=extra, exc_info=error.__cause__)
+            self.log.error("cannot write checkpoints, so the log grows", extra=failure_fields(error))
             self._stored_bytes = self._bytes_after_checkpoint(self._checked.saved_bytes)
             return None
 

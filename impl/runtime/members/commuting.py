@@ -21,6 +21,7 @@ from typing import NamedTuple
 import msgspec  # pyright: ignore[reportMissingImports]
 
 from ..clock import Need
+from ..logs import exception_fields
 from ..machine import Keyed, Readable, StateMachine
 from .sessions import (
     ENVELOPE,
@@ -87,8 +88,8 @@ class CommutingSessions(Sessions):
         try:
             keys = None if self._keys_of is None else self._keys_of(command)
             return None if keys is None else {zlib.crc32(key) % KEY_BUCKETS for key in keys}
-        except Exception:  # One client's malformed command must not stop every replica.
-            _LOGGER.debug("the state machine raised in keys_of", exc_info=True)
+        except Exception as error:  # One client's malformed command must not stop every replica.
+            _LOGGER.debug("the state machine raised in keys_of", extra=exception_fields(error))
             return None
 
     def apply(self, index: int, enveloped: bytes) -> Applied:

@@ -10,6 +10,7 @@ The member that accepts an envelope may put a time stamp before it, for the agre
 
 from __future__ import annotations
 
+import logging
 import struct
 import zlib
 from collections import OrderedDict
@@ -20,9 +21,9 @@ from typing import Any, NamedTuple
 
 import msgspec  # pyright: ignore[reportMissingImports]
 
-from ..clock import AgreedClock, LocalClock, Need
+from ..clock import NOT_UPGRADED, AgreedClock, LocalClock, Need
 from ..errors import MachineFailed
-from ..logs import LOGGER
+from ..logs import LOGGER, exception_fields
 from ..machine import Readable, StateMachine
 from ..network.requests import Status
 from .results import DIGEST_INTERVAL, Results
@@ -267,6 +268,7 @@ def _attempt(operation: Callable[[bytes], bytes], argument: bytes) -> Applied:
         if not isinstance(result, bytes):
             raise TypeError(f"the state machine returned {type(result).__name__}, not bytes")
     except Exception as error:
-        LOGGER.exception("the state machine raised")
+        level = logging.DEBUG if NOT_UPGRADED in getattr(error, "__notes__", ()) else logging.ERROR
+        LOGGER.log(level, "the state machine raised", extra=exception_fields(error))
         return _OUT_OF_MEMORY if isinstance(error, MemoryError) else Applied(Verdict.FAILED, _describe(error))
     return Applied(_APPLIED, result)

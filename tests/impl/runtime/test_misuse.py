@@ -3,20 +3,24 @@
 from __future__ import annotations
 
 import asyncio
+import logging
 import signal
 import sys
 from contextlib import AsyncExitStack, asynccontextmanager
 from dataclasses import dataclass, field
 
+import msgspec
 import pytest
 from click.testing import CliRunner
 from comitia.checker.cli import main as comitia
 from comitia.impl.runtime import (
+    CommandFailed,
     HistoryGone,
     ServiceError,
     back_up,
     command,
     connect_async,
+    coordination,
     query,
     recover,
     replace_member,
@@ -24,6 +28,7 @@ from comitia.impl.runtime import (
     survey,
 )
 from comitia.impl.runtime.keyvalue import KeyValueStore
+from comitia.impl.runtime.members.sessions import apply_command
 
 from .deployment import PATIENCE_SECONDS, deployed
 from .harness import run
@@ -171,3 +176,29 @@ def test_lost_writes_end_locks_and_watches(tmp_path, protocol):
                 await cluster.start()
 
     run(main)
+
+
+def test_no_log_record_has_a_value(tmp_path, caplog):
+    class Unsavable(Jobs):
+        def __getattribute__(self, name):
+            if name == "jobs" and "hunter2" in super().__getattribute__("jobs"):
+                raise KeyError("hunter2")
+            return super().__getattribute__(name)
+
+    async def main():
+        async with (
+            deployed(tmp_path, "raft", size=1, machine=Unsavable, compact_bytes=1) as cluster,
+            connect_async(cluster.file, Jobs, timeout=PATIENCE_SECONDS) as service,
+        ):
+            await service.add("hunter2")
+            while "cannot write checkpoints" not in caplog.text:
+                with pytest.raises(CommandFailed, match="hunter2"):
+                    await service.refuse("hunter2")
+
+    caplog.set_level(logging.DEBUG, "comitia.runtime")
+    early = coordination.Transaction({}, {"password": b"hunter2"}, [], [], None, None)
+    apply_command(KeyValueStore().apply, msgspec.msgpack.encode(early))
+    assert [record.levelname for record in caplog.records] == ["DEBUG"]
+    run(main)
+    assert any("in refuse" in getattr(record, "traceback", "") for record in caplog.records)
+    assert not [one for one in caplog.records if one.exc_info or "hunter2" in repr(vars(one))]
