@@ -4,7 +4,9 @@ from __future__ import annotations
 
 import asyncio
 import gc
+import io
 import os
+import select
 import signal
 import sys
 from collections.abc import Callable, Coroutine, Sequence
@@ -397,9 +399,9 @@ def cas(ctx: click.Context, key: str, values: tuple[str, ...]) -> None:
 
 @client.command()
 @click.argument("prefix", default="")
-@click.option("--limit", type=click.IntRange(min=1), default=1000, show_default=True)
+@click.option("--limit", type=click.IntRange(min=1), help="Print only the first so many.  [default: all]")
 @click.pass_context
-def keys(ctx: click.Context, prefix: str, limit: int) -> None:
+def keys(ctx: click.Context, prefix: str, limit: int | None) -> None:
     """Print the keys that begin with PREFIX, in order."""
     for key in _store(ctx, lambda store: store.keys(prefix, limit)):
         click.echo(key)
@@ -432,7 +434,24 @@ def watch(ctx: click.Context, prefix: str, after: int | None, count: int | None)
         for _ in itertools.islice(itertools.count(), count):
             click.echo(json.dumps(dataclasses.asdict(await anext(changes))))
 
-    _coordinate(ctx, follow)
+    async def follow_while_read(store: Any) -> None:
+        following = asyncio.create_task(follow(store))
+        while not (following.done() or _is_output_closed()):
+            await asyncio.wait([following], timeout=WATCH_SECONDS)
+        if not following.cancel():
+            following.result()
+
+    _coordinate(ctx, follow_while_read)
+
+
+def _is_output_closed() -> bool:
+    """Return True if standard output is a pipe whose reader has gone."""
+    poller = select.poll()
+    try:
+        poller.register(sys.stdout, select.POLLERR | select.POLLHUP)
+    except io.UnsupportedOperation:  # A calling program captures the output in memory.
+        return False
+    return any(events & (select.POLLERR | select.POLLHUP) for _, events in poller.poll(0))
 
 
 @client.command()

@@ -47,6 +47,7 @@ class _Lookup(Command, frozen=True):
 _PUT = Operation.PUT  # Python 3.11 is slow to look up a member of an enumeration.
 _NOTHING = msgspec.msgpack.encode(None)
 _MAY_BE_EXPIRED = msgspec.msgpack.encode(True)
+_ALL_KEYS = 2**62
 _STATE_FORMAT = 2
 _STATE_START = b"\x93" + bytes([_STATE_FORMAT])
 """Format 1 is the map of values. Format 2 is an array of this number, the values and the state of `Coordination`."""
@@ -174,9 +175,9 @@ class KeyValueClient:
         """Return the value of `key`, or None if it does not exist."""
         return _decode_value(await self._look_up(Operation.GET, key))
 
-    async def keys(self, prefix: str = "", limit: int = 1000) -> list[str]:
-        """Return the keys that begin with `prefix`, in order."""
-        return _decode_keys(await self._look_up(Operation.KEYS, prefix, limit))
+    async def keys(self, prefix: str = "", limit: int | None = None) -> list[str]:
+        """Return the keys that begin with `prefix`, in order: all of them, or the first `limit`."""
+        return _decode_keys(await self._look_up(Operation.KEYS, prefix, _ALL_KEYS if limit is None else limit))
 
     async def _look_up(self, operation: Operation, key: str, limit: int = 0) -> bytes:
         answer = await self._service.read(_encode(_Lookup(operation, key, limit=limit, minds_leases=True)))

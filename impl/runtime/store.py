@@ -75,8 +75,8 @@ class AsyncStore:
         """Return the value of `key`, or None if it does not exist."""
         return self.shown(await self._plain.get(_key(key)))
 
-    async def keys(self, prefix: str = "", limit: int = 1000) -> list[str]:
-        """Return the keys that begin with `prefix`, in order."""
+    async def keys(self, prefix: str = "", limit: int | None = None) -> list[str]:
+        """Return the keys that begin with `prefix`, in order: all of them, or the first `limit`."""
         return await self._plain.keys(_key(prefix), limit)
 
     async def put(self, key: str, value: str | bytes, lease: int | None = None) -> None:

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import asyncio
 import logging
+import os
 import signal
 import sys
 from contextlib import AsyncExitStack, asynccontextmanager
@@ -93,9 +94,9 @@ def test_the_store_does_not_replace_a_member_of_another_service(tmp_path):
 
 
 @asynccontextmanager
-async def client_process(file, *arguments):
+async def client_process(file, *arguments, stdout=asyncio.subprocess.PIPE):
     line = sys.executable, "-c", "from comitia.checker.start import main; main()", "client", "--cluster", file
-    pipes = {"stdin": asyncio.subprocess.PIPE, "stdout": asyncio.subprocess.PIPE}
+    pipes = {"stdin": asyncio.subprocess.PIPE, "stdout": stdout}
     process = await asyncio.create_subprocess_exec(*line, *arguments, **pipes, start_new_session=True)
     try:
         yield process
@@ -202,3 +203,27 @@ def test_no_log_record_has_a_value(tmp_path, caplog):
     run(main)
     assert any("in refuse" in getattr(record, "traceback", "") for record in caplog.records)
     assert not [one for one in caplog.records if one.exc_info or "hunter2" in repr(vars(one))]
+
+
+@pytest.mark.slow
+def test_all_keys_are_listed_and_a_watch_ends_with_its_reader(tmp_path):
+    async def main():
+        async with (
+            deployed(tmp_path, "raft", size=1, machine=KeyValueStore) as cluster,
+            connect_async(cluster.file, timeout=PATIENCE_SECONDS) as store,
+        ):
+            keys = [f"k{number:04}" for number in range(1500)]
+            await store.transaction(put=dict.fromkeys(keys, ""))
+            assert await store.keys() == keys and await store.keys("k", 1000) == keys[:1000]
+            line = "client", "--cluster", cluster.file
+            assert (await invoke(*line, "keys"))[1].split() == keys
+            assert await invoke(*line, "keys", "--limit", 1) == (0, "k0000\n")
+            assert (await invoke(*line, "watch", "--after", 0, "--count", 2))[1].count("\n") == 2
+            reader, writer = os.pipe()
+            async with client_process(cluster.file, "watch", "--after", "1499", stdout=writer) as watcher:
+                os.close(writer)
+                assert b"k1499" in await asyncio.to_thread(os.read, reader, 1000)
+                os.close(reader)
+                assert await watcher.wait() == 0
+
+    run(main)
