@@ -52,6 +52,14 @@ class AnalysedProblem(ABC):
             raise EvaluationError(f"the constant {found.name} has no value")
         return found
 
+    def reads_level(self, definition: ir.Definition) -> bool:
+        """Test whether a top-level definition reads TLCGet("level")."""
+        if not self.analysis.body(definition).impure:
+            return False
+        from .level import LEVEL, LevelAnalysis
+
+        return LEVEL in LevelAnalysis(self.resolve).body(definition).reads
+
     def variable_name(self, index: int) -> str:
         return [*self.problem.module.variables, *self.own_variables.values()][index].name
 

@@ -13,6 +13,7 @@ from collections.abc import Callable, Sequence
 from contextlib import AbstractContextManager
 from typing import Any, ClassVar
 
+from ...model.diagnostics import UnsupportedError
 from ...model.semantics import ir
 from ...model.semantics.operators import Operator
 from ...model.source import Span
@@ -119,6 +120,13 @@ class BaseEmitter(Binder[T]):
 
     def call(self, node: ir.Call, context: Context) -> T:
         """Return the code for the value of an operator call, whatever the kind of operator."""
+        applied = self._applied(node, context) if context.primed else None
+        if isinstance(applied, ir.Definition) and self.program.reads_level(applied):
+            # A generated function does not know that its call is primed, so it would read the current state's level.
+            entered = self.entered(node, context)
+            if entered is None:
+                raise UnsupportedError('a recursive operator that reads TLCGet("level") cannot be primed', node.span)
+            return self.value(*entered)
         if not isinstance(node.target, ir.Local):
             resolved = node.target if node.target in context.env else self.program.resolve(node.target)
             if not isinstance(resolved, ir.Definition):

@@ -62,12 +62,24 @@ Init == x = 0 /\\ h = TLCGet("level")
 Next == x' = x + 1 /\\ h' = TLCGet("level")
 Inside == TLCGet("level") <= 4
 Known == h = TLCGet("level") - 1 /\\ TLCGet("level") = x + 1
-Step == TLCGet("level") = x + 1 /\\ TLCGet("level")' = x' + 1
+Level == TLCGet("level")
+Plus(n) == LET m == n IN Level + m
+Step == TLCGet("level") = x + 1 /\\ TLCGet("level")' = x' + 1 /\\ Level' = Level + 1 /\\ Plus(x)' = 2 * x' + 1
 Steps == [][Step]_x"""
     config = "INIT Init NEXT Next CONSTRAINT Inside INVARIANT Known ACTION_CONSTRAINT Step PROPERTY Steps"
     result = check(tmp_path, body, config)
     assert result.error is None
     assert (result.verdict, result.stats.distinct, result.stats.depth) == (Verdict.PASS, 4, 4)
+
+
+def test_a_primed_level_in_a_recursive_operator_is_refused(tmp_path: Path) -> None:
+    body = """EXTENDS Integers, TLC
+VARIABLE x
+RECURSIVE Level(_)
+Level(n) == IF n = 0 THEN TLCGet("level") ELSE Level(n - 1)
+Init == x = 0
+Next == x < 3 /\\ x' = Level(1)'"""
+    assert "cannot be primed" in str(check(tmp_path, body, "INIT Init NEXT Next").error)
 
 
 def test_run_statistics(tmp_path: Path) -> None:
