@@ -97,7 +97,8 @@ class FairnessNote(Struct, eq=True):
 
     `kind` is one of:
 
-    unfair: the action is enabled in the loop, and no WF or SF condition covers its step.
+    unfair: the action is enabled in the loop, and no WF or SF condition covers its step. If `span` is set, that
+        condition would cover the step, but the step leaves its subscript unchanged.
     weak: the action is only weakly fair, and its condition is disabled somewhere in the loop.
     shared: other steps of the loop satisfy the fairness condition that covers the action.
     disabled: the fairness condition is not enabled in any state of the loop.
@@ -139,7 +140,7 @@ class Explanation(Struct, eq=True):
     departures: tuple[Departure, ...] = ()
     hints: tuple[str, ...] = ()
     is_complete: bool = True
-    """False if a limit on time or size cut the explanation short. What it does say is still true."""
+    """False if a limit on time or size was reached, or a formula could not be evaluated. The rest is still true."""
 
     @property
     def conjunct(self) -> Reason | None:

@@ -68,6 +68,8 @@ class Result(Struct, eq=True):
     explanation: dict[str, Any] | None = None
     report: str = ""
     """The text that `comitia check` prints."""
+    loop_step: TraceStep | None = None
+    """The step from the last state of the trace back to `trace[loop]`. Its `action` is None if it stutters."""
 
     @property
     def passed(self) -> bool:
@@ -125,6 +127,7 @@ def plain_result(result: CheckResult, converter: Converter) -> Result:
     """
     stats, counterexample = result.stats, result.counterexample
     steps = () if counterexample is None else counterexample.steps
+    closing = None if counterexample is None else counterexample.closing_step
     return Result(
         verdict=str(result.verdict),
         violated=result.violated,
@@ -140,4 +143,5 @@ def plain_result(result: CheckResult, converter: Converter) -> Result:
         behaviours=stats.behaviours,
         seed=result.seed,
         exit_code=result.exit_code,
+        loop_step=None if closing is None else plain_step(closing, converter),
     )

@@ -67,6 +67,17 @@ class Counterexample(Struct, eq=True):
     """The action that leads from the last state back to `steps[loop]`; None if the behaviour ends in stuttering."""
     closing_span: Span | None = None
     closing_arguments: dict[str, object] = field(default_factory=dict)
+    closing_watched: dict[str, object] = field(default_factory=dict)
+    """The value of each `--watch` expression with primes on the step from the last state back to `steps[loop]`."""
+
+    @property
+    def closing_step(self) -> Step | None:
+        """The step from the last state back to `steps[loop]`, or None if the behaviour is finite."""
+        if self.loop is None:
+            return None
+        target = self.steps[self.loop]
+        watched = {**target.watched, **self.closing_watched}
+        return Step(target.state, self.closing_action, self.closing_span, self.closing_arguments, watched)
 
     @property
     def is_stuttering(self) -> bool:

@@ -14,13 +14,13 @@ from ...model.modules.loader import load_module
 from ...model.values import show
 from ..catalog import Settings, find_target
 from ..interactive.repl import Repl
-from ..interactive.saved import read_states, replay
+from ..interactive.saved import read_trace, replay
 from ..interactive.session import Session
 from ..interpreted.watching import with_watches
 from ..report.styled import Printer
 from ..report.terminal import counterexample_lines
 from ..report.watches import watch_lines
-from ..result import EXIT_CODES, Counterexample, Verdict
+from ..result import EXIT_CODES, Verdict
 from ..settings import add_watches
 from .check_options import watch_option
 from .target_options import config_option, constant_option, library_option, target_options
@@ -79,7 +79,7 @@ def repl(spec: str | None, config: Path | None, library: Folders, constants: tup
             if text.strip() and (answer := loop.answer(text)):
                 click.echo(answer)
         except SpecError as error:
-            if isinstance(error, ParseError) and error.got in ("the end of the text", "`====`") and line.strip():
+            if isinstance(error, ParseError) and error.got == "the end of the text" and line.strip():
                 continue  # the input goes on in the next line
             click.echo(str(error), err=True)
             code = code or error.exit_code
@@ -115,22 +115,28 @@ def replay_saved(
 ) -> None:
     """Take the steps in FILE, which `comitia check --json` or `--itf` wrote, in the model TARGET.
 
-    The exit code is 12 if a state violates an invariant, or else 1 if the model does not allow a step. Action and
-    temporal properties are not checked.
+    The exit code is 12 if a state violates an invariant, or else 1 if the model does not allow a step, which may be the
+    one that closes a loop. Fairness, action properties and temporal properties are not checked.
     """
-    session, states = _open(target, config, library, constants), read_states(file)
+    session, trace = _open(target, config, library, constants), read_trace(file)
     with session.active():
         session.require_assumptions()
         add_watches(session.problem, watch)
-        steps = replay(session, states)
-        behaviour, printer = with_watches(session.program, Counterexample(tuple(steps))), Printer(sys.stdout)
+        replayed = replay(session, trace)
+        behaviour, printer = with_watches(session.program, replayed.behaviour), Printer(sys.stdout)
         for line in (*counterexample_lines(behaviour), *watch_lines(behaviour)):
             printer.print(line)
         violated: dict[str, int] = {}
-        for number, step in enumerate(steps, 1):
-            for invariant in session.violated(tuple(step.state.values())):
-                violated.setdefault(invariant.name, number)
-    click.echo(f"\n{file}: the model allows {len(steps)} of {len(states)} states")
+        for state in replayed.states:
+            for invariant in session.violated(state):
+                violated.setdefault(invariant.name, len(state))
+    count, is_closed = len(replayed.states), behaviour.loop == trace.loop
+    summary = f"\n{file}: the model allows {count} of {len(trace.states)} states"
+    if trace.loop is not None and count == len(trace.states):
+        back = f"the step back to state {trace.loop + 1}"
+        summary += " and the loop; fairness is not checked" if is_closed else f", but not {back}"
+    click.echo(summary)
     for name, number in violated.items():
         click.echo(f"invariant {name} is violated in state {number}")
-    sys.exit(EXIT_CODES[Verdict.INVARIANT] if violated else NOT_REPLAYED if len(steps) < len(states) else 0)
+    is_whole = count == len(trace.states) and is_closed
+    sys.exit(EXIT_CODES[Verdict.INVARIANT] if violated else 0 if is_whole else NOT_REPLAYED)

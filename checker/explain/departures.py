@@ -32,7 +32,7 @@ def departures(evaluator: Evaluator, steps: Sequence[Step], states: Sequence[Sta
     intact = Evaluator(evaluator.program, replace(problem, constants={**problem.constants, **restored}))
     seen: set[object] = set()
     for index in range(1, len(states)):
-        scope = Scope(states[index - 1], states[index], history=states[: index - 1])
+        scope = Scope(states[index - 1], states[index], history=states[: index - 1], steps=steps[:index])
         if intact.truth(problem.next, scope) is False and evaluator.truth(problem.next, scope):
             reason, inner, comment = _innermost(evaluator, intact, problem.next, scope)
             if reason.span not in seen:

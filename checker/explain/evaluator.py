@@ -17,9 +17,11 @@ from ...model.semantics.substitute import substitute
 from ...model.structs import replace
 from ...model.values import Bool, LazySet, Value, is_set, ordered
 from ..analysis.facts import Facts
+from ..analysis.level import LEVEL, LevelAnalysis
 from ..interpreted.program import Program, State
 from ..interpreted.runtime import EVALUATION_FAILURES, components
 from ..operators import native_of
+from ..result import Step
 
 T = TypeVar("T")
 
@@ -46,6 +48,24 @@ class Scope(NamedTuple):
     """The enclosing LETs, outermost first."""
     history: Sequence[State] = ()
     """The states of the behaviour before `current`."""
+    steps: Sequence[Step] | None = None
+    """The behaviour up to and including `current`, whose length is TLCGet("level"). None if it is unknown."""
+
+    @staticmethod
+    def at(steps: Sequence[Step], successor: State | None = None) -> Scope:
+        """Return the scope of the last state of a behaviour."""
+        *history, current = (tuple(step.state.values()) for step in steps)
+        return Scope(current, successor, history=history, steps=steps)
+
+    def earlier(self, index: int) -> Scope:
+        """Move to a state of `history`."""
+        return self._replace(current=self.history[index], steps=self.steps and self.steps[: index + 1])
+
+    def primed(self) -> Scope:
+        """Move to the next state, and forget `history`."""
+        assert self.next is not None
+        steps = self.steps and [*self.steps, Step(dict(zip(self.steps[-1].state, self.next, strict=True)))]
+        return self._replace(current=self.next, next=None, history=(), steps=steps)
 
     def bind(self, values: Mapping[ir.Local, Value]) -> Scope:
         return self._replace(values={**self.values, **values})
@@ -82,6 +102,7 @@ class Evaluator:
         self.program = Program(self.problem, checked=True, registers=program.registers)
         if problem is None:
             self.program.adopt_constants(program)
+        self._analysis = LevelAnalysis(self.program.resolve)
         self._evaluations = 0
         self._ends = time.thread_time() + MAX_SECONDS
         self._closed: dict[tuple[ir.Expr, tuple[ir.Let, ...]], ir.Expr] = {}
@@ -104,7 +125,7 @@ class Evaluator:
 
     def facts(self, expr: ir.Expr, scope: Scope) -> Facts:
         """Return what an expression reads, including through the definitions of enclosing LETs."""
-        return self.program.analysis.facts(self._close(expr, scope))
+        return self._analysis.facts(self._close(expr, scope))
 
     def _close(self, expr: ir.Expr, scope: Scope) -> ir.Expr:
         key = (expr, scope.lets)
@@ -118,10 +139,11 @@ class Evaluator:
         """Evaluate an expression. Return None if it fails, has side effects, or reads something without a value."""
         self.spend()
         closed = self._close(expr, scope)
-        facts = self.program.analysis.facts(closed)
-        if facts.impure or not facts.free <= scope.values.keys():
+        facts = self._analysis.facts(closed)
+        if facts.impure or not facts.free <= scope.values.keys() or (LEVEL in facts.reads and scope.steps is None):
             return None
-        if facts.primed and (scope.next is None or any(scope.next[index] is None for index in facts.primed_reads)):
+        primed = facts.primed_reads - {LEVEL}
+        if facts.primed and (scope.next is None or any(scope.next[index] is None for index in primed)):
             return None
         if closed not in self._functions:
             names = tuple(local for local in scope.values if local in facts.free)
@@ -130,7 +152,8 @@ class Evaluator:
         function, names = self._functions[closed]
         if function is None:
             return None
-        return attempt(lambda: function(scope.current, scope.next, *[scope.values[local] for local in names]))
+        with self.program.registers.along(scope.steps):
+            return attempt(lambda: function(scope.current, scope.next, *[scope.values[local] for local in names]))
 
     def truth(self, expr: ir.Expr, scope: Scope) -> bool | None:
         """Evaluate a formula. Return None if its value is unknown."""

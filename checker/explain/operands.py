@@ -53,7 +53,7 @@ def _since(evaluator: Evaluator, expr: ir.Expr, scope: Scope, test: Callable[[Va
     if facts.primed or not facts.reads:
         return None
     for index in range(len(scope.history) - 1, -1, -1)[:MAX_LOOK_BACK]:
-        earlier = evaluator.value(expr, scope._replace(current=scope.history[index]))
+        earlier = evaluator.value(expr, scope.earlier(index))
         if earlier is None or not attempt(lambda: test(earlier)):  # noqa: B023
             return index + 1
     return None

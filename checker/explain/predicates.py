@@ -109,7 +109,7 @@ class _Tree:
                 return Reason(expr.span, formula_text(expr), holds, values=because[0].values, note=because[0].note)
             return Reason(expr.span, formula_text(expr), holds, because=tuple(because))
         if isinstance(expr, ir.Prime) and scope.next is not None and not isinstance(expr.expr, ir.VariableRef):
-            because = self.reasons(expr.expr, scope._replace(current=scope.next, next=None, history=()), holds, depth)
+            because = self.reasons(expr.expr, scope.primed(), holds, depth)
             return Reason(expr.span, formula_text(expr), holds, because=tuple(because), note="in the next state:")
         if sides := operands_of(expr, r"\in", r"\notin"):
             return self._filtered(expr, sides, scope, holds, depth)
@@ -119,7 +119,8 @@ class _Tree:
         entered = self.evaluator.enter(call, scope)
         if entered is None:
             return None
-        if not self.evaluator.facts(call, scope).reads and not self.evaluator.facts(call, scope).free:
+        facts = self.evaluator.facts(call, scope)
+        if not (facts.reads or facts.free or facts.impure):
             return Reason(call.span, formula_text(call), holds, note="this depends only on constants")
         found = (observed(self.evaluator, local.name, arg, scope) for local, arg in entered.arguments)
         return Reason(

@@ -9,6 +9,7 @@ from __future__ import annotations
 from collections.abc import Iterable, Iterator, Sequence
 
 from ...model.semantics import ir
+from ...model.source import Span
 from ...model.structs import replace
 from ...model.values.text import brief
 from ..explanation import FairnessNote, Reason
@@ -21,6 +22,8 @@ from .quoting import formula_text, quantifier_text, source_text
 
 MAX_NOTES = 12
 CONTEXT_SIZE = 8
+MAX_INSTANCES = 3
+"""The most instances that are shown of a quantifier whose instances all have the same truth value."""
 
 
 def _any(truths: Iterable[bool | None]) -> bool | None:
@@ -120,8 +123,10 @@ class Behaviour:
             note = f"the left side is TRUE in state {later + 1}, and the right side is never TRUE from then on"
             return [replace(whole, note=note, because=tuple(because))]
         if isinstance(expr, ir.Fairness) and not holds:
-            where = "some" if expr.is_strong else "every"
-            return [replace(whole, note=f"its action is enabled in {where} state of the loop, and never taken")]
+            loop = self._loop_scopes()
+            first = len(loop[list(self._enabled(expr, scope, loop)).index(True)].history)
+            where = f"state {first + 1}" if expr.is_strong else "every state"
+            return [replace(whole, note=f"its action is enabled in {where} of the loop, and never taken")]
         if operands := self._deciding(expr, scope, index, holds):
             because = [one for part, truth in operands for one in self.reasons(part, scope, index, truth)]
             return [replace(whole, because=tuple(because))] if operands_of(expr, r"\lnot") else because
@@ -132,6 +137,18 @@ class Behaviour:
                 return because
             bindings = chosen(self.evaluator, expr.bounds, inner)
             return [replace(whole, text=quantifier_text(expr), bindings=bindings, because=tuple(because))]
+        if isinstance(expr, ir.Quantifier) and (parts := self._parts(expr, scope)):
+            note = f"{str(holds).upper()} for every choice{', for example' if len(parts) > MAX_INSTANCES else ''}:"
+            return [
+                replace(
+                    whole,
+                    text=quantifier_text(expr),
+                    bindings=chosen(self.evaluator, expr.bounds, inner),
+                    because=tuple(self.reasons(part, inner, index, holds)),
+                    note=None if number else note,
+                )
+                for number, (part, inner) in enumerate(parts[:MAX_INSTANCES])
+            ]
         return [whole]
 
     def _deciding(self, expr: ir.Expr, scope: Scope, index: int, holds: bool) -> list[tuple[ir.Expr, bool]]:
@@ -174,7 +191,8 @@ class Behaviour:
             covers = [(one, _any(self._allows(*one, *step[1:]) for step in steps)) for one in conditions]
             enabled = f"is enabled in state {steps[0][0] + 1} and never taken in the loop"
             if all(truth is False for _, truth in covers):
-                yield FairnessNote("unfair", name, None, f"{enabled}; it is not fair: no WF or SF covers it")
+                span, why = self._why_unfair(conditions, steps)
+                yield FairnessNote("unfair", name, span, f"{enabled}; it is not fair: {why}")
             for condition, scope in [one for one, truth in covers if truth][:1]:
                 assert condition is not None
                 taken = _any(self._allows(condition, scope, one.current, one.next or ()) for one in loop)
@@ -189,6 +207,17 @@ class Behaviour:
                 reasons = why_refused(evaluator, condition.action, scope._replace(current=loop[0].current))
                 text = "does not apply: its action is disabled" + ("" if reasons else " or changes nothing")
                 yield FairnessNote("disabled", self._condition_text(condition, scope), condition.span, text, reasons)
+
+    def _why_unfair(
+        self, conditions: Sequence[tuple[ir.Fairness | None, Scope]], steps: Sequence[tuple[int, State, State]]
+    ) -> tuple[Span | None, str]:
+        """Say why no condition covers some steps. If only a subscript is to blame, also return its condition."""
+        for condition, scope in conditions:
+            scopes = (scope._replace(current=state, next=successor) for _, state, successor in steps)
+            if condition is not None and any(self.evaluator.truth(condition.action, one) for one in scopes):
+                text, subscript = self._condition_text(condition, scope), source_text(condition.subscript.span)
+                return condition.span, f"{text} does not cover its step, which leaves {subscript} unchanged"
+        return None, "no WF or SF covers it"
 
     def _is_interrupted(self, condition: ir.Fairness, scope: Scope, loop: Sequence[Scope]) -> bool:
         """Test whether a fairness condition is disabled in some state of the loop."""

@@ -14,7 +14,7 @@ from ..explanation import ActionStatus, Explanation, MappedVariable, Reason
 from ..interpreted.deadline import DeadlineExceeded, deadline
 from ..interpreted.failures import prepared_interpreter
 from ..interpreted.program import Program, State
-from ..result import CheckResult, Verdict, Violation
+from ..result import CheckResult, Step, Verdict, Violation
 from .actions import split, statuses, waiting
 from .departures import departures
 from .evaluator import MAX_SECONDS, BudgetExhausted, Evaluator, Scope
@@ -36,19 +36,19 @@ DEADLOCK_HINT = (
 LIMITS = (BudgetExhausted, DeadlineExceeded, RecursionError, MemoryError)
 
 
-def why_false(program: Program, expr: ir.Expr, state: State, successor: State | None = None) -> tuple[Reason, ...]:
-    """Explain why a formula is FALSE in a state, or on the step to `successor`.
+def why_false(program: Program, expr: ir.Expr, steps: Sequence[Step]) -> tuple[Reason, ...]:
+    """Explain why a formula is FALSE in the last state of a behaviour.
 
     Return nothing if the formula is TRUE, cannot be evaluated, or takes too long.
     """
     with _limited(_Progress()):
-        evaluator, scope = Evaluator(program), Scope(state, successor)
+        evaluator, scope = Evaluator(program), Scope.at(steps)
         return tuple(explain(evaluator, expr, scope, False)) if evaluator.truth(expr, scope) is False else ()
     return ()
 
 
-def why_disabled(program: Program, state: State, most: int | None = None) -> tuple[ActionStatus, ...]:
-    """Return the status of each action of Next in a state, with the guards that disable it.
+def why_disabled(program: Program, steps: Sequence[Step], most: int | None = None) -> tuple[ActionStatus, ...]:
+    """Return the status of each action of Next in the last state of a behaviour, with the guards that disable it.
 
     `most` limits the disabled choices of arguments that are listed for each action. If time runs out, the actions that
     have been examined are returned.
@@ -57,7 +57,7 @@ def why_disabled(program: Program, state: State, most: int | None = None) -> tup
     found: list[ActionStatus] = []
     with _limited(_Progress()):
         evaluator = Evaluator(program)
-        for status in statuses(evaluator, split(evaluator, program.problem.next, Scope(state)), most):
+        for status in statuses(evaluator, split(evaluator, program.problem.next, Scope.at(steps)), most):
             found.append(status)
     return tuple(found)
 
@@ -103,20 +103,21 @@ def explain_violation(program: Program, violation: Violation) -> Explanation:
             pass
         for departure in departures(evaluator, violation.counterexample.steps, states):
             found = replace(found, departures=(*found.departures, departure))
-    return replace(found, is_complete=found.is_complete and progress.is_complete)
+    has_reasons = all(one.reasons for one in found.actions) if found.actions else bool(found.reasons)
+    return replace(found, is_complete=has_reasons and found.is_complete and progress.is_complete)
 
 
 def _stages(evaluator: Evaluator, violation: Violation, states: Sequence[State]) -> Iterator[Explanation]:
     """Yield ever fuller explanations, so that the last one can be used if time runs out."""
     problem, last = evaluator.problem, len(states) - 1
-    scope = Scope(states[last], history=states[:last])
+    scope = Scope.at(violation.counterexample.steps)
     if violation.verdict is Verdict.DEADLOCK:
         assert problem.next is not None
         yield from _with_actions(evaluator, Explanation(last, hints=(DEADLOCK_HINT,)), problem.next, scope)
     elif violation.verdict is Verdict.INVARIANT:
         yield from _false_predicate(evaluator, violation, problem.invariants, scope)
     elif violation.verdict is Verdict.ACTION:
-        scope = Scope(states[last - 1], states[last], history=states[: last - 1])
+        scope = Scope.at(violation.counterexample.steps[:-1], states[last])
         yield from _false_predicate(evaluator, violation, problem.action_properties, scope)
     elif violation.counterexample.loop is None and not violation.is_of_prefix:
         yield from _false_predicate(evaluator, violation, problem.initial_properties, scope)
@@ -206,7 +207,7 @@ def _mapping(evaluator: Evaluator, expr: ir.Expr, scope: Scope) -> Iterator[Mapp
     for variable in sorted(references, key=lambda one: (one.span.line, one.span.column) if one.span else (0, 0)):
         name = variable.name
         now = observed(evaluator, name, references[variable], scope)
-        then = observed(evaluator, name, references[variable], Scope(scope.next)) if scope.next else None
+        then = observed(evaluator, name, references[variable], scope.primed()) if scope.next else None
         if now and scope.next is None:
             yield MappedVariable(name, None, now)
         elif now and then:

@@ -8,9 +8,9 @@ from typing import Any
 from ...model.diagnostics import did_you_mean
 from ...model.structs import Struct
 from ...model.values import show
-from ..interpreted.program import State
 from ..plain_result import TraceStep, plain_step
 from ..plain_values import Converter
+from .prefix import Prefix
 from .session import Session
 
 MAX_STATES = 100_000
@@ -34,7 +34,7 @@ class Model:
     """A model that `comitia.load` has opened.
 
     Wherever a state is expected, a dict of all variables or a step of a trace will do. Methods raise SpecError if an
-    evaluation fails, and TypeError or ValueError for a bad state.
+    evaluation fails, and TypeError or ValueError for a bad state. A state that is passed in has TLCGet("level") = 1.
     """
 
     def __init__(self, session: Session) -> None:
@@ -61,8 +61,8 @@ class Model:
     def successors(self, state: AnyState, *, constrained: bool = True) -> list[TraceStep]:
         """Return the steps that Next allows. With `constrained=False`, include those that violate a constraint."""
         with self._session.active():
-            steps = self._session.successors(self._state(state), constrained=constrained)
-            return [plain_step(step, self._converter) for step in steps]
+            found = self._session.successors(self._state(state), constrained=constrained)
+            return [plain_step(one.step, self._converter) for one in found]
 
     def evaluate(self, expression: str, state: AnyState | None = None, next_state: AnyState | None = None) -> Any:
         """Evaluate a TLA+ expression. It needs `state` if it reads variables, and `next_state` if it has primes."""
@@ -99,7 +99,7 @@ class Model:
             is_goal = session.predicate(goal) if isinstance(goal, str) else lambda one: bool(goal(self._plain(one)))
             starts = session.initial_states() if start is None else [self._state(start)]
             reached = session.find(is_goal, starts, max_states)
-            trace = tuple(plain_step(step, self._converter) for step in reached.steps)
+            trace = tuple(plain_step(step, self._converter) for step in reached.path or ())
         return Found(trace, reached.is_complete, reached.distinct)
 
     def to_tla(self, value: object) -> str:
@@ -107,10 +107,10 @@ class Model:
         with self._session.active():
             return show(self._converter.value(value))
 
-    def _plain(self, state: State) -> dict[str, Any]:
-        return self._converter.plain_fields(dict(zip(self.variables, state, strict=True)))
+    def _plain(self, state: Prefix) -> dict[str, Any]:
+        return self._converter.plain_fields(state.step.state)
 
-    def _state(self, given: AnyState) -> State:
+    def _state(self, given: AnyState) -> Prefix:
         values = given.state if isinstance(given, TraceStep) else given
         if not isinstance(values, Mapping):
             raise TypeError(f"a state must be a dict of variables or a step, not {given!r}")
@@ -120,4 +120,4 @@ class Model:
                 raise ValueError(f"{self.name} has no variable {name!r}" + (f"; {hint}" if hint else ""))
         if missing := [name for name in self.variables if name not in values]:
             raise ValueError(f"the state has no value for {', '.join(missing)}")
-        return self._session.state_of(self._converter.value(values[name]) for name in self.variables)
+        return self._session.start_at(self._converter.value(values[name]) for name in self.variables)

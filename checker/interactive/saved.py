@@ -8,47 +8,110 @@ from typing import Any
 
 from ...model.diagnostics import TraceError
 from ...model.files import read_source
+from ...model.structs import Struct
 from ...model.values import from_itf, to_itf
-from ..result import Step
+from ..result import Counterexample, Step
+from .prefix import Prefix
 from .session import Session
 
-
-def read_states(path: Path) -> list[dict[str, Any]]:
-    """Return the states of a saved behaviour as JSON data. Raise SpecError if the file has none."""
-    return parse_states(read_source(path).text, str(path))
+STUTTERING = "stuttering"
+"""The name of a step that changes nothing and is no step of Next."""
 
 
-def parse_states(text: str, path: str) -> list[dict[str, Any]]:
-    """Return the states in the text of a saved behaviour. Errors call the file `path`."""
+class SavedTrace(Struct):
+    """The states of a saved behaviour as JSON data, the index to which it loops, and the name of its model."""
+
+    states: list[dict[str, Any]]
+    loop: int | None
+    source: object
+
+
+class Replayed(Struct):
+    """The part of a saved behaviour that a model allows. `behaviour` has a loop only if the model can close it."""
+
+    states: list[Prefix]
+    behaviour: Counterexample
+
+
+def read_trace(path: Path) -> SavedTrace:
+    """Read a saved behaviour. Raise SpecError if the file has none."""
+    return parse_trace(read_source(path).text, str(path))
+
+
+def parse_trace(text: str, path: str) -> SavedTrace:
+    """Parse the text of a saved behaviour. Errors call the file `path`."""
     expected = "a file with a trace, from `comitia check --json` or `--itf`"
     try:
         data = json.loads(text)
     except (ValueError, RecursionError) as error:
         raise TraceError(f"{path} is not JSON: {error}", expected=expected) from None
     trace = data.get("trace", data) if isinstance(data, dict) else None
-    states = trace.get("states") if isinstance(trace, dict) else None
+    trace = trace if isinstance(trace, dict) else {}
+    states, loop = trace.get("states"), trace.get("loop")
     if not (isinstance(states, list) and states and all(isinstance(state, dict) for state in states)):
         raise TraceError(f"{path} has no trace", expected=expected)
-    return states
+    if loop is not None and not (type(loop) is int and 0 <= loop < len(states)):
+        raise TraceError(f"`loop` in {path} is not the index of a state", expected=f"0 to {len(states) - 1}")
+    return SavedTrace(states, loop, _meta(trace, "source"))
 
 
-def replay(session: Session, states: list[dict[str, Any]]) -> list[Step]:
-    """Return the steps of the model that match the saved states, up to the first state that it cannot reach."""
-    steps: list[Step] = []
-    for number, saved in enumerate(states, 1):
-        if missing := [name for name in session.variables if name not in saved]:
-            hint = "a trace that was saved with an ALIAS cannot be replayed"
-            raise TraceError(f"state {number} has no value for {', '.join(missing)}", hint=hint)
-        if steps:
-            options = session.successors(tuple(steps[-1].state.values()), constrained=False)
+def _meta(data: dict[str, Any], key: str) -> object:
+    meta = data.get("#meta")
+    return meta.get(key) if isinstance(meta, dict) else None
+
+
+def replay(session: Session, trace: SavedTrace) -> Replayed:
+    """Take the saved steps, including the one that closes a loop, up to the first that the model does not allow."""
+    _require_variables(session, trace)
+    path: list[Prefix] = []
+    for saved in trace.states:
+        if path:
+            stuttering = Prefix(Step(path[-1].step.state, STUTTERING), path[-1])
+            options = [*session.successors(path[-1], constrained=False), stuttering]
         else:
-            options = [session.initial_step(state) for state in session.initial_states(constrained=False)]
+            options = session.initial_states(constrained=False)
         # JSON writes a model value as a string, so compare both sides in that form.
         wanted = [from_itf(saved[name]) for name in session.variables]
-        matches = [one for one in options if [from_itf(to_itf(value)) for value in one.state.values()] == wanted]
+        matches = [one for one in options if [from_itf(to_itf(value)) for value in one.state] == wanted]
         if not matches:
             break
-        meta = saved.get("#meta")
-        action = meta.get("action") if isinstance(meta, dict) else None
-        steps.append(next((one for one in matches if one.action == action), matches[0]))
-    return steps
+        path.append(next((one for one in matches if one.step.action == _meta(saved, "action")), matches[0]))
+    steps = tuple(one.step for one in path)
+    if trace.loop is None or len(path) < len(trace.states):
+        return Replayed(path, Counterexample(steps))
+    if trace.loop == len(path) - 1:
+        return Replayed(path, Counterexample(steps, trace.loop))
+    closing = _closing_step(session, path[-1], path[trace.loop])
+    if closing is None:
+        return Replayed(path, Counterexample(steps))
+    return Replayed(path, Counterexample(steps, trace.loop, closing.action, closing.span, closing.arguments))
+
+
+def _closing_step(session: Session, last: Prefix, target: Prefix) -> Step | None:
+    """Return a step from `last` to `target`. As in the search, states with the same VIEW count as equal."""
+    options, view = session.successors(last, constrained=False), session.problem.view
+    found = [one.step for one in options if one.state == target.state]
+    if not found and view is not None:
+        wanted = session.value(view.expr, target)
+        found = [one.step for one in options if session.is_inside(one) and session.value(view.expr, one) == wanted]
+    if not found and last.state == target.state:
+        return Step(last.step.state, STUTTERING)
+    return found[0] if found else None
+
+
+def _require_variables(session: Session, trace: SavedTrace) -> None:
+    """Raise TraceError if a saved state lacks a variable of the model."""
+    for number, saved in enumerate(trace.states, 1):
+        if missing := [name for name in session.variables if name not in saved]:
+            if isinstance(trace.source, str) and trace.source != session.name:
+                hint = f"the trace was saved from the model {trace.source}, and this is {session.name}"
+            elif session.problem.alias is not None:
+                hint = "a trace that was saved with an ALIAS cannot be replayed"
+            else:
+                hint = "the trace is of another model, or of another version or configuration of this one"
+            raise TraceError(
+                f"state {number} has no value for {', '.join(missing)}",
+                expected=f"the variables {', '.join(session.variables)}",
+                got=", ".join(name for name in saved if name != "#meta") or "no variables",
+                hint=hint,
+            )

@@ -8,6 +8,7 @@ from __future__ import annotations
 from collections import deque
 from collections.abc import Callable, Hashable, Iterable, Iterator, Sequence
 from contextlib import contextmanager
+from functools import partial
 from typing import Any, TypeVar
 
 from ...model.build import build_problem, define
@@ -33,6 +34,7 @@ from ..interpreted.startup import create_startup_strings
 from ..loading import load_problem
 from ..result import Step
 from ..settings import strings_in
+from .prefix import Prefix
 
 T = TypeVar("T")
 EXPRESSION = "<expression>"
@@ -47,11 +49,11 @@ NEEDS = {
 class Reached(Struct):
     """The outcome of a search for a state.
 
-    `steps` is a shortest path to the goal, and is empty if none was found. `is_complete` is False if the limit stopped
+    `path` is a shortest path to the goal, and is None if none was found. `is_complete` is False if the limit stopped
     the search. `distinct` counts the states that were visited.
     """
 
-    steps: tuple[Step, ...]
+    path: Prefix | None
     is_complete: bool
     distinct: int
 
@@ -59,7 +61,7 @@ class Reached(Struct):
 class Session:
     """An open model. Call its methods, and work with its values, only inside `with session.active()`.
 
-    Its methods raise SpecError, with a place, if an evaluation fails.
+    States are passed with the steps that lead to them. Methods raise SpecError, with a place, if an evaluation fails.
     """
 
     def __init__(self, name: str, load: Callable[[], Problem]) -> None:
@@ -129,19 +131,19 @@ class Session:
             rank_of(string)
         return definition.body
 
-    def _require_level(self, expr: ir.Expr, states: Sequence[State]) -> None:
+    def _require_level(self, expr: ir.Expr, states: int) -> None:
         level = self.problem.levels.level_of(expr)
-        if level > (Level.CONSTANT, Level.STATE, Level.ACTION)[len(states)]:
+        if level > (Level.CONSTANT, Level.STATE, Level.ACTION)[states]:
             raise InputError(f"this is {LEVEL_NAMES[level]}", expr.span, hint=NEEDS[level])
 
-    def value(self, expr: ir.Expr, *states: State) -> Value:
+    def value(self, expr: ir.Expr, *states: Prefix) -> Value:
         """Evaluate an expression without a state, in one state, or on a step between two."""
-        self._require_level(expr, states)
+        self._require_level(expr, len(states))
         try:
             value = self._run(
                 ("value", expr, len(states)),
                 lambda program: program.compile_value(expr, state=bool(states), action=len(states) > 1),
-                lambda evaluate: written_out(evaluate(*states)),
+                lambda evaluate: written_out(self._call(evaluate, states)),
             )
             if type(value) is frozenset:
                 require_comparable(value)
@@ -149,51 +151,57 @@ class Session:
         except EvaluationError as error:
             raise error.located(expr.span) from None
 
-    def holds(self, expr: ir.Expr, *states: State) -> bool:
+    def holds(self, expr: ir.Expr, *states: Prefix) -> bool:
         """Test a formula in one state, or on a step between two."""
         return self._run(
             ("test", expr, len(states)),
             lambda program: program.compile_test(expr, action=len(states) > 1),
-            lambda test: test(*states),
+            lambda test: self._call(test, states),
         )
 
-    def predicate(self, text: str, origin: str = EXPRESSION) -> Callable[[State], bool]:
+    def _call(self, function: Callable[..., T], states: Sequence[Prefix]) -> T:
+        """Call compiled code. As in a search, TLCGet describes the first of the states."""
+        with self.program.registers.along(states[0] if states else None):
+            return function(*(one.state for one in states))
+
+    def predicate(self, text: str, origin: str = EXPRESSION) -> Callable[[Prefix], bool]:
         """Return a function that tests the state predicate `text`."""
         expr = self.expression(text, origin)
-        self._require_level(expr, [()])
+        self._require_level(expr, 1)
         return lambda state: self.holds(expr, state)
 
-    def violated(self, state: State) -> list[NamedExpr]:
+    def violated(self, state: Prefix) -> list[NamedExpr]:
         """Return the invariants that are FALSE in a state."""
         return [one for one in self.problem.invariants if not self.holds(one.expr, state)]
 
     # --- states -------------------------------------------------------------------------------------------------------
 
-    def state_of(self, values: Iterable[Value]) -> State:
-        """Build a state from the values of the variables, in the order of their declaration."""
-        return tuple(self.program.interned[value] for value in values)
+    def start_at(self, values: Iterable[Value]) -> Prefix:
+        """Start a behaviour in the state with these values of the variables, in the order of their declaration."""
+        interned = (self.program.interned[value] for value in values)
+        return Prefix(Step(dict(zip(self.variables, interned, strict=True))))
 
-    def initial_step(self, state: State) -> Step:
-        """Return a state as the first step of a behaviour."""
-        return Step(dict(zip(self.variables, state, strict=True)))
-
-    def initial_states(self, *, constrained: bool = True) -> list[State]:
+    def initial_states(self, *, constrained: bool = True) -> list[Prefix]:
         """Return the distinct initial states in TLC's order. With `constrained`, omit those outside the constraints."""
         init = self._formula(self.problem.init)
         found = self._run("init", lambda program: program.compile_init(init), _collected)
-        return [state for state in dict.fromkeys(one[0] for one in found) if not constrained or self.is_inside(state)]
+        starts = map(self.start_at, dict.fromkeys(one[0] for one in found))
+        return [start for start in starts if not constrained or self.is_inside(start)]
 
-    def successors(self, state: State, *, constrained: bool = True) -> list[Step]:
-        """Return the distinct steps of Next from a state. With `constrained`, omit those outside the constraints."""
+    def successors(self, state: Prefix, *, constrained: bool = True) -> list[Prefix]:
+        """Extend a behaviour by each distinct step of Next. With `constrained`, omit those outside the constraints."""
         action = self._formula(self.problem.next)
-        found = self._run("next", lambda program: program.compile_steps(action), lambda run: _collected(run, state))
-        steps: list[Step] = []
+        found = self._run(
+            "next",
+            lambda program: program.compile_steps(action),
+            lambda generate: self._call(partial(_collected, generate), [state]),
+        )
+        extended: list[Prefix] = []
         for after, number, arguments in dict.fromkeys(found):
-            if not constrained or self.is_inside(after, state):
-                label = self.program.labels[number]
-                values, named = zip(self.variables, after, strict=True), zip(label.parameters, arguments, strict=True)
-                steps.append(Step(dict(values), label.name or UNNAMED_ACTION, label.span, dict(named)))
-        return steps
+            label = self.program.labels[number]
+            values, named = zip(self.variables, after, strict=True), zip(label.parameters, arguments, strict=True)
+            extended.append(Prefix(Step(dict(values), label.name or UNNAMED_ACTION, label.span, dict(named)), state))
+        return [one for one in extended if not constrained or self.is_inside(one)]
 
     def actions(self) -> list[str]:
         """Return the names of the actions of Next."""
@@ -202,9 +210,9 @@ class Session:
         labels = [self.program.labels[number] for number in self.program.action_labels]
         return list(dict.fromkeys(label.name or UNNAMED_ACTION for label in labels))
 
-    def is_inside(self, state: State, before: State | None = None) -> bool:
-        """Test whether a state satisfies the constraints, and the step from `before` the action constraints."""
-        problem = self.problem
+    def is_inside(self, state: Prefix) -> bool:
+        """Test whether a state satisfies the constraints, and the step to it the action constraints."""
+        problem, before = self.problem, state.before
         return all(self.holds(one.expr, state) for one in problem.constraints) and (
             before is None or all(self.holds(one.expr, before, state) for one in problem.action_constraints)
         )
@@ -214,32 +222,26 @@ class Session:
             raise InputError(f"{self.name} has no behaviours", expected="INIT and NEXT, or SPECIFICATION")
         return formula
 
-    def find(self, is_goal: Callable[[State], bool], starts: Sequence[State], max_states: int) -> Reached:
+    def find(self, is_goal: Callable[[Prefix], bool], starts: Sequence[Prefix], max_states: int) -> Reached:
         """Search breadth-first from `starts`, within the constraints. SYMMETRY and VIEW are not applied."""
-        parents: dict[State, tuple[State | None, Step]] = {}
-        queue: deque[State] = deque()
+        seen: set[State] = set()
+        queue: deque[Prefix] = deque()
 
-        def candidates() -> Iterator[tuple[State | None, Step]]:
-            yield from ((None, self.initial_step(state)) for state in starts)
+        def candidates() -> Iterator[Prefix]:
+            yield from starts
             while queue:
-                before = queue.popleft()
-                yield from ((before, step) for step in self.successors(before))
+                yield from self.successors(queue.popleft())
 
-        for before, step in candidates():
-            state = tuple(step.state.values())
-            if state in parents:
+        for path in candidates():
+            if path.state in seen:
                 continue
-            if len(parents) >= max_states:
-                return Reached((), False, len(parents))
-            parents[state] = before, step
-            if is_goal(state):
-                steps = [step]
-                while before is not None:
-                    before, step = parents[before]
-                    steps.append(step)
-                return Reached(tuple(reversed(steps)), True, len(parents))
-            queue.append(state)
-        return Reached((), True, len(parents))
+            if len(seen) >= max_states:
+                return Reached(None, False, len(seen))
+            seen.add(path.state)
+            if is_goal(path):
+                return Reached(path, True, len(seen))
+            queue.append(path)
+        return Reached(None, True, len(seen))
 
 
 def _collected(generate: Callable[..., None], *states: State) -> list[Any]:

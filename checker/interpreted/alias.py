@@ -37,11 +37,9 @@ class Alias:
             return counterexample
         last = -1 if counterexample.loop is None else counterexample.loop
         steps: list[Step] = []
-        registers = self.program.registers
         for step, (state, successor) in zip(counterexample.steps, pairwise([*states, states[last]]), strict=True):
-            registers.shown = counterexample.steps[: len(steps) + 1]
-            steps.append(replace(step, state=self._fields(step, state, successor)))
-        registers.shown = None
+            with self.program.registers.along(counterexample.steps[: len(steps) + 1]):
+                steps.append(replace(step, state=self._fields(step, state, successor)))
         return replace(counterexample, steps=tuple(steps))
 
     def _fields(self, step: Step, state: State, successor: State) -> dict[str, object]:

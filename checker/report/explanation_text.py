@@ -37,7 +37,7 @@ def explanation_lines(explanation: Explanation) -> Iterator[Text]:
         yield from _binding_lines(departure.bindings, 1, "for ")
         yield from reason_lines([departure.reason])
     if not explanation.is_complete:
-        yield Text(f"{STEP}the explanation was cut short by a limit on its time or size", DIM)
+        yield Text(f"{STEP}the explanation is incomplete: it reached a limit, or a formula has side effects", DIM)
     for hint in explanation.hints:
         yield Text(f"hint: {hint}")
 

@@ -49,6 +49,8 @@ def _trace(counterexample: Counterexample, meta: dict[str, object], states: list
     }
     if counterexample.loop is not None:
         trace["loop"] = counterexample.loop
+    if watched := counterexample.closing_watched:
+        trace["#meta"] = {**meta, "loopWatched": {name: values.to_itf(value) for name, value in watched.items()}}
     return trace
 
 

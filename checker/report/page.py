@@ -85,7 +85,6 @@ def step_frames(steps: Sequence[Step], allows: StepTest | None) -> list[Frame]:
 
 def _with_behaviour(run: Run, behaviour: Counterexample, allows: StepTest | None) -> Run:
     frames = step_frames(behaviour.steps, allows)
-    if behaviour.loop is not None:
-        closing = (behaviour.closing_action, behaviour.closing_arguments, behaviour.closing_span)
-        frames.append(Frame("↺", frames[behaviour.loop].state, *closing, kind="loop", allows=allows))
+    if (closing := behaviour.closing_step) is not None:
+        frames.append(replace(step_frames([closing], allows)[0], number="↺", kind="loop"))
     return replace(run, frames=frames, loop=behaviour.loop)

@@ -10,10 +10,11 @@ from ..result import Counterexample
 
 def watch_lines(behaviour: Counterexample) -> Iterator[str]:
     """Yield each watched expression, then its value in the first state and wherever it changes."""
-    for name in dict.fromkeys(name for step in behaviour.steps for name in step.watched):
+    rows = [*(step.watched for step in behaviour.steps), behaviour.closing_watched]
+    for name in dict.fromkeys(name for row in rows for name in row):
         yield f"\nwatch {name}"
         previous = None
-        for number, step in enumerate(behaviour.steps, 1):
-            if name in step.watched and (text := show(step.watched[name])) != previous:
+        for number, row in enumerate(rows, 1):
+            if name in row and (text := show(row[name])) != previous:
                 yield f"{number:>3}  {text}"
                 previous = text

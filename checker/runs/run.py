@@ -165,7 +165,7 @@ class Run:
             obstacle = self._obstacle_to_sampling(is_compiled)
             self.samples_temporal = obstacle is None
             self.warnings.extend(
-                f"{name} is a temporal property, which this simulation does not check: {obstacle}"
+                f"this simulation does not check {name}, except for conjuncts like P, []P and [][A]_v: {obstacle}"
                 for name in dict.fromkeys(item.name for item in self.problem.temporal_properties if obstacle)
             )
         result = self.search.simulate(simulation)

@@ -19,7 +19,7 @@ from .build import Builder
 from .lexer import Token
 
 GRAMMAR = Path(__file__).with_name("tla.lark")
-STARTS = ("module", "expr")
+STARTS = ("module", "expr", "units")
 END = "$END"
 """The grammar symbol that marks the end of the input."""
 NONE = -(1 << 30)
@@ -127,7 +127,7 @@ def tables_of(grammar: Path, starts: Sequence[str]) -> Tables:
     """Return the tables of a grammar, from the cache if possible."""
     text = grammar.read_text("utf-8")
     name = f"tables-{grammar.stem}-{sys.version_info.major}.{sys.version_info.minor}"
-    data = cached(name, text.encode(), lambda: marshal.dumps(tuple(_generate_tables(text, starts))))
+    data = cached(name, f"{starts}{text}".encode(), lambda: marshal.dumps(tuple(_generate_tables(text, starts))))
     return Tables(*marshal.loads(data))
 
 

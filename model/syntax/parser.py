@@ -31,6 +31,13 @@ def parse_expression(source: Source, start: int = 0, end: int | None = None) -> 
     return unwrap(_parse(lexer, "expr"))
 
 
+def parse_units(source: Source) -> tuple[tree.Unit, ...]:
+    """Parse a text as the declarations and definitions of a module, without its frame. Raises ParseError."""
+    lexer = Lexer(source)
+    lexer.scan(0)
+    return tuple(_parse(lexer, "units"))
+
+
 def _parse(lexer: Lexer, start: str) -> Any:
     layout = Layout(lexer.tokens)
     layout.run()

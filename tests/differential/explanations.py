@@ -50,7 +50,7 @@ class Audit:
         self.session, self.violation, self.tally = session, violation, tally
         self.wrong: list[str] = []
         self.loop = violation.counterexample.loop
-        self.states = [session.state_of(step.state.values()) for step in violation.counterexample.steps]
+        self.states = [session.start_at(step.state.values()).state for step in violation.counterexample.steps]
         self.lets, self.foreign = _places(session)
 
     def run(self) -> list[str]:

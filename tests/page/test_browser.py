@@ -130,6 +130,13 @@ def explore_by_keyboard(page, expect, ring):
         page.keyboard.press("Escape")
         page.keyboard.type("f\\E m \\in messages : m.to = First\n")
         expect(rows).to_have_count(4)
+        page.locator("#evaluate").fill("big")
+        page.keyboard.press("Enter")
+        expect(answer).to_have_text(str(BIG))
+        page.keyboard.press("Escape")
+        page.keyboard.type("k")
+        expect(answer).to_be_empty()
+        page.keyboard.type("j")
         with page.expect_download() as saved:
             page.get_by_role("button", name="Save").press("Enter")
         page.keyboard.type("bbg")

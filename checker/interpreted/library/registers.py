@@ -106,7 +106,7 @@ class Registers:
         TLCGet then describes the state in which the step starts, and not its successor.
         """
         self.shown: Sequence[Step] | None = None
-        """While an ALIAS is evaluated: the counterexample up to and including the current state."""
+        """Outside a search: the behaviour up to and including the current state. The method `along` sets it."""
         self.in_temporal = False
         """True while a temporal property is evaluated. TLCGet("level") is undefined then."""
         self.found_then: tuple[int, int] | None = None
@@ -149,6 +149,15 @@ class Registers:
             yield
         finally:
             self.is_searching = False
+
+    @contextmanager
+    def along(self, steps: Sequence[Step] | None) -> Iterator[None]:
+        """Within a `with` block, make TLCGet("level"), TLCGet("action") and Trace describe the last of `steps`."""
+        outer, self.shown = self.shown, steps
+        try:
+            yield
+        finally:
+            self.shown = outer
 
     @contextmanager
     def temporal(self) -> Iterator[None]:

@@ -22,11 +22,18 @@ function ask(command, request, use) {
   }).catch(reportError);
 }
 
+/** Ask about the selected state. Drop the reply if another state has been selected meanwhile. */
+function askHere(command, text, use) {
+  let path;
+  const request = () => ({ path: (path = selectedPath()), text });
+  ask(command, request, (reply) => String(path) === String(selectedPath()) && use(reply));
+}
+
 function showPath({ path, run, note }) {
   explorer.path = path;
   replace(answer);
-  if (note) say(note);
   showRun(run);
+  if (note) say(note);
   if (!path.length) showChoices();
 }
 
@@ -60,7 +67,7 @@ function showChoices() {
 }
 
 function askWhy(action) {
-  ask("why", () => ({ path: selectedPath(), text: action }), ({ text, marks, sources }) => {
+  askHere("why", action, ({ text, marks, sources }) => {
     say(text);
     showPlaces(sources, marks.map((mark) => ({ ...mark, style: "cause" })));
   });
@@ -92,7 +99,7 @@ function savePath() {
 
 /** Build an input box with a button. The server parses the text, so large integers stay exact. */
 function expressionBar(command, label, placeholder, use) {
-  const submit = () => ask(command, () => ({ path: selectedPath(), text: box.value }), use);
+  const submit = () => askHere(command, box.value, use);
   const onkeydown = (event) => event.key === "Enter" && submit();
   const box = html("input", { id: command, placeholder, "aria-label": label, spellcheck: "false", onkeydown });
   return html("div", { class: "bar" }, box, html("button", { onclick: submit }, label));
@@ -125,5 +132,8 @@ Object.assign(KEYS, {
   f: () => byId("find").focus(),
   g: toggleGraph,
 });
-viewer.onSelect = showChoices;
+viewer.onSelect = () => {
+  replace(answer); // It describes the state that was selected before.
+  showChoices();
+};
 ask("start", () => ({}), showPath);
