@@ -16,6 +16,7 @@ from .clock import Context
 from .cluster import create_cluster, open_client, open_replica
 from .connecting import Store, connect, connect_async
 from .errors import (
+    ClusterReplaced,
     CommandFailed,
     Diverged,
     HistoryGone,
@@ -41,6 +42,7 @@ __all__ = [
     "AsyncStore",
     "Change",
     "Client",
+    "ClusterReplaced",
     "CommandFailed",
     "Context",
     "Digestible",

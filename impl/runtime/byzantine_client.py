@@ -19,7 +19,7 @@ from ..signing import MAX_PROOF_BYTES
 from .bundler import Bundler, Call
 from .client import TIMEOUT_SECONDS, Caller, enters_new_loop, require_size
 from .clock import NOT_UPGRADED, Need
-from .errors import CommandFailed, NotLeader, OutcomeUnknown, ServiceError, reason_of
+from .errors import ClusterReplaced, CommandFailed, NotLeader, OutcomeUnknown, ServiceError, reason_of
 from .exports import announce_marker, download
 from .keys import Credentials
 from .limits import Limit
@@ -279,6 +279,7 @@ class ByzantineClient:
         assert self._loop is not None
         call = Call(operation, self._loop.create_future())
         self._enqueue(call)
+        self._fail_if_replaced()
         timer = self._loop.call_later(timeout, _time_out, call)
         try:
             return await call.result
@@ -452,6 +453,7 @@ class ByzantineClient:
         known: dict[str, _Replica | None] = {}
         while True:
             await asyncio.sleep(TICK_SECONDS)
+            self._fail_if_replaced()
             news = [name for name, link in self._links.items() if link.connection is not known.get(name)]
             known = {name: link.connection for name, link in self._links.items()}
             for requester in self._requesters.values():
@@ -460,6 +462,19 @@ class ByzantineClient:
                 for name in news:
                     self._send(requester.core.send_again(name))
                 self._send(requester.core.tick())
+
+    def _fail_if_replaced(self) -> None:
+        """End all calls if f + 1 replicas say that another cluster has taken the place of this one."""
+        reasons = [link.reason for link in self._links.values() if link.is_superseded]
+        if len(reasons) < self._config.witness:
+            return
+        sent = [call for one in self._requesters.values() for call in one.calls]
+        for call in sent:
+            if not (call.result.done() or call.operation.startswith(QUERY)):
+                call.result.set_exception(OutcomeUnknown(reasons[0]))
+        for call in (*sent, *self._bundler.queue):
+            if not call.result.done():
+                call.result.set_exception(ClusterReplaced(reasons[0]))
 
     def _connect(self) -> dict[str, Link[_Replica]]:
         """Return the links to all replicas, which the first call creates."""

@@ -16,12 +16,12 @@ from typing import Any, TypeAlias
 
 import msgspec  # pyright: ignore[reportMissingImports]
 
-from .errors import CommandFailed, NotLeader, OutcomeUnknown, ServiceError, reason_of
+from .errors import ClusterReplaced, CommandFailed, NotLeader, OutcomeUnknown, ServiceError, reason_of
 from .exports import BARRIER, download
 from .limits import Limit
 from .logs import Log
 from .members.sessions import MAX_COMMAND_BYTES, MAX_UNANSWERED, NEW_SESSION, envelope
-from .network.handshake import OLD_VERSION, REQUEST_BYTES, Dialled, Identity, dial, parse_address
+from .network.handshake import OLD_VERSION, REQUEST_BYTES, Dialled, Identity, Superseded, dial, parse_address
 from .network.requests import STATUSES, Answer, ChangeRequest, Kind, Status, pack_head, unpack
 from .network.tls import Tls
 
@@ -366,6 +366,8 @@ class Client:
                 call = self._open_caller(target) or (await self._caller(target, limit)).call
                 was_sent = True
                 status, answer = await call(kind, body, limit, deadline)
+            except Superseded as error:
+                raise (OutcomeUnknown if may_be_taken else ClusterReplaced)(str(error)) from None
             except (OSError, ServiceError, ValueError) as error:
                 may_be_taken |= was_sent and changes
                 self.leader, tried[target] = None, reason_of(error)

@@ -15,7 +15,7 @@ from typing import Any, Concatenate, ParamSpec, Self, TypeVar, overload
 from ..protocols import BYZANTINE, REGISTERED, find_protocol
 from .client import TIMEOUT_SECONDS
 from .cluster import open_client, read_cluster
-from .errors import NotLeader, ServiceError
+from .errors import ClusterReplaced, NotLeader, ServiceError
 from .network.tls import Tls
 from .service import Method, methods_of
 from .store import AsyncStore, Change
@@ -56,6 +56,8 @@ class AsyncConnection:
         while True:
             try:
                 leader = await self.client.find_leader(LEADER_SEARCH_SECONDS)
+            except ClusterReplaced:
+                raise
             except NotLeader:
                 leader = None
             if leader != last:

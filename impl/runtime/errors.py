@@ -34,6 +34,14 @@ class NotLeader(ServiceError):
         self.leader = leader
 
 
+class ClusterReplaced(NotLeader):
+    """Another cluster has taken the place of this one, so a retry is useless. Nothing was changed."""
+
+    def __init__(self, answers: str) -> None:
+        super().__init__(None, answers)
+        self.args = (answers,)
+
+
 class OutcomeUnknown(ServiceError):
     """The command may have been applied, or may still be."""
 

@@ -125,7 +125,11 @@ class Service:
         return self._call(query, None, is_query=True)
 
     def _call(self, call: bytes, context: Context | None, *, is_query: bool) -> bytes:
-        name, given = _decode_call(call)
+        try:
+            name, given = _decode_call(call)
+        except msgspec.DecodeError:
+            kind = type(self.instance).__name__
+            raise TypeError(f"this service is the class {kind}; use connect(file, {kind})") from None
         method = self._methods.get(name)
         if method is None or method.is_query != is_query:
             raise AttributeError(f"the service has no {'query' if is_query else 'command'} {name!r}")

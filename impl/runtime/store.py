@@ -13,7 +13,16 @@ from typing import Any
 import msgspec  # pyright: ignore[reportMissingImports]
 
 from . import coordination as wire
-from .errors import CommandFailed, HistoryGone, LeaseExpired, NotLeader, NotUpgraded, OutcomeUnknown, ServiceError
+from .errors import (
+    ClusterReplaced,
+    CommandFailed,
+    HistoryGone,
+    LeaseExpired,
+    NotLeader,
+    NotUpgraded,
+    OutcomeUnknown,
+    ServiceError,
+)
 from .keyvalue import KeyValueClient, Submitter
 from .logs import LOGGER
 
@@ -182,9 +191,9 @@ class AsyncStore:
             try:
                 await self.renew(lease)
                 tenure.until = sent_at + ttl
-            except (NotLeader, OutcomeUnknown):
-                continue
-            except ServiceError:
+            except ServiceError as error:
+                if isinstance(error, NotLeader | OutcomeUnknown) and not isinstance(error, ClusterReplaced):
+                    continue
                 tenure.has_ended = True
                 LOGGER.warning("a lease has ended while it was in use", extra={"lease": lease})
                 return
@@ -221,7 +230,8 @@ class AsyncStore:
                 if time.monotonic() > deadline:
                     raise NotUpgraded(
                         "leases, locks, watches and transactions start once every member has run this version;"
-                        " `comitia client status` lists the others as not_upgraded"
+                        " `comitia client status` lists the others as not_upgraded, and shows whether the machine is"
+                        " the KeyValueStore"
                     ) from None
             await asyncio.sleep(LAST_POLL_SECONDS)
 
@@ -231,6 +241,7 @@ class Watch:
 
     It starts when it is awaited or first iterated. `revision` is that of the last change that it returned. Iteration
     raises HistoryGone if it has fallen too far behind, and TimeoutError if no change comes within `timeout` seconds.
+    It raises ClusterReplaced if it needs a new cluster file.
     """
 
     def __init__(self, store: AsyncStore, prefix: str, after: int | None, timeout: float | None) -> None:
@@ -262,6 +273,8 @@ class Watch:
                     return await self._take()
                 if await self._fetch():
                     continue
+            except ClusterReplaced:
+                raise
             except (NotLeader, OutcomeUnknown) as error:
                 LOGGER.warning("a watch waits for the cluster", extra={"reason": str(error)})
             await pauses.wait()

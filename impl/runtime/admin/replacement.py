@@ -11,6 +11,7 @@ import time
 from collections.abc import Iterable
 from dataclasses import replace
 from pathlib import Path
+from typing import Any
 
 import msgspec  # pyright: ignore[reportMissingImports]
 
@@ -21,6 +22,7 @@ from ..cluster import KEYS_FOLDER, Cluster, check_nodes, open_client, public_key
 from ..errors import ServiceError, reason_of
 from ..exports import ask_each, ask_one
 from ..keyvalue import STORE_CLASS
+from ..network.handshake import Refused
 from ..network.requests import Kind
 from ..network.tls import Tls
 from ..protocol import ServiceClient
@@ -30,6 +32,7 @@ from .restoring import TIMEOUT_SECONDS
 from .succession import install, keep, make_backup, successor_of
 
 ANSWER_SECONDS = 5.0
+RETRY_SECONDS = 0.1
 
 
 async def replace_member(
@@ -54,7 +57,7 @@ async def replace_member(
     client = open_client(file, tls=tls, timeout=timeout)
     try:
         if old.protocol == "raft":
-            return await _rejoin(file, client, moved, name, tls)
+            return await _rejoin(file, client, moved, name, tls, timeout)
         return await _succeed(file, client, moved, name, min(timeout, ANSWER_SECONDS))
     finally:
         await client.close()
@@ -78,12 +81,14 @@ async def cancel_replacement(file: str | Path, *, tls: Tls | None = None, timeou
         await client.close()
 
 
-async def _rejoin(file: Path, client: ServiceClient, cluster: Cluster, name: str, tls: Tls | None) -> Cluster:
+async def _rejoin(
+    file: Path, client: ServiceClient, cluster: Cluster, name: str, tls: Tls | None, timeout: float
+) -> Cluster:
     address = cluster.nodes[name]
     advice = f"start {name} at {address} with an empty folder and --joining first"
     async with Client({name: address}, cluster=cluster.cluster, tls=tls, timeout=ANSWER_SECONDS) as newcomer:
         try:
-            status = await newcomer.status(name)
+            status = await _first_status(newcomer, name, time.monotonic() + timeout)
         except ServiceError as error:
             raise ServiceError(f"{error}; {advice}") from error
     if name in status["voters"]:
@@ -102,6 +107,17 @@ async def _rejoin(file: Path, client: ServiceClient, cluster: Cluster, name: str
     except OSError as error:
         raise ServiceError(f"{name} is replaced, but {file} lacks its new address: {reason_of(error)}") from error
     return cluster
+
+
+async def _first_status(client: Client, name: str, deadline: float) -> dict[str, Any]:
+    """Return the status of a member that may still be starting. Raises ServiceError at `deadline`."""
+    while True:
+        try:
+            return await client.status(name, min(ANSWER_SECONDS, deadline - time.monotonic()))
+        except ServiceError as error:
+            if isinstance(error, Refused) or time.monotonic() + 2 * RETRY_SECONDS > deadline:
+                raise
+        await asyncio.sleep(RETRY_SECONDS)
 
 
 async def _succeed(file: Path, client: ServiceClient, cluster: Cluster, name: str, patience: float) -> Cluster:

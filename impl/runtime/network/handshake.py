@@ -26,7 +26,7 @@ from typing import Literal, NamedTuple, TypeVar
 import msgspec  # pyright: ignore[reportMissingImports]
 
 from ..errors import ServiceError
-from .connection import Connection
+from .connection import Connection, FrameTooLarge
 from .tls import Tls, names_in
 
 VERSION = 3
@@ -312,6 +312,12 @@ async def _dial(connection: Kind, version: int, address: tuple[str, int], contex
         connection.abort()
         raise
     if not connection.is_open:
+        if isinstance(connection.failure, ConnectionError | FrameTooLarge) and not connection.is_greeted:
+            # A TLS server hangs up, or sends an alert that looks like a large frame.
+            cause = (
+                "the cluster uses TLS, pass a certificate" if context is None else "this recurs, check the certificate"
+            )
+            raise ConnectionError(f"{connection.dest} has closed the connection during the handshake; if {cause}")
         raise connection.failure
     return connection
 

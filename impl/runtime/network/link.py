@@ -12,7 +12,7 @@ from typing import Generic, TypeVar
 from ..errors import ServiceError, reason_of
 from ..logs import Log
 from .connection import LARGE_FRAME_BYTES
-from .handshake import OLD_VERSION, Dialled, dial, parse_address
+from .handshake import OLD_VERSION, Dialled, Superseded, dial, parse_address
 
 MAX_UNSENT_BYTES = 64 * 2**20
 FIRST_DELAY_SECONDS = 0.05
@@ -24,7 +24,8 @@ Kind = TypeVar("Kind", bound=Dialled)
 class Link(Generic[Kind]):
     """Successive connections to the member `dest` at `address`, made by `make`.
 
-    While there is a `connection`, `ready` is set. Otherwise `reason` says why there is none.
+    While there is a `connection`, `ready` is set. Otherwise `reason` says why there is none. `is_superseded` is True
+    if the last attempt reached a member of a cluster that has replaced this one.
     """
 
     def __init__(
@@ -33,6 +34,7 @@ class Link(Generic[Kind]):
         self.address = address
         self.connection: Kind | None = None
         self.reason = "not connected yet"
+        self.is_superseded = False
         self.ready = asyncio.Event()
         self._dest = dest
         self._make = make
@@ -72,6 +74,7 @@ class Link(Generic[Kind]):
             try:
                 connection = await dial(self._make, parse_address(self.address), self._context)
             except (OSError, ServiceError, ValueError) as error:
+                self.is_superseded = isinstance(error, Superseded)
                 if reason_of(error) != self.reason:
                     self.reason = reason_of(error)
                     fields = {"peer": self._dest, "address": self.address, "reason": self.reason}
@@ -79,6 +82,7 @@ class Link(Generic[Kind]):
             else:
                 self._log.info("connected to a member", extra={"peer": self._dest})
                 self.connection, delay = connection, FIRST_DELAY_SECONDS
+                self.is_superseded = False
                 self._in_flight.clear()
                 self.ready.set()
                 await connection.over

@@ -15,6 +15,7 @@ import pytest
 from click.testing import CliRunner
 from comitia.checker.cli import main as comitia
 from comitia.impl.runtime import (
+    ClusterReplaced,
     CommandFailed,
     HistoryGone,
     ServiceError,
@@ -225,5 +226,39 @@ def test_all_keys_are_listed_and_a_watch_ends_with_its_reader(tmp_path):
                 assert b"k1499" in await asyncio.to_thread(os.read, reader, 1000)
                 os.close(reader)
                 assert await watcher.wait() == 0
+
+    run(main)
+
+
+@pytest.mark.parametrize("protocol", ["raft", "pbft"])
+def test_clients_of_a_replaced_cluster_do_not_wait(tmp_path, protocol):
+    async def main():
+        async with (
+            deployed(tmp_path, protocol, size=1, machine=KeyValueStore) as cluster,
+            connect_async(cluster.file, timeout=3600) as store,
+        ):
+            changes = await store.watch()
+            await cluster.stop()
+            await recover(await survey(cluster.file))
+            await cluster.start()
+            for call in (lambda: anext(changes), lambda: store.get("a"), lambda: store.put("a", "b")):
+                with pytest.raises(ClusterReplaced, match="use the new cluster file"):
+                    await call()
+
+    run(main)
+
+
+def test_replace_waits_for_the_new_member_and_the_store_names_another_class(tmp_path):
+    async def main():
+        async with deployed(tmp_path, "raft", machine=Jobs, started=("n1", "n2")) as cluster:
+            with pytest.raises(ServiceError, match="Connection refused; start n3 at"):
+                await replace_member(cluster.file, "n3", timeout=0.2)
+            replacing = asyncio.create_task(replace_member(cluster.file, "n3"))
+            await asyncio.sleep(0.2)
+            await cluster.start("n3", is_joining=True)
+            await replacing
+            async with connect_async(cluster.file, timeout=PATIENCE_SECONDS) as store:
+                with pytest.raises(CommandFailed, match="this service is the class Jobs"):
+                    await store.grant(5)
 
     run(main)
