@@ -12,8 +12,7 @@ from comitia.checker.commands.kills import DEFAULT_REQUEST, TABLES, table_lines,
 from comitia.checker.loading import load_problem
 from comitia.checker.result import Verdict
 
-WITHOUT_TWINS = {"pbft"}
-PROTOCOLS = sorted({model.protocol for model in catalog()} - WITHOUT_TWINS)
+PROTOCOLS = sorted({model.protocol for model in catalog()})
 
 
 def named(name: str) -> CatalogModel:
