@@ -29,6 +29,7 @@ from comitia.impl.simulator import OracleViolation
 from comitia.impl.simulator.entry import RANDOM, Simulator
 from comitia.impl.simulator.registry import SIMULATORS
 from comitia.impl.simulator.simulation import Run
+from comitia.model.diagnostics import TraceError
 
 from .harness import SPECS, replay
 
@@ -103,7 +104,11 @@ def run_seed(
     lines = run.trace_lines
     digest = hashlib.sha256(repr((lines, run.time_ms, run.messages)).encode()).hexdigest()[:16]
     if validate and digest != conforming_digest:
-        result = replay(validator_of(run.recorder.header.spec), lines, f"{scenario}-{seed}")
+        validator = validator_of(run.recorder.header.spec)
+        try:
+            result = replay(validator, lines, f"{scenario}-{seed}")
+        except TraceError as error:  # For example, a core that takes no step writes an empty trace.
+            return outcome("trace", str(error))
         warnings = unexpected_warnings(run, result)
         if result.verdict is not Verdict.CONFORMS or warnings:
             return outcome("trace", "\n".join([text_report(result), *warnings]))
