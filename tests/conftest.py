@@ -177,3 +177,9 @@ def engine(request: pytest.FixtureRequest) -> Engine:
         return InterpretedEngine()
     request.getfixturevalue("compiler")
     return CompiledEngine(1)
+
+
+@pytest.fixture(autouse=True)
+def default_width(monkeypatch: pytest.MonkeyPatch) -> None:
+    """Wrap reports at their default width. Parallel workers inherit COLUMNS from the terminal."""
+    monkeypatch.delenv("COLUMNS", raising=False)

@@ -247,7 +247,11 @@ def test_files_that_are_not_text(data: bytes, tmp_path: Path) -> None:
 
 def fault_of(error: SpecError) -> str | None:
     """Return the reason why an error message is unacceptable, or None if it is fine."""
+    others, error.others = error.others, []  # each error must fit, not the whole list
     lines = str(error).split("\n")
+    error.others = others
+    if fault := next(filter(None, map(fault_of, others)), None):
+        return fault
     if len(lines) > MAX_LINES or max(map(len, lines)) > MAX_COLUMNS:
         return "it does not fit on a screen"
     span = error.span

@@ -20,6 +20,7 @@ from comitia.checker.runs.compiled_search import CompiledSearch
 from comitia.checker.runs.interpreted import InterpretedEngine
 from comitia.checker.runs.run import Run
 from comitia.model.problem import Problem
+from comitia.model.structs import replace
 
 from ..interpreted.models import behaviour, problem, shown
 
@@ -127,7 +128,10 @@ class Both:
     def simulate(self, posed: Problem, simulation: Simulation) -> tuple[CheckResult, list[str | None]]:
         result = InterpretedEngine().simulate(posed, simulation)
         written = _written(self.folder)
-        assert _facts(CompiledEngine(2).simulate(posed, simulation)) == _facts(result)
+        compiled = CompiledEngine(2).simulate(posed, simulation)
+        # Only the interpreter checks temporal properties in a simulation, and the compiled engine says so.
+        warnings = tuple(text for text in compiled.warnings if "this simulation does not check" not in text)
+        assert _facts(replace(compiled, warnings=warnings)) == _facts(result)
         assert _written(self.folder) == written
         return result, written
 
