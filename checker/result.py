@@ -4,11 +4,14 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Mapping, Sequence
 from enum import StrEnum
+from typing import TYPE_CHECKING
 
 from ..model.diagnostics import SpecError
 from ..model.source import Span
 from ..model.structs import Struct, field
-from .explanation import Explanation
+
+if TYPE_CHECKING:
+    from .explanation import Explanation
 
 
 class Verdict(StrEnum):

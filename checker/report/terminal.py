@@ -6,17 +6,18 @@ Colour and emphasis are used only on a terminal.
 from __future__ import annotations
 
 from collections.abc import Iterator, Mapping
-from typing import TextIO
+from typing import TYPE_CHECKING, TextIO
 
 from ...model import values
 from ...model.diagnostics import excerpt
 from ...model.values.text import brief
 from ..difference import Change, state_changes
-from ..explanation import Explanation
 from ..result import CheckResult, Counterexample, Fingerprints, Stats, Step, Verdict
 from .layout import DEFAULT_WIDTH, short_place, width_of, wrapped
 from .styled import PLAIN, Printer, Style, Text
-from .tables import state_rows
+
+if TYPE_CHECKING:
+    from ..explanation import Explanation
 
 HEADLINES = {
     Verdict.PASS: "no error found",
@@ -167,6 +168,8 @@ def counterexample_lines(
         if changes_only:
             yield from _changed_variables(previous or Step({}), step)
         elif previous is None:
+            from .tables import state_rows  # a passing check does not load it
+
             rows = state_rows(step.state, width - len(INDENT))
             yield from _aligned([(name, Text(text, PLAIN if name else NAME_STYLE)) for name, text in rows])
         else:

@@ -11,7 +11,6 @@ from ..diagnostics import SemanticError, UnknownName, did_you_mean
 from ..source import Span
 from ..structs import Struct, replace
 from ..syntax import tree
-from ..syntax.symbols import FOREIGN_OPERATORS
 from . import ir
 from .operators import BUILT_IN_MODULES, Operator
 from .resolver import Resolver, substitution_resolver
@@ -233,6 +232,8 @@ def unknown(r: Resolver, name: str, known: list[str], span: Span) -> SemanticErr
     kind = "name" if name[0].isalnum() or name[0] == "_" else "operator"
     message = "unknown prefix operator `-`" if name == "-." else f"unknown {kind} {shown}"
     similar = [other for other in known if kind == "operator" or other == f"\\{name}" or not other.startswith("\\")]
+    from ..syntax.symbols import FOREIGN_OPERATORS  # not loaded if the syntax tree came from the cache
+
     error = UnknownName(message, span, hint=hint or FOREIGN_OPERATORS.get(name) or did_you_mean(name, similar))
     error.name, error.cause = name, name if home is None else f"module {home}"
     return error
