@@ -90,6 +90,6 @@ BUGS = {
         67, "trace", (EPaxos._on_accepted, "attempt.ballot == vote.ballot", "True"), suits=_is_contended
     ),
     "epaxos-prefers-joined-ballots": _bug(
-        61, "trace", (EPaxos._choose, "entry.voted", "entry.ballot"), suits=_is_contended
+        328, "trace", (EPaxos._choose, "entry.voted", "entry.ballot"), suits=_is_contended
     ),
 }
