@@ -18,7 +18,7 @@ rejected rejected rejected 7c28162a aaf78d34 rejected e2606cc9 91e4df2d 4a4263a 
 7c28162a d26fca66 - bc266724 da2eb6e0 644b7ae5 c94a039b 9b8879f0 rejected 644d0dbc 7c28162a 4131cb2c rejected
 rejected 5028e01f rejected rejected 86bf7240 597aaa23 dcc3237b rejected
 """.split()  # noqa: SIM905
-"""What pcal.trans 1.12 makes of each seed: the checksum of its syntax tree, or - if its translation is invalid."""
+"""The result of pcal.trans 1.12 for each seed: the checksum of its syntax tree, or - if its translation is invalid."""
 
 
 @pytest.mark.slow(quick=8)

@@ -1,4 +1,4 @@
-"""What an operator does to a running cluster: routine changes, and mistakes with the repairs that the manual gives.
+"""Simulates the actions of an operator on a cluster: routine changes, and mistakes with their documented repairs.
 
 The operator does one thing at a time, while accidents go on. Where a repair needs a working cluster, the operator waits
 for the accidents to end.
