@@ -1,6 +1,8 @@
 """Compares generated algorithms with the official translator and, with --check, their state counts with TLC's.
 
-python -m tests.pluscal.campaign --jar tla2tools.jar --first 0 --count 2000 --check
+python -m tests.pluscal.campaign --jar tla2tools.jar --first 0 --count 2000 --check --log results.jsonl
+
+A second run with the same log skips the seeds that agreed, and repeats the others.
 """
 
 import argparse
@@ -8,8 +10,8 @@ import random
 import re
 import sys
 import tempfile
-from collections import Counter
 from contextlib import closing
+from functools import partial
 from pathlib import Path
 
 from comitia.model.pluscal.algorithm import find_markers
@@ -22,6 +24,7 @@ from ..differential.runner.comparison import TLC, disagreement
 from ..differential.runner.outcome import TIMEOUT
 from .generator import CONFIG, generate
 from .official import AGREEMENT, Official, compare
+from .tally import Tally
 
 CHECKED = ("equal counts", "equal verdicts", "too large", "edit noticed", "edit without effect")
 EDITS = (
@@ -39,13 +42,11 @@ EDITS = (
 
 def compare_checks(bench, algorithm, translated):
     """Check the untranslated module in Comitia, and the official translation in TLC."""
-    config = CONFIG + "CONSTANT defaultInitValue = defaultInitValue\n" * ("defaultInitValue" in translated)
-    theirs = bench.run(Spec({"Main.tla": translated, "Main.cfg": config}, "pluscal"), [TLC])[TLC]
-    if theirs.verdict == TIMEOUT:
-        return "too large"
     ours = bench.run(Spec({"Main.tla": algorithm, "Main.cfg": CONFIG}, "pluscal"), ["interpreted"])["interpreted"]
     if ours.verdict == TIMEOUT:
         return "too large"
+    config = CONFIG + "CONSTANT defaultInitValue = defaultInitValue\n" * ("defaultInitValue" in translated)
+    theirs = bench.run(Spec({"Main.tla": translated, "Main.cfg": config}, "pluscal"), [TLC])[TLC]
     return disagreement(ours, theirs) or ("equal counts" if ours.verdict == "pass" else "equal verdicts")
 
 
@@ -81,28 +82,32 @@ def main():
     parser.add_argument("--jar", type=Path, required=True)
     parser.add_argument("--first", type=int, default=0)
     parser.add_argument("--count", type=int, default=200)
-    parser.add_argument("--check", action="store_true", help="also check each model; TLA2TOOLS_JAR must name the jar")
-    parser.add_argument("--edit", action="store_true", help="instead edit each algorithm after its translation")
+    parser.add_argument("--log", type=Path, help="append each outcome to this file, and resume from it")
+    mode = parser.add_mutually_exclusive_group()
+    mode.add_argument("--check", action="store_true", help="also check each model; TLA2TOOLS_JAR must name the jar")
+    mode.add_argument("--edit", action="store_true", help="instead edit each algorithm after its translation")
     arguments = parser.parse_args()
-    counts = Counter()
+    kind = "check" if arguments.check else "edit" if arguments.edit else "translation"
+    tally = Tally((*AGREEMENT, *CHECKED), arguments.log)
     with (
         tempfile.TemporaryDirectory() as scratch,
         Official(arguments.jar) as official,
         closing(Bench(Setup(Path(scratch)))) as bench,
     ):
-        for seed in range(arguments.first, arguments.first + arguments.count):
+
+        def outcome_of(seed):
             source = Source("Main.tla", generate(seed))
             theirs = official.translate(source)
             outcome = compare(source, theirs)
             if outcome == "equal" and arguments.edit:
-                outcome = compare_edit(official, theirs, seed)
-            elif outcome == "equal" and arguments.check:
-                outcome = compare_checks(bench, source.text, theirs.text)
-            counts[outcome.partition(":")[0]] += 1
-            if outcome not in (*AGREEMENT, *CHECKED):
-                print(f"seed {seed}: {outcome}", flush=True)
-    print(dict(counts))
-    return int(not counts.keys() <= {*AGREEMENT, *CHECKED})
+                return compare_edit(official, theirs, seed)
+            return (
+                compare_checks(bench, source.text, theirs.text) if outcome == "equal" and arguments.check else outcome
+            )
+
+        for seed in range(arguments.first, arguments.first + arguments.count):
+            tally.add(f"{kind} of seed {seed}", partial(outcome_of, seed))
+    return tally.finish()
 
 
 if __name__ == "__main__":

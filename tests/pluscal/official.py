@@ -13,6 +13,8 @@ from comitia.model.pluscal.comparison import declared_names, differences, is_ide
 from comitia.model.pluscal.modules import translate, units_of
 from comitia.model.pluscal.options import read_options
 from comitia.model.source import Source
+from comitia.model.structs import Struct, values_of
+from comitia.model.syntax import tree
 
 AGREEMENT = ("equal", "both reject", "official bug")
 EMPTY_CONJUNCT = re.compile(r"/\\ \n")
@@ -51,8 +53,13 @@ class Official:
             return read_source(path) if status == "0" and "Unrecoverable" not in messages else messages
 
 
-def _assertions(units):
-    return [re.findall(r"Failure of assertion[^']*", repr(unit)) for unit in units]
+def _strings(node):
+    """Return the string literals of a syntax tree. They include the messages of assertions."""
+    if isinstance(node, tree.String):
+        return [node.value]
+    if isinstance(node, Struct):
+        node = tuple(value for name, value in values_of(node).items() if name != "span")
+    return [text for one in node for text in _strings(one)] if isinstance(node, tuple) else []
 
 
 def compare(source: Source, theirs):
@@ -74,7 +81,7 @@ def compare(source: Source, theirs):
         is_regrouped = declared_names(one) in (["Next"], ["Spec"]) and not differences([one], [other])
         if not (is_identical(one, other) or is_regrouped):
             return f"the definitions differ: {declared_names(one)} / {declared_names(other)}"
-    if len(units) != len(official) or _assertions(units) != _assertions(official):
+    if len(units) != len(official) or _strings(units) != _strings(official):
         return "the numbers of definitions or the assertions differ"
     stated = re.search(r'chksum\(pcal\) = "(\w+)"', find_markers(theirs)[0][0])[1]
     return "equal" if stated == algorithm_checksum(translation) else "the checksums differ"
