@@ -11,10 +11,11 @@ from __future__ import annotations
 
 from collections.abc import Callable, Iterable, Mapping
 from dataclasses import dataclass
-from enum import StrEnum
 from functools import cache
 from itertools import chain, combinations, count
 from typing import TYPE_CHECKING, Any, TypeAlias
+
+from .results import Answer
 
 if TYPE_CHECKING:
     import z3
@@ -24,14 +25,6 @@ Term: TypeAlias = Any
 Formula: TypeAlias = Any
 
 TIMEOUT_MS = 60_000
-
-
-class Answer(StrEnum):
-    PROVED = "proved"
-    REFUTED = "refuted"
-    VACUOUS = "vacuous"
-    """The assumptions are unsatisfiable, so the statement proves nothing."""
-    UNDECIDED = "undecided"
 
 
 class Sizes:

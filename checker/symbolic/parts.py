@@ -1,0 +1,108 @@
+"""Splits an invariant into named lemmas and a next-state relation into named actions, for all provers.
+
+Every part is a closed expression. The conjunction of the lemmas is equivalent to the invariant, and the disjunction of
+the actions to the relation.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterator
+
+from ...model.problem import NamedExpr, Problem
+from ...model.semantics import ir
+from ...model.structs import replace
+from ..operators import native_of
+
+
+def called(problem: Problem, expr: ir.Expr) -> ir.Definition | None:
+    """Return the definition that `expr` calls under the configuration, if its body can be inlined."""
+    target = problem.resolve(expr.target) if isinstance(expr, ir.Call) else None
+    is_plain = isinstance(target, ir.Definition) and not target.is_recursive and native_of(target) is None
+    return target if is_plain else None  # type: ignore[return-value]
+
+
+def _named(problem: Problem, expr: ir.Expr) -> NamedExpr | None:
+    definition = called(problem, expr)
+    if definition is None or definition.params:
+        return None
+    return NamedExpr(definition.name, definition.body, definition.span)
+
+
+def _operands(expr: ir.Expr) -> list[ir.Expr]:
+    if isinstance(expr, ir.Junction) and expr.is_and:
+        return [operand for item in expr.items for operand in _operands(item)]
+    return [expr]
+
+
+def conjuncts_of(problem: Problem, expr: ir.Expr) -> Iterator[ir.Expr]:
+    """Yield the smallest conjuncts of a predicate, looking through definitions without parameters."""
+    for operand in _operands(expr):
+        named = _named(problem, operand)
+        yield from [operand] if named is None else conjuncts_of(problem, named.expr)
+
+
+def lemmas_of(problem: Problem, invariant: NamedExpr) -> list[NamedExpr]:
+    """Split an invariant into its conjuncts, in order and with distinct names.
+
+    A conjunct that names a definition is split further only if that definition is a conjunction of names, so TypeOK
+    stays one lemma. A conjunct without a name is called after its position, as in `Inv!2`.
+    """
+    while (named := _named(problem, invariant.expr)) is not None and named.name == invariant.name:
+        invariant = named
+    lemmas: dict[str, NamedExpr] = {}
+    for lemma in _lemmas(problem, invariant):
+        name = lemma.name
+        while name in lemmas and lemmas[name].expr is not lemma.expr:
+            name += "'"
+        lemmas[name] = replace(lemma, name=name)
+    return list(lemmas.values())
+
+
+def _lemmas(problem: Problem, whole: NamedExpr) -> Iterator[NamedExpr]:
+    operands = _operands(whole.expr)
+    for position, operand in enumerate(operands, 1):
+        named = _named(problem, operand)
+        if named is None:
+            yield whole if len(operands) == 1 else NamedExpr(f"{whole.name}!{position}", operand, operand.span)
+        elif all(_named(problem, inner) for inner in _operands(named.expr)):
+            yield from _lemmas(problem, named)
+        else:
+            yield named
+
+
+def actions_of(problem: Problem, relation: ir.Expr) -> list[NamedExpr]:
+    r"""Split a next-state relation at its `\/` and `\E` into one action for each name, in order of appearance.
+
+    As in TLC, a disjunct is named after the innermost definition that is reached this way. Each action keeps the
+    quantifiers, LETs and calls that enclose it.
+    """
+    groups: dict[str, list[NamedExpr]] = {}
+    for action in _actions(problem, NamedExpr("Next", relation, relation.span), lambda expr: expr):
+        groups.setdefault(action.name, []).append(action)
+    return [
+        replace(first, expr=ir.Junction(relation.span, False, tuple(one.expr for one in (first, *rest))))
+        if rest
+        else first
+        for first, *rest in groups.values()
+    ]
+
+
+def _actions(problem: Problem, action: NamedExpr, enclose: Callable[[ir.Expr], ir.Expr]) -> Iterator[NamedExpr]:
+    expr = action.expr
+    if isinstance(expr, ir.Junction) and (not expr.is_and or len(expr.items) == 1):
+        for item in expr.items:
+            yield from _actions(problem, replace(action, expr=item), enclose)
+    elif isinstance(expr, ir.Let) or (isinstance(expr, ir.Quantifier) and not expr.is_forall):
+        yield from _actions(problem, replace(action, expr=expr.body), lambda body: enclose(replace(expr, body=body)))
+    elif isinstance(expr, ir.Call) and (definition := called(problem, expr)) is not None:
+
+        def call_of(body: ir.Expr) -> ir.Expr:
+            part = replace(definition, body=body)
+            # A LET gives the copy access to the names that are in scope at the call, as a local definition needs.
+            return enclose(ir.Let(expr.span, (part,), replace(expr, target=part)))
+
+        parts = list(_actions(problem, NamedExpr(definition.name, definition.body, definition.span), call_of))
+        is_one_action = len({part.name for part in parts}) == 1
+        yield from [replace(parts[0], expr=enclose(expr))] if is_one_action else parts
+    else:
+        yield replace(action, expr=enclose(expr))

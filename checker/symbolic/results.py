@@ -1,0 +1,85 @@
+"""The results of proofs. All provers return them, and reports read them."""
+
+from __future__ import annotations
+
+from dataclasses import dataclass
+from enum import StrEnum
+
+from ...model.diagnostics import SpecError
+from ..result import Counterexample
+
+
+class Answer(StrEnum):
+    PROVED = "proved"
+    REFUTED = "refuted"
+    VACUOUS = "vacuous"
+    """The assumptions are unsatisfiable, so the statement proves nothing."""
+    UNDECIDED = "undecided"
+    ERROR = "error"
+    """An expression cannot be evaluated in some state that the proof must cover."""
+
+
+class Goal(StrEnum):
+    """The kinds of proof obligation."""
+
+    INITIATION = "initiation"
+    """Every initial state satisfies the lemma."""
+    CONSECUTION = "consecution"
+    """From a state that satisfies the whole invariant, the action leads to a state that satisfies the lemma."""
+    IMPLICATION = "implication"
+    """Every state that satisfies the invariant satisfies the property that `Obligation.lemma` names."""
+    EVALUATION = "evaluation"
+    """Init, an action or the invariant can be evaluated. This obligation is listed only if it is not proved."""
+    SATISFIABILITY = "satisfiability"
+    """Some state satisfies Init, or the invariant. This obligation is listed only if it is not proved."""
+
+
+@dataclass(frozen=True)
+class Obligation:
+    """One part of a proof, and its answer."""
+
+    goal: Goal
+    lemma: str | None
+    action: str | None
+    answer: Answer
+    counterexample: Counterexample | None = None
+    """One state, or two for a counterexample to induction. The first state need not be reachable."""
+    reason: str | None = None
+    """The reason for an undecided or vacuous answer, or a countermodel that has no form as TLA+ states."""
+    error: SpecError | None = None
+    """The located evaluation error, if the answer is ERROR."""
+
+
+@dataclass(frozen=True)
+class ProofResult:
+    """The outcome of checking that an invariant is inductive."""
+
+    invariant: str
+    lemmas: tuple[str, ...]
+    actions: tuple[str, ...]
+    obligations: tuple[Obligation, ...]
+    bounds: tuple[str, ...] = ()
+    """The limits on the states that were considered, each as a phrase, such as "sequences of at most 3 elements"."""
+    assumptions: tuple[str, ...] = ()
+    """Everything else on which the answer rests, each as a phrase, such as the values of the constants."""
+    warnings: tuple[str, ...] = ()
+    """Signs that the proof says less than it seems to, such as an action that the invariant never enables."""
+    queries: int = 0
+    seconds: float = 0.0
+
+    @property
+    def answer(self) -> Answer:
+        """The most serious answer among the obligations. With no obligation at all, the proof is vacuous."""
+        answers = {obligation.answer for obligation in self.obligations}
+        order = (Answer.REFUTED, Answer.ERROR, Answer.VACUOUS, Answer.UNDECIDED, Answer.PROVED)
+        return next((answer for answer in order if answer in answers), Answer.VACUOUS)
+
+    @property
+    def failures(self) -> tuple[Obligation, ...]:
+        """The obligations that are not proved."""
+        return tuple(obligation for obligation in self.obligations if obligation.answer is not Answer.PROVED)
+
+    @property
+    def exit_code(self) -> int:
+        """0 if proved, 3 if undecided, and otherwise 1."""
+        return {Answer.PROVED: 0, Answer.UNDECIDED: 3}.get(self.answer, 1)

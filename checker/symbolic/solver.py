@@ -1,0 +1,171 @@
+"""Incremental access to z3.
+
+Formulas are passed as SMT-LIB text, which is many times faster than building terms through z3's Python API. Queries
+are limited by z3's resource counter instead of the clock, so an answer does not depend on the load of the machine.
+"""
+
+from __future__ import annotations
+
+import time
+from collections.abc import Iterable, Sequence
+from dataclasses import dataclass
+from typing import Any
+
+from .circuit import NO, YES, Assignment, Circuit, Lit
+
+MAX_RESOURCES = 2**32 - 1
+"""z3 stores its limits in 32 bits."""
+
+
+@dataclass(frozen=True)
+class SolverOptions:
+    seed: int = 0
+    resources: int = 2_000_000_000
+    """The limit for one query, in z3's resource units (`rlimit`). 0 means no limit."""
+    deadline: float | None = None
+    """The `time.monotonic()` at which queries give up, if the user has asked for a time limit."""
+
+
+class TextSolver:
+    """A z3 solver that reads SMT-LIB text. Declarations and assertions accumulate. `z3` is the underlying solver."""
+
+    def __init__(self, options: SolverOptions, logic: str | None = None) -> None:
+        import z3
+
+        # A private context makes the answers independent of earlier queries in the same process.
+        self._context = z3.Context()
+        self.z3: Any = z3.SolverFor(logic, ctx=self._context) if logic else z3.Solver(ctx=self._context)
+        self.z3.set(random_seed=options.seed)
+        self._options = options
+        self._constants: dict[str, Any] = {}
+
+    def add(self, text: str) -> None:
+        self.z3.from_string(text)
+
+    def boolean(self, name: str) -> Any:
+        """Return the z3 term for a declared Boolean constant."""
+        import z3
+
+        if name not in self._constants:
+            self._constants[name] = z3.Bool(name, self._context)
+        return self._constants[name]
+
+    def check(self, assumed: Sequence[str] = (), resources: int | None = None) -> bool | None:
+        """Decide satisfiability, assuming that the named Boolean constants are true. Return None if z3 gives up."""
+        import z3
+
+        self.z3.set(rlimit=min(self._options.resources if resources is None else resources, MAX_RESOURCES))
+        if self._options.deadline is not None:
+            milliseconds = (self._options.deadline - time.monotonic()) * 1000
+            if milliseconds < 1:
+                return None
+            self.z3.set(timeout=int(min(milliseconds, MAX_RESOURCES)))
+        terms = (z3.Ast * len(assumed))(*(self.boolean(name).as_ast() for name in assumed))
+        # `Solver.check` would test the sort of each assumption in Python, which dominates the time of easy queries.
+        answer = z3.Z3_solver_check_assumptions(self._context.ref(), self.z3.solver, len(assumed), terms)
+        if answer != z3.Z3_L_UNDEF:
+            return answer == z3.Z3_L_TRUE
+        if "interrupted from keyboard" in self.z3.reason_unknown():
+            raise KeyboardInterrupt
+        return None
+
+    def core(self) -> list[str]:
+        """List assumptions that suffice to make the last query unsatisfiable."""
+        return [term.decl().name() for term in self.z3.unsat_core()]
+
+
+class Solver:
+    """Decides queries about the literals of a circuit, which may keep growing. z3 gets only the nodes that they need.
+
+    z3's SAT solver is used until the first integer term appears, and its general SMT solver from then on.
+    """
+
+    def __init__(self, circuit: Circuit, options: SolverOptions | None = None) -> None:
+        self.circuit = circuit
+        self.queries = 0
+        self._options = options or SolverOptions()
+        self._solver = TextSolver(self._options, "QF_FD")
+        self._history: list[str] | None = []
+        """The text given to the SAT solver, for replay in the SMT solver. None after the switch."""
+        self._loaded: dict[int, int] = {YES: 0}
+        """For each node that z3 knows, the number of queries that preceded it."""
+        self._negations: set[Lit] = set()
+        self._assumed: dict[str, Lit] = {}
+
+    def add(self, *lits: Lit) -> None:
+        """Assert literals for all later queries."""
+        self._load(lits, [f"(assert {_text(lit)})" for lit in lits])
+
+    def check(self, *lits: Lit, resources: int | None = None) -> bool | None:
+        """Decide whether the literals can all be true. Return None if the resource limit is reached first."""
+        if NO in lits:
+            self._assumed = {"false": NO}
+            return False
+        self._assumed = {f"v{lit}" if lit > 0 else f"n{-lit}": lit for lit in lits if lit != YES}
+        new = [lit for lit in self._assumed.values() if lit < 0 and lit not in self._negations]
+        self._negations.update(new)
+        self._load(lits, [f"(declare-const n{-lit} Bool)(assert (= n{-lit} {_text(lit)}))" for lit in new])
+        self.queries += 1
+        return self._solver.check(list(self._assumed), resources)
+
+    def core(self) -> list[Lit]:
+        """List literals of the last, unsatisfiable query that suffice to make it so. The list need not be minimal."""
+        return [NO] if "false" in self._assumed else [self._assumed[name] for name in self._solver.core()]
+
+    def assignment(self) -> Assignment:
+        """Return the solution of the last, satisfiable query. It stays valid after further queries."""
+        import z3
+
+        solver, queries = self._solver, self.queries
+        model = solver.z3.model()
+        context = model.ctx.ref()
+
+        def value(node: int) -> int | None:
+            if self._loaded.get(node, queries) >= queries:
+                return None
+            if node in self.circuit.ranges:
+                return model.eval(z3.Int(f"v{node}", model.ctx), model_completion=True).as_long()
+            declaration = z3.Z3_get_app_decl(context, solver.boolean(f"v{node}").as_ast())
+            found = z3.Z3_model_get_const_interp(context, model.model, declaration)
+            return bool(found) and z3.Z3_get_bool_value(context, found) == z3.Z3_L_TRUE
+
+        return Assignment(self.circuit, value)
+
+    def _load(self, roots: Iterable[Lit], commands: list[str]) -> None:
+        nodes = self.circuit.cone(roots, self._loaded.__contains__)
+        self._loaded.update(dict.fromkeys(nodes, self.queries))
+        if self._history is not None and not self.circuit.ranges.keys().isdisjoint(nodes):
+            self._solver = TextSolver(self._options)
+            self._solver.add("".join(self._history))
+            self._history = None
+        if text := "\n".join([*map(self._definition, nodes), *commands]):
+            self._solver.add(text)
+            if self._history is not None:
+                self._history.append(text)
+
+    def _definition(self, node: int) -> str:
+        circuit = self.circuit
+        declaration = f"(declare-const v{node} {'Int' if node in circuit.ranges else 'Bool'})"
+        if node in circuit.gates:
+            return f"{declaration}(assert (= v{node} (and {' '.join(map(_text, circuit.gates[node]))})))"
+        if node in circuit.operations:
+            name, operands = circuit.operations[node]
+            return f"{declaration}(assert (= v{node} ({name} {' '.join(map(self._operand, operands))})))"
+        ends = zip((">=", "<="), circuit.ranges.get(node, ()), strict=False)
+        limits = (f"(assert ({name} v{node} {_numeral(end)}))" for name, end in ends if isinstance(end, int))
+        return declaration + "".join(limits)
+
+    def _operand(self, node: int) -> str:
+        """Write numerals in place, so that z3 recognises a product with one as linear."""
+        low, high = self.circuit.ranges.get(node, (0, 1))
+        return _numeral(int(low)) if low == high else _text(node)
+
+
+def _text(lit: Lit) -> str:
+    if abs(lit) == YES:
+        return "true" if lit == YES else "false"
+    return f"v{lit}" if lit > 0 else f"(not v{-lit})"
+
+
+def _numeral(number: int) -> str:
+    return str(number) if number >= 0 else f"(- {-number})"
