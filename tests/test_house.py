@@ -115,6 +115,7 @@ ENTRY_POINTS = (
     "checker/commands/sweep",
     "checker/commands/types",
     "checker/symbolic/commands",
+    "checker/symbolic/replay",
     "checker/symbolic/parts",
     "checker/symbolic/solver",
     "impl/commands/simulation",

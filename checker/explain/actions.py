@@ -42,6 +42,8 @@ class Action(NamedTuple):
     scope: Scope
     is_empty: bool = False
     waits: str | None = None
+    arguments: Names = ()
+    """Those of `names` that are parameters of the action's definition."""
 
 
 class _Guard(NamedTuple):
@@ -74,7 +76,9 @@ def _split(evaluator: Evaluator, action: Action) -> Iterator[Action]:
         if any(definition in let.definitions for let in scope.lets):
             named = action._replace(names=action.names + names)
         else:
-            named = action._replace(name=definition.name, span=definition.span or expr.span, names=names)
+            named = action._replace(
+                name=definition.name, span=definition.span or expr.span, names=names, arguments=names
+            )
         yield from _split(evaluator, named._replace(expr=entered.body, scope=entered.scope))
     elif _is_choice(expr) and isinstance(expr, ir.Quantifier) and (found := evaluator.instances(expr.bounds, scope)):
         is_empty = True

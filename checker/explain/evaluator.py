@@ -97,6 +97,9 @@ class Evaluator:
     `problem` replaces the model of `program`. It must have the same module.
     """
 
+    allows_effects = False
+    """True to evaluate expressions with side effects too, such as Assert."""
+
     def __init__(self, program: Program, problem: Problem | None = None) -> None:
         self.problem = problem or program.problem
         self.program = Program(self.problem, checked=True, registers=program.registers)
@@ -140,7 +143,9 @@ class Evaluator:
         self.spend()
         closed = self._close(expr, scope)
         facts = self._analysis.facts(closed)
-        if facts.impure or not facts.free <= scope.values.keys() or (LEVEL in facts.reads and scope.steps is None):
+        if facts.impure and not self.allows_effects:
+            return None
+        if not facts.free <= scope.values.keys() or (LEVEL in facts.reads and scope.steps is None):
             return None
         primed = facts.primed_reads - {LEVEL}
         if facts.primed and (scope.next is None or any(scope.next[index] is None for index in primed)):

@@ -6,6 +6,7 @@ from dataclasses import dataclass
 from enum import StrEnum
 
 from ...model.diagnostics import SpecError
+from ..explanation import Explanation
 from ..result import Counterexample
 
 
@@ -48,6 +49,8 @@ class Obligation:
     """The reason for an undecided or vacuous answer, or a countermodel that has no form as TLA+ states."""
     error: SpecError | None = None
     """The located evaluation error, if the answer is ERROR."""
+    explanation: Explanation | None = None
+    """Why the lemma is FALSE in the last state of the counterexample."""
 
 
 @dataclass(frozen=True)

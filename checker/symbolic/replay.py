@@ -1,0 +1,115 @@
+r"""Confirms a solver's counterexample with the interpreter, which shares no evaluation code with the encoder.
+
+Both states of a step are known, so an action is only tested, never enumerated. The interpreter cannot enumerate a set
+such as Int, so for each `\E` at which the encoder chose an element, it tries only the elements that the solver found.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterator, Mapping, Sequence
+
+from ...model.diagnostics import SpecError
+from ...model.semantics import ir
+from ...model.semantics.operators import LANGUAGE_OPERATORS
+from ...model.source import Span
+from ...model.values import Value
+from ..explain.actions import split
+from ..explain.evaluator import Evaluator, Scope, operands_of
+from ..interpreted.failures import checked_program, reproduced
+from ..interpreted.program import Program, State
+from ..interpreted.runtime import EVALUATION_FAILURES
+from ..result import Step
+
+Witnesses = Mapping[Span, Sequence[Value]]
+r"""For the span of a `Bound` of an `\E`, the elements that the solver chose."""
+
+
+class Replay(Evaluator):
+    """Tests formulas on the states of one counterexample. A test that the interpreter does not confirm is a bug."""
+
+    allows_effects = True
+
+    def __init__(self, program: Program, witnesses: Witnesses) -> None:
+        super().__init__(program)
+        self._witnesses = witnesses
+        self._chosen: dict[ir.Expr, Sequence[Value]] = {}
+        self._element = ir.Local("element")
+
+    def spend(self) -> None:
+        """Do nothing: unlike an explanation, a replay must run to its end."""
+
+    def instances(self, bounds: Sequence[ir.Bound], scope: Scope) -> Iterator[Scope] | None:
+        self._chosen |= {bound.set: self._witnesses[bound.span] for bound in bounds if bound.span in self._witnesses}
+        return super().instances(bounds, scope)
+
+    def elements(self, expr: ir.Expr, scope: Scope) -> Sequence[Value] | None:
+        if expr not in self._chosen:
+            return super().elements(expr, scope)
+        operands = (self.build(ir.LocalRef, expr.span, self._element), expr)
+        test = self.build(ir.Builtin, expr.span, LANGUAGE_OPERATORS[r"\in"], operands)
+        return [one for one in self._chosen[expr] if self.truth(test, scope.bind({self._element: one}))]
+
+    def first_step(self, predicate: ir.Expr, state: State) -> Step:
+        """Confirm that a state satisfies `predicate`, and return it as the start of a counterexample."""
+        step = Step(self._named(state))
+        confirm(self._holds(predicate, Scope.at([step])), "the first state")
+        return step
+
+    def next_step(self, relation: ir.Expr, steps: Sequence[Step], state: State) -> Step:
+        """Confirm that `relation` leads from the last of `steps` to `state`, and return that step with its action."""
+        actions = split(self, relation, Scope.at(steps, state))
+        action = next((one for one in actions if not one.is_empty and self._holds(one.expr, one.scope)), None)
+        confirm(action is not None, f"step {len(steps) + 1}")
+        assert action is not None
+        return Step(self._named(state), action.name, action.span, {one.name: value for one, value in action.arguments})
+
+    def _named(self, state: State) -> dict[str, object]:
+        return dict(zip((variable.name for variable in self.problem.module.variables), state, strict=True))
+
+    def _holds(self, expr: ir.Expr, scope: Scope) -> bool:
+        """Test a formula branch by branch, so that a branch that cannot be evaluated does not hide the others."""
+        if not self._witnesses and not self.facts(expr, scope).primed:
+            return bool(self.truth(expr, scope))
+        match expr:
+            case ir.Junction():
+                return (all if expr.is_and else any)(self._holds(item, scope) for item in expr.items)
+            case ir.Quantifier() if (scopes := self.instances(expr.bounds, scope)) is not None:
+                return (all if expr.is_forall else any)(self._holds(expr.body, inner) for inner in scopes)
+            case ir.Let():
+                return self._holds(expr.body, scope.inside(expr))
+            case ir.If():
+                return self._first_arm([(expr.condition, expr.then)], expr.otherwise, scope)
+            case ir.Case():
+                return self._first_arm(expr.arms, expr.other, scope)
+            case ir.Builtin() if (sides := operands_of(expr, "=>")) is not None:
+                return self.truth(sides[0], scope) is False or self._holds(sides[1], scope)
+            case ir.ActionSubscript():
+                is_unchanged = self.truth(self.build(ir.Unchanged, expr.span, expr.subscript), scope)
+                return not expr.is_angle if is_unchanged else self._holds(expr.action, scope)
+            case ir.Call() if (entered := self.enter(expr, scope)) is not None:
+                return self._holds(entered.body, entered.scope)
+            case _:
+                return bool(self.truth(expr, scope))
+
+    def _first_arm(self, arms: Sequence[tuple[ir.Expr, ir.Expr]], other: ir.Expr | None, scope: Scope) -> bool:
+        for condition, body in arms:
+            truth = self.truth(condition, scope)
+            if truth is not False:
+                return bool(truth) and self._holds(body, scope)
+        return other is not None and self._holds(other, scope)
+
+
+def confirm(condition: bool, what: str) -> None:
+    """Raise AssertionError, which is reported as a bug in Comitia, unless the interpreter agrees with the solver."""
+    if not condition:
+        raise AssertionError(f"the interpreter does not confirm {what} of the solver's counterexample")
+
+
+def failure_of(program: Program, evaluate: Callable[[Program], object]) -> SpecError | None:
+    """Run `evaluate` on a program that checks every operation, and return the located error that it raises, if any."""
+    checked = checked_program(program)
+    try:
+        evaluate(checked)
+    except EVALUATION_FAILURES as failure:
+        return reproduced(failure, checked, checked, lambda: evaluate(checked))
+    return None
