@@ -1,6 +1,6 @@
 """Lists the models bundled with Comitia (the catalog), and finds the model or file that a user asks to check.
 
-`specs/PROTOCOL/models.toml` lists the models of one protocol; CONTRIBUTING.md explains the fields.
+`specs/PROTOCOL/models.toml` lists the models and proofs of one protocol; CONTRIBUTING.md explains the fields.
 """
 
 from __future__ import annotations
@@ -130,8 +130,40 @@ class CatalogModel(Struct, eq=True):
         return path.name == self.file if self.file else path.name.lower() == name.lower()
 
 
+class CatalogProof(Struct, eq=True):
+    """A proof bundled with Comitia: `invariant` is inductive, and implies each property in `implies`.
+
+    `name`, `module`, `config`, `constants` and `library` are as in `CatalogModel`. `invariant`, `implies`, `assume`,
+    `any_size` and `sequence_length` are values for the options of `comitia prove inductive`.
+    """
+
+    name: str
+    module: str
+    config: str
+    invariant: str
+    implies: tuple[str, ...]
+    scope: str
+    """The clusters and bounds that the proof covers, as a phrase."""
+    seconds: int
+    """The approximate CPU time of the proof."""
+    assume: tuple[str, ...] = ()
+    any_size: bool = False
+    sequence_length: int | None = None
+    constants: dict[str, str] = field(default_factory=dict)
+    library: tuple[str, ...] = ()
+
+    @property
+    def settings(self) -> Settings:
+        """The changes that this proof makes to its configuration file."""
+        return Settings(tuple(assignment(name, value) for name, value in self.constants.items()))
+
+    @property
+    def protocol(self) -> str:
+        return self.name.partition("/")[0]
+
+
 class Target(Struct, eq=True):
-    """A model to check. `name` is used in reports, and `model` is set if it is bundled with Comitia.
+    """A model to check. `name` is used in reports, and `model` or `proof` is set if it is bundled with Comitia.
 
     `library` lists the folders in which modules are looked for, after the module's own. If the configuration file does
     not exist, a default applies; see `settings.default_configuration`.
@@ -144,31 +176,49 @@ class Target(Struct, eq=True):
     model: CatalogModel | None = None
     library: tuple[Path, ...] = ()
     settings: Settings = NO_SETTINGS
+    proof: CatalogProof | None = None
 
 
 @cache
 def catalog() -> tuple[CatalogModel, ...]:
     """Return all models bundled with Comitia, ordered by protocol name and then as in their `models.toml`."""
-    return tuple(model for path in sorted(specs_folder().glob(f"*/{MODELS}")) for model in _models(path))
+    return tuple(model for protocol, table in _tables().items() for model in _models(protocol, table))
 
 
-def _models(path: Path) -> Iterator[CatalogModel]:
-    """Yield the models of one `models.toml`. Its folder names the protocol."""
+@cache
+def proofs() -> tuple[CatalogProof, ...]:
+    """Return all proofs bundled with Comitia, in the same order as `catalog` returns the models."""
+    tables = _tables().items()
+    return tuple(CatalogProof(**_fields(name, entry)) for name, table in tables for entry in table.get("proof", ()))
+
+
+@cache
+def _tables() -> dict[str, dict[str, Any]]:
+    """Read the `models.toml` of each protocol. Its folder names the protocol."""
     import tomllib
 
-    table = tomllib.loads(path.read_text(encoding="utf-8"))
-    models = table.pop("model")
-    for entry in ({**table, **model} for model in models):
+    paths = sorted(specs_folder().glob(f"*/{MODELS}"))
+    return {path.parent.name: tomllib.loads(path.read_text(encoding="utf-8")) for path in paths}
+
+
+def _models(protocol: str, table: dict[str, Any]) -> Iterator[CatalogModel]:
+    defaults = {key: value for key, value in table.items() if key not in ("model", "proof")}
+    for entry in ({**defaults, **model} for model in table["model"]):
         twin = entry.pop("twin", None)
-        yield _model(path.parent.name, entry)
+        yield _model(protocol, entry)
         if twin is not None:
-            yield _model(path.parent.name, _twin_entry(entry, {"source": table.get("source"), **twin}))
+            yield _model(protocol, _twin_entry(entry, {"source": table.get("source"), **twin}))
 
 
 def _model(protocol: str, entry: dict[str, Any]) -> CatalogModel:
-    entry = {"config": str(Path(entry["module"]).with_suffix(".cfg")), **entry, "verdict": Verdict(entry["verdict"])}
+    return CatalogModel(**{**_fields(protocol, entry), "verdict": Verdict(entry["verdict"])})
+
+
+def _fields(protocol: str, entry: dict[str, Any]) -> dict[str, Any]:
+    """Convert an entry to fields: add the default configuration, qualify names and paths, and make lists tuples."""
+    entry = {"config": str(Path(entry["module"]).with_suffix(".cfg")), **entry}
     named = {key: f"{protocol}/{entry[key]}" for key in ("name", "module", "config", "twin_of") if key in entry}
-    return CatalogModel(**{**entry, **named, "library": tuple(entry.get("library", ()))})
+    return {key: tuple(value) if isinstance(value, list) else value for key, value in entry.items()} | named
 
 
 def _twin_entry(bug: dict[str, Any], given: dict[str, Any]) -> dict[str, Any]:
@@ -194,7 +244,7 @@ def specs_folder() -> Path:
 def find_target(
     text: str, config: Path | None = None, library: tuple[Path, ...] = (), settings: Settings = NO_SETTINGS
 ) -> Target:
-    """Find the model that a user names: a bundled model or protocol, or a .tla file.
+    """Find the model that a user names: a bundled model, proof or protocol, or a .tla file.
 
     Without `config`, a file's configuration is the .cfg file of the same name, or else the one embedded in the file.
     Raise InputError if the model or `config` does not exist.
@@ -205,16 +255,18 @@ def find_target(
             if model.had_file(config):
                 config, settings = specs_folder() / model.config, model.settings.combined_with(settings)
     model = None if path.suffix == SUFFIX else _catalog_model(text)
-    if model is not None:
+    proof = None if path.suffix == SUFFIX else next((one for one in proofs() if one.name == text), None)
+    if (entry := model or proof) is not None:
         folder = specs_folder()
         return Target(
-            model.name,
-            folder / model.module,
-            config or folder / model.config,
-            model.deadlock,
+            entry.name,
+            folder / entry.module,
+            config or folder / entry.config,
+            model is not None and model.deadlock,
             model,
-            (*library, *(folder / protocol for protocol in model.library)),
-            settings if config is not None else model.settings.combined_with(settings),
+            (*library, *(folder / protocol for protocol in entry.library)),
+            settings if config is not None else entry.settings.combined_with(settings),
+            proof,
         )
     if path.suffix != SUFFIX and path.name and is_file(path.with_name(path.name + SUFFIX)):
         path = path.with_name(path.name + SUFFIX)
@@ -259,7 +311,7 @@ def _unknown_target(text: str) -> InputError:
         models = sorted(str(path) for path in Path(text).glob("*.tla") if path.with_suffix(".cfg").exists())
         hint = f"did you mean `{models[0]}`?" if len(models) == 1 else None
         return InputError(f"{text} is a folder", expected="the path of a .tla file", hint=hint)
-    names = {model.name for model in catalog()} | {model.protocol for model in catalog()}
+    names = {entry.name for entry in (*catalog(), *proofs())} | {model.protocol for model in catalog()}
     return InputError(
         f"unknown target: {text}",
         expected="the path of a .tla file, or a name that `comitia list` shows",

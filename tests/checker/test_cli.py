@@ -13,7 +13,7 @@ from pathlib import Path
 import pytest
 from click.testing import CliRunner, Result
 from comitia.checker import catalog as catalog_module
-from comitia.checker.catalog import catalog, find_target
+from comitia.checker.catalog import catalog, find_target, proofs
 from comitia.checker.cli import main
 from comitia.checker.loading import load_problem
 from comitia.model.diagnostics import InputError
@@ -227,7 +227,7 @@ def test_list() -> None:
     assert result.exit_code == 0
     lines = result.stdout.splitlines()
     assert lines[0].split() == ["MODEL", "VERDICT", "DISTINCT", "MODULE"]
-    assert len(lines) == 1 + len(catalog())
+    assert len(lines) == 1 + len(catalog()) + len(proofs())
 
 
 def test_list_loads_nothing_heavy() -> None:
@@ -249,10 +249,9 @@ def test_a_protocol_names_its_default_model() -> None:
 
 
 def test_the_catalog_is_sound() -> None:
-    names = [model.name for model in catalog()]
+    names = [entry.name for entry in (*catalog(), *proofs())]
     assert len(set(names)) == len(names)
-    for model in catalog():
-        target = find_target(model.name)
+    for target in map(find_target, names):
         assert target.module.is_file(), target.module
         assert target.config.is_file(), target.config
 
