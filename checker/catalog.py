@@ -39,6 +39,8 @@ class Settings(Struct, eq=True):
     """True if `invariants` and `properties` replace the ones in the configuration file. False if they add to them."""
     retranslates: bool = False
     """True to check a PlusCal algorithm itself, even if its file has a translation."""
+    postconditions: tuple[str, ...] = ()
+    """Further postconditions, each as `Module!Operator`. The root module is made to extend these modules."""
 
     def combined_with(self, other: Settings) -> Settings:
         """Merge these configuration changes with `other`. If both assign a constant, the value in `other` wins."""
@@ -48,6 +50,7 @@ class Settings(Struct, eq=True):
             self.properties + other.properties,
             self.is_alone or other.is_alone,
             self.retranslates or other.retranslates,
+            self.postconditions + other.postconditions,
         )
 
 

@@ -23,11 +23,23 @@ def load_problem(target: Target) -> Problem:
         text = configuration(target, module)
         problem = build_problem(module, read_config(text)) if is_plain(target) else _adjusted(target, module, text)
         problem.sources = [*module.sources, text, *problem.sources]
+    if "Termination" in module.definitions and problem.next is not None:
+        problem.warnings += _termination_warnings(problem, text)
     if target.model is not None and target == find_target(target.model.name):
         problem.bundled = (target.model.name, target.model.generated)
     if not target.check_deadlock:
         problem.check_deadlock = False
     return problem
+
+
+def _termination_warnings(problem: Problem, config: Source) -> list[str]:
+    """Warn if a PlusCal algorithm has the option `termination`, but the configuration does not check it."""
+    from ..model.pluscal.options import asks_for_termination
+
+    is_checked = any(one.name == "Termination" for one in read_config(config).properties)
+    if is_checked or not asks_for_termination(problem.module.sources[0]):
+        return []
+    return [f"the PlusCal option `termination` is not checked: add `PROPERTY Termination` to {config.name}"]
 
 
 def is_plain(target: Target) -> bool:
@@ -37,8 +49,11 @@ def is_plain(target: Target) -> bool:
 
 def load_root_module(target: Target) -> ResolvedModule:
     """Load the module of a target. If it uses a model value of the configuration as a name, say so in the error."""
+    extends = [text.partition("!")[0] for text in target.settings.postconditions]
     try:
-        return load_module(target.module, target.library, prefers_algorithm=target.settings.retranslates)
+        return load_module(
+            target.module, target.library, prefers_algorithm=target.settings.retranslates, extends=extends
+        )
     except SemanticError as error:
         unknown = [one for one in (error, *error.others) if isinstance(one, UnknownName)]
         model_values = _model_values(target) if unknown else ()

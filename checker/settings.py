@@ -11,7 +11,7 @@ from ..model.config import Assignment, ConfigName, Expression, ModelConfig, Repl
 from ..model.config.statements import LIST_STATEMENTS, SINGLE_STATEMENTS
 from ..model.diagnostics import ConfigError, InputError, did_you_mean
 from ..model.pluscal.algorithm import DEFAULT_VALUE, find_algorithm
-from ..model.pluscal.options import read_options
+from ..model.pluscal.options import asks_for_termination
 from ..model.problem import NamedExpr, Problem
 from ..model.properties import add_property
 from ..model.semantics import ir
@@ -36,6 +36,8 @@ def configured(source: Source, settings: Settings, module: ResolvedModule) -> So
     config = read_config(source)
     _require_definitions("--invariant", settings.invariants, module)
     _require_definitions("--property", settings.properties, module)
+    postconditions = [text.partition("!")[2] for text in settings.postconditions]
+    _require_definitions("-postCondition", postconditions, module)
     texts = _assignments(settings.constants, module)
     given = [(name, span) for name, span in _given(config) if name in texts]
     edits = [(span, texts[name]) for name, span in given]
@@ -45,6 +47,7 @@ def configured(source: Source, settings: Settings, module: ResolvedModule) -> So
     for keyword, names, present in (
         ("INVARIANT", settings.invariants, config.invariants),
         ("PROPERTY", settings.properties, config.properties),
+        ("POSTCONDITION", postconditions, config.postconditions),
     ):
         checked = set() if settings.is_alone else {one.name for one in present}
         added += [f"{keyword} {name}" for name in names if NAME.fullmatch(name) and name not in checked]
@@ -105,7 +108,7 @@ def default_configuration(name: str, module: ResolvedModule) -> Source:
     if not module.variables:
         return Source(name, "")
     root = module.sources[0]
-    if "Termination" in module.definitions and find_algorithm(root) and read_options(root).checks_termination:
+    if "Termination" in module.definitions and find_algorithm(root) and asks_for_termination(root):
         return Source(name, "SPECIFICATION Spec\nPROPERTY Termination\n")
     return Source(name, "SPECIFICATION Spec\n" if "Spec" in module.definitions else "INIT Init\nNEXT Next\n")
 

@@ -54,10 +54,23 @@ def check(
     retranslate: bool,
     **given: object,
 ) -> None:
-    """Check TARGET: a .tla file, or a name from `comitia list`."""
+    """Check TARGET: a .tla file, a Toolbox model (.launch), or a name from `comitia list`."""
     settings = Settings(constants, invariants, properties, retranslates=retranslate)
-    find = lambda: find_target(target, config, library, settings)  # noqa: E731
     parsed = parse_check_options(given)
+    is_toolbox_model = target.endswith(".launch")
+    if is_toolbox_model and config is not None:
+        raise click.UsageError("--config cannot be used with a Toolbox model")
+
+    def find() -> Target:
+        if not is_toolbox_model:
+            return find_target(target, config, library, settings)
+        from tempfile import TemporaryDirectory
+
+        from .toolbox import write_model
+
+        folder = Path(ctx.with_resource(TemporaryDirectory()))
+        return write_model(Path(target), folder, library, settings, simulates=parsed.request.simulation is not None)
+
     diagram = parse_diagram_options(html_file, processes, messages)
     if html_file is not None and parsed.emit_cpp is not None:
         raise click.UsageError("--html cannot be used with --emit-cpp")
@@ -66,7 +79,7 @@ def check(
     if any(outputs):
         protect_named_files(target)
     for file in outputs:
-        require_output(file, [config] if config else [])
+        require_output(file, [target] if is_toolbox_model else [config] if config else [])
     if parsed.request.options.checkpointing is not None:
         require_output_folder(parsed.request.options.checkpointing.folder)
     if parsed.emit_cpp is not None:

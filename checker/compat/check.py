@@ -11,10 +11,12 @@ from contextlib import ExitStack, contextmanager, redirect_stderr
 from pathlib import Path
 from tempfile import TemporaryDirectory
 
+from ...model.config import read_config
 from ...model.diagnostics import InputError, InternalError, MemoryExhausted, ParseError, SpecError
-from ...model.files import is_file
+from ...model.files import is_file, is_folder, read_source
 from ...model.problem import Problem
 from ...model.structs import replace
+from ...model.writing import protect
 from ..api import Request, run_check, seeded_simulation
 from ..catalog import Settings, Target, find_target
 from ..commands.interrupts import STOP_REQUESTS, TIME_IS_UP
@@ -24,13 +26,12 @@ from ..commands.output import (
     require_distinct,
     require_output,
     require_output_folder,
-    write_json,
     write_output,
 )
 from ..commands.streams import STANDARD_ERROR, STANDARD_OUTPUT
 from ..engine import Checkpointing, Interrupted, Interruption, Options, Simulation
-from ..result import CheckResult, Counterexample, Stats, Verdict
-from . import files, sany
+from ..result import CheckResult, Counterexample, StateGraph, Stats, Verdict
+from . import files, sany, traces
 from .flags import Flags, parse_flags
 from .jvm import Jvm, version_line
 from .messages import Code, Output, now
@@ -80,7 +81,8 @@ class Check:
         self._flags = flags
         self._spec = spec if spec.suffix in (".tla", ".launch") else Path(f"{spec}.tla")
         self._library = library
-        self._trace: files.SavedTrace | None = None
+        self._config: Path | None = None
+        self._trace: traces.SavedTrace | None = None
         self._early_warnings: tuple[str, ...] = ()
         self._numbers = itertools.count()
         self._problem: Problem | None = None
@@ -96,7 +98,8 @@ class Check:
                 self.output.warning(warning)
         if self._report is None or self._problem is None:
             return self._not_loaded(result.error)
-        self._report.outcome(result)
+        shown = self._shown(self._problem, result)
+        self._report.outcome(shown)
         code = result.exit_code
         if result.verdict is Verdict.INCOMPLETE:
             code = 0 if STOP_REQUESTS.exit_code in (None, TIME_IS_UP) else STOP_REQUESTS.exit_code
@@ -105,7 +108,9 @@ class Check:
             elif not self._flags.simulates:
                 self.output.warning("the search was stopped before its end")
         try:
-            self._write_files(self._problem, result)
+            self._write_dump(self._problem, shown.graph)
+            if result.counterexample is not None:
+                self._write_traces(self._problem, result.counterexample)
         except SpecError as error:
             self.output.error(Code.GENERAL, str(error))
             code = code or error.exit_code
@@ -143,20 +148,22 @@ class Check:
     # --- before the search --------------------------------------------------------------------------------------------
 
     def _target(self, stack: ExitStack) -> Target:
-        flags, spec, settings = self._flags, self._spec, Settings(invariants=tuple(self._flags.invariants))
+        flags, spec = self._flags, self._spec
+        settings = Settings(invariants=tuple(flags.invariants), postconditions=tuple(flags.postconditions))
         if spec.suffix == ".launch":
-            from .toolbox import write_model
+            from ..commands.toolbox import write_model
 
-            if flags.config is not None:
-                raise InputError("-config cannot be used with a Toolbox model")
-            model = write_model(spec, Path(stack.enter_context(TemporaryDirectory())), flags, self._library)
-            return replace(model, settings=settings)
+            if flags.config or flags.writes_exploration:
+                raise InputError("-config, -generateSpecTE and -teSpecOutDir cannot be used with a Toolbox model")
+            folder = Path(stack.enter_context(TemporaryDirectory()))
+            return write_model(spec, folder, self._library, settings, simulates=flags.simulates)
         if not is_file(spec):
             raise ParseError(f"Cannot find source file {spec}")
         config = None if flags.config is None else _config_file(flags.config, spec)
         target = find_target(str(spec), config, self._library, settings)
         if not is_file(target.config):
             raise InputError(f"there is no configuration file {target.config}")
+        self._config = target.config
         return target
 
     def _request(self, target: Target, stack: ExitStack) -> Request:
@@ -165,8 +172,15 @@ class Check:
         outputs = [flags.dump, flags.user_file, *(path for _, path in flags.traces)]
         require_distinct(outputs)
         protect_named_files(str(target.module))
-        for path in outputs:
-            require_output(path, filter(None, [self._spec, target.config, flags.loaded_trace]))
+        earlier = [path for _, path in flags.traces if traces.is_trace_module(path)]
+        first_behaviour = Path(f"{flags.behaviour_files}_0_0") if flags.behaviour_files else None
+        for path in filter(None, [*outputs, first_behaviour]):
+            with naming_errors(path):
+                path.parent.mkdir(parents=True, exist_ok=True)
+            if path not in earlier:
+                require_output(path, filter(None, [self._spec, target.config, flags.loaded_trace]))
+        if flags.exploration_folder is not None:
+            require_output_folder(flags.exploration_folder)
         simulation = self._simulation()
         with naming_errors(flags.user_file or "-"):
             printed = stack.enter_context(flags.user_file.open("wb")).fileno() if flags.user_file else STANDARD_OUTPUT
@@ -194,7 +208,7 @@ class Check:
         if flags.coverage_minutes is not None and (flags.simulates or flags.loaded_trace):
             self.output.warning("-coverage has no effect: only an exhaustive search has coverage statistics")
         if flags.loaded_trace is not None:
-            self._trace = files.SavedTrace(flags.loaded_trace)
+            self._trace = traces.SavedTrace(flags.loaded_trace)
             return Simulation(1, len(self._trace.states), 0, allows=self._trace.allows)
         if not flags.simulates:
             return None
@@ -207,6 +221,8 @@ class Check:
         flags = self._flags
         if flags.recover is None and not flags.checkpoint_minutes:
             return None
+        if flags.recover is not None and not is_folder(flags.recover):
+            raise InputError(f"there is no folder {flags.recover} to recover from")
         folder = flags.recover or (flags.metadir or self._spec.parent / "states") / time.strftime("%y-%m-%d-%H-%M-%S")
         require_output_folder(folder)
         self.output.message(Code.GENERAL, f"Checkpoints are saved for `-recover {folder}`.")
@@ -216,11 +232,19 @@ class Check:
     def _loaded(self, problem: Problem) -> None:
         self._parsing(sany.parsing_lines(problem.module.sources))
         self._problem, self._report = problem, Report(self.output, self._flags, problem)
+        if self._flags.simulates and problem.initial_properties:
+            # Smoke tests rely on this: they replace Init by random states, which a refined Init would reject.
+            names = ", ".join(dict.fromkeys(one.name for one in problem.initial_properties))
+            problem.warnings.append(
+                f"as in TLC, a simulation does not check the initial predicates of properties: {names}"
+            )
+            problem.initial_properties = []
         self._early_warnings = tuple(problem.warnings)
         for warning in self._early_warnings:
             self.output.warning(warning)
-        for source in problem.module.sources:
-            if source.path is not None and is_file(override := source.path.with_suffix(".class")):
+        for path in filter(None, (source.path for source in problem.module.sources)):
+            protect(path)  # it may be the file of an earlier `-dumpTrace`
+            if is_file(override := path.with_suffix(".class")):
                 self.output.warning(f"{override} is not used: the operators are evaluated as they are defined in TLA+")
         if self._trace is not None:
             self._trace.bind(problem)
@@ -237,7 +261,8 @@ class Check:
     def _not_loaded(self, error: SpecError | None) -> int:
         if error is None:
             return STOP_REQUESTS.exit_code or TIME_IS_UP
-        if error.exit_code == ParseError.exit_code:
+        # SANY's format has no excerpt, and the module that is generated for a Toolbox model is gone by now.
+        if error.exit_code == ParseError.exit_code and self._spec.suffix != ".launch":
             self._parsing(sany.error_lines(self._spec, error))
             self.output.error(Code.PARSING_FAILED, "Parsing or semantic analysis failed.")
         else:
@@ -261,22 +286,40 @@ class Check:
         path = Path(f"{self._flags.behaviour_files}_{worker}_{number}")
         write_output(path, files.behaviour_module(self._problem, path.name, behaviour))
 
-    def _write_files(self, problem: Problem, result: CheckResult) -> None:
+    def _shown(self, problem: Problem, result: CheckResult) -> CheckResult:
+        if not self._flags.shows_view or problem.view is None:
+            return result
+        from .view import viewed
+
+        return viewed(problem, problem.view, result)
+
+    def _write_traces(self, problem: Problem, behaviour: Counterexample) -> None:
         flags = self._flags
-        for kind, path in flags.traces if result.counterexample is not None else ():
-            assert result.counterexample is not None
-            write_json(str(path), files.trace_object(problem, result.counterexample))
+        for kind, path in flags.traces:
+            write_output(str(path), [traces.trace_text(kind, path.stem, problem, behaviour)])
             self.output.line(f'"CounterExample written: {path}"')
             if kind == "tlc":
                 self.output.line("That file holds JSON and not TLC's binary format. `comitia-tlc -loadTrace` reads it.")
+        if self._config is not None and flags.writes_exploration:
+            folder = flags.exploration_folder or self._spec.parent
+            paths = (folder / f"{self._spec.stem}_TTrace_{second}.tla" for second in itertools.count(int(time.time())))
+            path = next(path for path in paths if not os.path.lexists(path))
+            text = traces.exploration_module(path.stem, problem, read_config(read_source(self._config)), behaviour)
+            with naming_errors(folder):
+                folder.mkdir(parents=True, exist_ok=True)
+            write_output(path, [text])
+            self.output.line(f"Trace exploration spec path: {path}")
+
+    def _write_dump(self, problem: Problem, graph: StateGraph | None) -> None:
+        flags = self._flags
         if flags.dump is None:
             return
-        if result.graph is None:
+        if graph is None:
             self.output.warning(f"there is no state graph: {flags.dump} is not written")
         elif flags.dot_options is None:
-            write_output(flags.dump, files.state_dump(problem, result.graph))
+            write_output(flags.dump, files.state_dump(problem, graph))
         else:
-            write_output(flags.dump, files.dot_dump(problem, result.graph, flags.dot_options))
+            write_output(flags.dump, files.dot_dump(problem, graph, flags.dot_options))
 
 
 @contextmanager

@@ -15,26 +15,31 @@ from ...model.structs import Struct, field
 from ..api import DEFAULT_DEPTH
 from ..workers import AUTO, processors
 
-MAX_NUMBER = (1 << 63) - 1
+MAX_NUMBER, MAX_DEPTH = (1 << 63) - 1, 1 << 31
 SWITCHES = {
     "-continue": "keeps_going",
     "-deadlock": "ignores_deadlock",
     "-difftrace": "shows_changes_only",
+    "-noGenerateSpecTE": "skips_exploration",
+    "-noTE": "skips_exploration",
     "-nowarning": "hides_warnings",
     "-tool": "is_tool",
+    "-view": "shows_view",
 }
-PATHS = {"-config": "config", "-metadir": "metadir", "-recover": "recover", "-userFile": "user_file"}
+PATHS = {
+    "-config": "config",
+    "-metadir": "metadir",
+    "-recover": "recover",
+    "-teSpecOutDir": "exploration_folder",
+    "-userFile": "user_file",
+}
 NUMBERS = {
     "-checkpoint": ("checkpoint_minutes", 0, 1 << 31),
     "-coverage": ("coverage_minutes", 0, 1 << 31),
-    "-depth": ("depth", 1, 1 << 31),
     "-seed": ("seed", -MAX_NUMBER - 1, MAX_NUMBER),
 }
 """For each flag that takes an integer: its field, and its least and greatest value."""
-WITHOUT_EFFECT = (
-    *("-cleanup", "-debug", "-gzip", "-modelcheck", "-terse"),
-    *("-noGenerateSpecTE", "-noGenerateSpecTEBin", "-noTE", "-noTEBin"),
-)
+WITHOUT_EFFECT = ("-cleanup", "-debug", "-gzip", "-modelcheck", "-noGenerateSpecTEBin", "-noTEBin", "-terse")
 VALUES_WITHOUT_EFFECT = {
     "-aril": r"-?\d+",
     "-fp": r"\d+",
@@ -47,14 +52,11 @@ VALUES_WITHOUT_EFFECT = {
 REFUSED = {
     "-debugger": "`comitia explore` and `comitia repl` step through a model",
     "-dfid": "`comitia check --max-depth N` bounds a breadth-first search",
-    "-generateSpecTE": "`comitia check --watch EXPR` evaluates an expression along a counterexample",
     "-messagesAsErrors": "Comitia's warnings do not have TLC's codes",
-    "-postCondition": "name the operator after POSTCONDITION in the configuration",
-    "-teSpecOutDir": "`-dumpTrace json FILE` saves a counterexample",
-    "-view": "an ALIAS changes how states are printed",
 }
 """The flags whose meaning Comitia cannot give, each with a hint."""
-TRACE_FORMATS = ("json", "tlc")
+LOADED_FORMATS = ("json", "tlc")
+TRACE_FORMATS = (*LOADED_FORMATS, "tla", "tlcplain", "dot")
 DOT_OPTIONS = ("actionlabels", "colorize", "strict")
 
 
@@ -67,10 +69,12 @@ class Flags(Struct, frozen=False):
     keeps_going: bool = False
     ignores_deadlock: bool = False
     shows_changes_only: bool = False
+    shows_view: bool = False
     hides_warnings: bool = False
     is_tool: bool = False
     suppressed: set[int] = field(default_factory=set)
     invariants: list[str] = field(default_factory=list)
+    postconditions: list[str] = field(default_factory=list)
     simulates: bool = False
     behaviours: int | None = None
     """The number of behaviours for each worker; None to simulate until stopped."""
@@ -89,6 +93,14 @@ class Flags(Struct, frozen=False):
     traces: list[tuple[str, Path]] = field(default_factory=list)
     """The format and the file of each `-dumpTrace`."""
     loaded_trace: Path | None = None
+    forces_exploration: bool = False
+    skips_exploration: bool = False
+    exploration_folder: Path | None = None
+
+    @property
+    def writes_exploration(self) -> bool:
+        """True to write a trace exploration module. TLC does so by default, Comitia only on request."""
+        return self.forces_exploration or (self.exploration_folder is not None and not self.skips_exploration)
 
 
 def unsupported(what: str, hint: str | None = None) -> InputError:
@@ -112,6 +124,11 @@ class _Words(deque[str]):
 def _workers(flags: Flags, flag: str, words: _Words) -> None:
     text = words.value(flag).strip()
     flags.workers = processors() if text.lower() == AUTO else integer(flag, text, 1, 1 << 16)
+
+
+def _depth(flags: Flags, flag: str, words: _Words) -> None:
+    text = words.value(flag)
+    flags.depth = MAX_DEPTH if text == "-1" else integer(flag, text, 1, MAX_DEPTH)
 
 
 def _simulate(flags: Flags, flag: str, words: _Words) -> None:
@@ -144,9 +161,9 @@ def _dump(flags: Flags, flag: str, words: _Words) -> None:
 
 
 def _trace(flags: Flags, flag: str, words: _Words) -> None:
-    kind = words.value(flag)
-    if kind.lower() not in TRACE_FORMATS:
-        raise unsupported(f"{flag} {kind}", "use the format json")
+    kind, formats = words.value(flag), LOADED_FORMATS if flag == "-loadTrace" else TRACE_FORMATS
+    if kind.lower() not in formats:
+        raise unsupported(f"{flag} {kind}", f"the formats are {', '.join(formats)}")
     if flag == "-loadTrace":
         flags.loaded_trace = Path(words.value(flag))
     else:
@@ -158,17 +175,32 @@ def _invariant(flags: Flags, flag: str, words: _Words) -> None:
     flags.invariants.append(text if flag == "-inv" else f'TLCGet("level") < {integer(flag, text, 0)}')
 
 
+def _postcondition(flags: Flags, flag: str, words: _Words) -> None:
+    if not re.fullmatch(r"\w+!\w+", text := words.value(flag)):
+        raise InputError(f"invalid value for {flag}", expected="Module!Operator", got=text)
+    flags.postconditions.append(text)
+
+
+def _exploration(flags: Flags, flag: str, words: _Words) -> None:
+    flags.forces_exploration = True
+    if words and words[0] == "nomonolith":  # TLC ignores this word too
+        words.popleft()
+
+
 def _suppress(flags: Flags, flag: str, words: _Words) -> None:
     flags.suppressed |= {integer(flag, code.strip(), 0) for code in words.value(flag).split(",")}
 
 
 READERS: dict[str, Callable[[Flags, str, _Words], None]] = {
+    "-depth": _depth,
     "-dump": _dump,
     "-dumpTrace": _trace,
     "-generate": _simulate,
+    "-generateSpecTE": _exploration,
     "-inv": _invariant,
     "-invlevel": _invariant,
     "-loadTrace": _trace,
+    "-postCondition": _postcondition,
     "-simulate": _simulate,
     "-suppressMessages": _suppress,
     "-workers": _workers,

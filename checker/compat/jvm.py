@@ -13,7 +13,7 @@ from .flags import integer, unsupported
 
 CLASS_PATH = ("-cp", "-classpath", "--class-path")
 WITH_VALUE = (*CLASS_PATH, "--add-opens", "--add-exports", "--add-modules")
-WITHOUT_VALUE = re.compile(r"-[DX].+|--add-\w+=.+|-(ea|da|(en|dis)ableassertions)(:.*)?|-server")
+WITHOUT_VALUE = re.compile(r"-[DX].+|--(add-\w+|class-path)=.*|-(ea|da|(en|dis)ableassertions|verbose)(:.*)?|-server")
 TIME_LIMIT = "tlc2.TLC.stopAfter"
 REFUSED_PROPERTIES = (
     "tlc2.output.MP.warning2error",
@@ -50,6 +50,8 @@ def split_jvm_options(arguments: Sequence[str]) -> tuple[Jvm, list[str]]:
                 raise InputError(f"{option} needs a value")
             value = rest.pop(0)
             class_path = value if option in CLASS_PATH else class_path
+        elif option.startswith("--class-path="):
+            class_path = option.partition("=")[2]
         elif option.startswith("-D"):
             name, _, properties[name] = option[2:].partition("=")
     entries = [*properties.get("TLA-Library", "").split(os.pathsep), *class_path.split(os.pathsep)]

@@ -11,7 +11,7 @@ from pathlib import PurePath
 from typing import NoReturn
 
 from ...model.diagnostics import InputError, InternalError, SpecError
-from .flags import NAMES, REFUSED, VALUES_WITHOUT_EFFECT, WITHOUT_EFFECT
+from .flags import NAMES, REFUSED, VALUES_WITHOUT_EFFECT, WITHOUT_EFFECT, unsupported
 from .jvm import split_jvm_options, version_line
 from .sany import description
 
@@ -49,6 +49,8 @@ def _run(arguments: list[str]) -> int:
         return 0
     if first == "-jar" and len(rest) > 1:
         tool, rest = TLC if PurePath(rest[1]).name.startswith("tla2tools") else rest[1], rest[2:]
+    elif first.startswith(("-", "@")) and not TOOLS.keys().isdisjoint(rest):
+        raise unsupported(f"the Java option {first}")
     elif first in TOOLS or OTHER_TOOL.fullmatch(first) or (java is not None and first):
         tool, rest = first, rest[1:]
     else:

@@ -15,8 +15,21 @@ from typing import TextIO
 from ...model.source import Span
 
 FILE_PLACE = re.compile(r"(?:[^\s(]*/)?(\w+)\.tla:(\d+):(\d+)")
-OPTIONS = {"use --no-deadlock": "use -deadlock", "`--retranslate`": "`comitia check --retranslate`"}
-"""The hints that name an option of `comitia check`, and their wording here."""
+OPTIONS = {
+    "--coverage": "-coverage",
+    "--continue": "-continue",
+    "--depth": "-depth",
+    "--dump": "-dump",
+    "--invariant": "-inv",
+    "--library": "-DTLA-Library",
+    "--no-deadlock": "-deadlock",
+    "--no-vacuity": "-nowarning",
+    "--resume": "-recover",
+    "--retranslate": "comitia check --retranslate",
+    "--simulate": "-simulate",
+}
+"""The options of `comitia check` that messages name, and their equivalents here."""
+OPTION = re.compile(rf"(?<![\w\"-])({'|'.join(OPTIONS)})(?![\w-])")
 
 
 class Code(IntEnum):
@@ -98,8 +111,7 @@ class Output:
 
     def linked(self, text: str) -> str:
         """Adapt a text of `comitia check`: correct its hints, and with `-tool` make a link of each `M.tla:3:7`."""
-        for option, replacement in OPTIONS.items():
-            text = text.replace(option, replacement)
+        text = OPTION.sub(lambda match: OPTIONS[match[0]], text)
         return FILE_PLACE.sub(r"line \2, column \3 to line \2, column \3 in \1", text) if self.is_tool else text
 
 

@@ -93,6 +93,10 @@ class Report:
             self._progress(stats)
 
     def _progress(self, stats: Stats) -> None:
+        if stats.behaviours is not None and not self._output.is_tool:
+            text = f"Progress: {stats.generated} states checked, {stats.behaviours} traces generated"
+            self._output.message(Code.SIMULATION_PROGRESS, text)
+            return
         if stats.behaviours is None:
             code, level, distinct, queue = Code.PROGRESS, stats.depth, stats.distinct, stats.queue
         else:

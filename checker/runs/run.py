@@ -235,6 +235,10 @@ class Run:
         if self._ignores_symmetry and self.problem.symmetry is not None:
             name = self.problem.symmetry.name
             self.warnings.append(f"SYMMETRY {name} is not used, as in TLC: it lists permutations; use Permutations(S)")
+        if self.problem.init is not None and (process_set := self.problem.module.definitions.get("ProcSet")):
+            from .processes import shared_identifier_warnings
+
+            self.warnings.extend(shared_identifier_warnings(self.program, process_set))
         self.warnings.extend(
             f"{one.name}: nothing can violate it, whatever the states are; does it quantify over an empty set?"
             for one in self.obligations()

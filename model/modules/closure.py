@@ -8,7 +8,7 @@ before one named by an INSTANCE.
 from __future__ import annotations
 
 import re
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Iterator, Sequence
 from pathlib import Path
 from typing import Any
 
@@ -17,7 +17,7 @@ from ..files import read_source
 from ..pluscal.reading import read_module
 from ..semantics.operators import BUILT_IN_MODULES, EXPORTS, STANDARD, STANDARD_INSTANCES
 from ..source import Source
-from ..structs import Struct, field
+from ..structs import Struct, field, replace
 from ..syntax import tree
 from .library import STANDARD_FOLDER, SUFFIX, Library, standard_text
 
@@ -63,8 +63,10 @@ class Closure(Struct, frozen=False):
 _Dependencies = Callable[[Closure, str], list[tree.Ident]]
 
 
-def load_closure(path: Path, library: Library, *, prefers_algorithm: bool = False) -> Closure:
-    """Read and parse the module at `path` and all its dependencies.
+def load_closure(
+    path: Path, library: Library, *, prefers_algorithm: bool = False, extends: Sequence[str] = ()
+) -> Closure:
+    """Read and parse the module at `path` and all its dependencies. `extends` adds to the module's EXTENDS.
 
     Raises:
         InputError: a file cannot be read.
@@ -82,6 +84,8 @@ def load_closure(path: Path, library: Library, *, prefers_algorithm: bool = Fals
         return _named(read.module, name)
 
     root = parse(read_source(path), path.stem)
+    if added := [tree.Ident(root.name.span, name) for name in extends if name != root.name.name]:
+        root = replace(root, extends=(*root.extends, *added))
     closure = Closure(root, {root.name.name: root}, [root.name.name], texts, warnings)
     while True:
         wanted = _next_missing(closure, _extended_by) or _next_missing(closure, _instanced_by)

@@ -13,19 +13,21 @@ from .library import Library, home_of
 from .symbol_tables import SymbolTables
 
 
-def load_module(path: Path, library: Sequence[Path] = (), *, prefers_algorithm: bool = False) -> ResolvedModule:
+def load_module(
+    path: Path, library: Sequence[Path] = (), *, prefers_algorithm: bool = False, extends: Sequence[str] = ()
+) -> ResolvedModule:
     """Read, parse and resolve the module at `path`.
 
     Its dependencies are searched for next to it, then in the `library` folders, then among the bundled modules. The
     name of a standard module (Naturals, Sequences, TLC, ...) always means the built-in one. A PlusCal algorithm is
-    translated if its file has no translation, or with `prefers_algorithm`.
+    translated if its file has no translation, or with `prefers_algorithm`. `extends` adds to the module's EXTENDS.
 
     Raises:
         InputError: a file cannot be read.
         ParseError: a module has a syntax error.
         SemanticError, UnsupportedError: a module is not well formed, or uses an unsupported construct.
     """
-    closure = load_closure(path, Library(path, library), prefers_algorithm=prefers_algorithm)
+    closure = load_closure(path, Library(path, library), prefers_algorithm=prefers_algorithm, extends=extends)
     module = resolve(closure.root, closure.modules, home_of, closure.bundled_names())
     module.module_names = closure.names
     module.sources = [read.span.source for read in closure.modules.values()]

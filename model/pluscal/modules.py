@@ -7,6 +7,8 @@ the algorithm's places where it is the same, and a warning where it means someth
 from __future__ import annotations
 
 import re
+from collections.abc import Callable, Sequence
+from functools import partial
 from typing import Any
 
 from ..diagnostics import ParseError, SemanticError, SpecError
@@ -17,7 +19,7 @@ from ..syntax.parser import parse_module
 from .algorithm import Translated, find_algorithm, find_markers
 from .comparison import declared_names, differences, is_identical
 from .layout import Origins, above
-from .options import Options, read_options
+from .options import FAIRNESS, Options, read_options
 from .translation import Translation
 
 SHOWN_NAMES = 3
@@ -76,7 +78,9 @@ def parse_with_algorithm(source: Source, *, prefers_algorithm: bool = False) -> 
         return Translated(module, warnings=((error.span or source.place(header.start()), text),))
     warnings = tuple(dict.fromkeys(translation.warnings)) if present else translation.all_warnings()
     if present:
-        kept, warning = _merged(present, units)
+        kept, warning = _merged(
+            present, units, partial(unstated_options, source, header, replace(options, adds_labels=True), present)
+        )
         changed = replace(host, units=tuple(kept.get(unit, unit) for unit in host.units))
         return Translated(_replaced(module, host, changed), None, (warning,) if warning else warnings)
     if has_variables and not prefers_algorithm and (clashes := own & _behaviour_names(units)):
@@ -118,7 +122,7 @@ def _behaviour_names(units: tuple[tree.Unit, ...]) -> set[str]:
 
 
 def _merged(
-    present: list[tree.Unit], ours: tuple[tree.Unit, ...]
+    present: list[tree.Unit], ours: tuple[tree.Unit, ...], notes_on: Callable[[list[str]], list[str]]
 ) -> tuple[dict[tree.Unit, tree.Unit], tuple[Span, str] | None]:
     """Map the units of the file to identical ones of ours. Also return a warning if the meanings differ."""
     definitions = {unit.name.name: unit for unit in ours if isinstance(unit, tree.OperatorDefinition)}
@@ -129,11 +133,34 @@ def _merged(
         return kept, None
     shown = ", ".join(f"`{name}`" for name in names[:SHOWN_NAMES]) + (", …" if len(names) > SHOWN_NAMES else "")
     span = next((unit.span for unit in (*ours, *present) if names[0] in declared_names(unit)), present[0].span)
-    return kept, (
-        span,
+    text = (
         f"the PlusCal algorithm and its translation differ in {shown}. The translation is checked: "
-        "`comitia translate` updates it, and `--retranslate` checks the algorithm instead",
+        "`comitia translate` updates it, and `--retranslate` checks the algorithm instead"
     )
+    return kept, (span, ". Note that ".join([text, *notes_on(names)]))
+
+
+def unstated_options(
+    source: Source, header: re.Match[str], options: Options, present: Sequence[tree.Unit], differing: list[str]
+) -> list[str]:
+    """Describe the options that would give the `differing` definitions of the file's translation, `present`.
+
+    The official translator takes such options on its command line, and does not record them in the file.
+    """
+    candidates = {
+        "Spec": {} if options.fairness else {word: replace(options, fairness=word) for word in FAIRNESS},
+        "Next": {"noDoneDisjunct": replace(options, omits_terminating=True)},
+    }
+    notes: list[str] = []
+    for name in filter(differing.__contains__, candidates) if present else ():
+        for word, changed in candidates[name].items():
+            if name not in differences(translate(source, header, changed)[1], present):
+                notes.append(
+                    f"the file's `{name}` is that of the option -{word}, which the file does not state; "
+                    f"to keep it, write `PlusCal options ({word})` in a comment"
+                )
+                break
+    return notes
 
 
 def _blanked(source: Source, site: Site) -> Source:

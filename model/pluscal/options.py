@@ -64,6 +64,11 @@ def read_options(source: Source) -> Options:
     return Options(**fields)
 
 
+def asks_for_termination(source: Source) -> bool:
+    """Test whether the file states the option `termination`, even if it has invalid options too."""
+    return any(word.removeprefix("-") == "termination" for word, _ in _words(source))
+
+
 def _words(source: Source) -> Iterator[tuple[str, Span]]:
     match = OPTIONS.search(source.text)
     for word in re.compile(r"[^\s,]+").finditer(source.text, *match.span(1)) if match else ():

@@ -10,7 +10,7 @@ from ..structs import Struct
 from .algorithm import BEGIN, END, find_algorithm, find_markers
 from .checksums import algorithm_checksum, translation_checksum
 from .comparison import differences
-from .modules import site_of, translate, units_of
+from .modules import site_of, translate, units_of, unstated_options
 from .options import Options
 
 CHECKSUM = re.compile(r'(ch(?:ec)?ksum\((p(?:lus)?cal|tla\+?)\)\s*=\s*")([0-9a-f]*)(?=")', re.IGNORECASE)
@@ -26,7 +26,7 @@ class Rewrite(Struct):
     """The state of the file's translation: `missing`, `current`, `outdated`, or `edited` if it was changed by hand."""
     warnings: tuple[str, ...]
     needs_backup: bool = False
-    """True if no checksum proves that the replaced lines hold only generated text."""
+    """True if the replaced lines may hold something that the algorithm and its options do not give."""
 
 
 def rewrite(source: Source, options: Options) -> Rewrite:
@@ -52,15 +52,30 @@ def rewrite(source: Source, options: Options) -> Rewrite:
     if markers is None:
         return Rewrite(lines, text + MARKERS[1], "missing", warnings)
     old = source.text[site.start : site.end]
-    stated = {name[0].lower(): digits.lower() for _, name, digits in CHECKSUM.findall(markers[0][0])}
+    stated = _stated_checksums(markers[0][0])
     is_intact = stated.get("t", translation_checksum(old)) == translation_checksum(old)
     try:
-        is_same = not differences(units, units_of(old))
+        present = units_of(old)
     except ParseError:
-        is_same = False
-    if is_same:
+        present = ()
+    names = differences(units, present)
+    if not names:
         state = "current" if is_intact and stated.get("p", checksums["p"]) == checksums["p"] else "outdated"
     else:
         state = "missing" if not old.strip() else "outdated" if is_intact else "edited"
-    needs_backup = bool(old.strip()) and not ("t" in stated and is_intact)
-    return Rewrite(range(lines.start - 1, lines.stop), text, state, warnings, needs_backup)
+    notes = unstated_options(source, header, options, present, names)
+    warnings += tuple(f"{translation.algorithm.span.place}: {note}" for note in notes)
+    return Rewrite(range(lines.start - 1, lines.stop), text, state, warnings, bool(notes) or may_be_edited(source))
+
+
+def may_be_edited(source: Source) -> bool:
+    """Test whether a file has a translation, and no checksum proves that it holds only generated text."""
+    if (markers := find_markers(source)) is None:
+        return False
+    old = source.text[markers[0].end() : markers[1].start()]
+    return bool(old.strip()) and _stated_checksums(markers[0][0]).get("t") != translation_checksum(old)
+
+
+def _stated_checksums(marker: str) -> dict[str, str]:
+    """Return the checksums in the line BEGIN TRANSLATION: `p` for the algorithm, and `t` for the translation."""
+    return {name[0].lower(): digits.lower() for _, name, digits in CHECKSUM.findall(marker)}

@@ -111,7 +111,11 @@ def test_failures_have_tlcs_codes(tlc: Run, config: str, code: int, number: int,
     ("line", "text"),
     [
         *((f"M {flag}", f"does not support {flag}") for flag in flags.REFUSED),
-        ("M -dumpTrace tla out", "does not support -dumpTrace tla"),
+        ("M -dumpTrace tlcaction out", "does not support -dumpTrace tlcaction"),
+        ("M -dumpTrace tla M.tla", "will not overwrite M.tla"),
+        ("M -postCondition Inv", "expected: Module!Operator"),
+        ("M -recover nowhere", "there is no folder nowhere"),
+        ("--java=/bin/true -javaagent:a.jar tlc2.TLC M", "does not support the Java option -javaagent"),
         ("M -simulate sched=rl", "does not support -simulate sched=rl"),
         ("M -simulate -dump out", "does not support -dump with -simulate"),
         ("-Dtlc2.tool.impl.ModelConfig.nosymmetry=true M", "does not support -Dtlc2"),
@@ -133,6 +137,54 @@ def test_bad_command_lines_are_refused(tlc: Run, line: str, text: str) -> None:
 def test_the_page_lists_every_flag() -> None:
     page = (Path(__file__).parents[2] / "docs/from-tlc.md").read_text()
     assert [name for name in flags.NAMES.values() if not re.search(f"`{name}[` ]", page)] == []
+
+
+def test_a_trace_module_is_replaced_unless_it_is_read(tlc: Run) -> None:
+    Path("M.cfg").write_text("CONSTANT P = {1} SPECIFICATION Spec INVARIANT Inv")
+    for _ in range(2):
+        assert tlc("M -dumpTrace tla new/G.tla -dumpTrace tlcplain new/T.tla -dumpTrace dot new/t.dot")[0] == 12
+    assert '2 -> 3 [label="Inc"];' in Path("new/t.dot").read_text()
+    agree = "Trace[3].x = 2 /\\ CounterExample.state = {<<i, Trace[i]>> : i \\in DOMAIN Trace}"
+    Path("M.tla").write_text(MODULE.replace("TLC\n", f"TLC, G, T\nASSUME {agree}\n", 1))
+    code, text = tlc("--class-path=new M -dumpTrace tlcplain new/T.tla")
+    assert code == 12 and "will not overwrite new/T.tla" in text
+
+
+@pytest.mark.parametrize(
+    ("config", "code"), [("Spec INVARIANT Inv", 12), ("Fair PROPERTY Live", 13), ("Spec PROPERTY Live", 13)]
+)
+def test_an_exploration_module_shows_the_same_states(tlc: Run, config: str, code: int) -> None:
+    configure(f"SPECIFICATION {config}")
+    first = tlc("M -generateSpecTE -teSpecOutDir te")[1]
+    (module,) = Path("te").iterdir()
+    found, second = tlc(f"-cp . -config {module} {module}")
+    states = [sorted(re.findall(r"(?m)^/\\ .*|^Back to state \d+|Stuttering", text)) for text in (first, second)]
+    assert found == code and states[0] == states[1] != []
+
+
+@pytest.mark.parametrize(("view", "state"), [("<<x>>", "x = 2"), ("x * 10", "V = 20")])
+def test_the_view_is_shown(tlc: Run, view: str, state: str) -> None:
+    Path("M.tla").write_text(MODULE.replace("ASSUME", f"V == {view}\nASSUME"))
+    configure("SPECIFICATION Spec VIEW V INVARIANT Inv")
+    assert f">\n{state}\n\n" in tlc("M -view -dump states -continue -dumpTrace json t.json")[1]
+    assert f"State 3:\n{state}\n" in Path("states.dump").read_text()
+    assert json.loads(Path("t.json").read_text())["vars"] == ["x", "y"]
+
+
+def test_a_postcondition_of_another_module(tlc: Run) -> None:
+    post = 'Yes == TLCGet("distinct") = 7 No == ~Yes'
+    Path("Post.tla").write_text(f"---- MODULE Post ----\nEXTENDS TLC\n{post}\n====")
+    assert tlc("M -postCondition Post!Yes")[0] == 0
+    code, text = tlc("M -postCondition Post!No -postCondition Post!Yes")
+    assert code == 10 and "Postcondition No is false" in text
+    assert "no definition `Maybe`" in tlc("M -postCondition M!Maybe")[1]
+
+
+def test_a_simulation_skips_initial_predicates_of_properties(tlc: Run) -> None:
+    configure("INIT Init NEXT Stop PROPERTY Positive")
+    code, text = tlc("M -deadlock -simulate num=2,file=new/b -depth -1")
+    assert code == 0 and "does not check the initial predicates of properties: Positive" in text
+    assert "states checked, 2 traces generated" in text and Path("new/b_0_1").exists()
 
 
 def test_a_saved_lasso_is_replayed(tlc: Run) -> None:
@@ -195,12 +247,45 @@ def test_pluscal_is_translated_and_an_edit_is_noticed(tlc: Run) -> None:
     assert code == 255 and re.search(r"Unrecoverable error:\n -- .+\n    line 6, column 18\.\n", text)
 
 
-@pytest.mark.parametrize(("invariant", "code", "text"), [("0x < 2", 0, " 5 distinct"), ("1x < Two", 12, "violated")])
-def test_toolbox_model(tlc: Run, invariant: str, code: int, text: str) -> None:
+@pytest.mark.parametrize("config", [None, "INVARIANT TypeOK\r\n", "\\* mine\n\\* Add statements after this line.\n"])
+def test_the_translator_updates_a_configuration(tlc: Run, config: str | None) -> None:
+    Path("A.tla").write_text(
+        ALGORITHM.replace("x := x + 1;", "while x < 2 do x := 1 - x end while;").replace(
+            "====", "TypeOK == x < 2\n===="
+        )
+    )
+    if config is not None:
+        Path("A.cfg").write_bytes(config.encode())
+    for flags_given, code in (("", 0), ("-termination", 13), ("", 0)):
+        assert tlc(f"pcal.trans {flags_given} A")[0] == 0
+        assert tlc("A")[0] == code
+        assert Path("A.cfg").read_bytes().decode().endswith(config or "")
+
+
+def test_the_translator_keeps_the_backup_of_an_edited_translation(tlc: Run) -> None:
+    path = Path("A.tla")
+    path.write_text(ALGORITHM)
+    for old, new in (("", ""), ("x' = x + 1", "x' = x + 7"), ("x := x + 1", "x := x + 2"), ("x := x + 2", "x := 3")):
+        path.write_text(path.read_text().replace(old, new))
+        tlc("pcal.trans -nocfg A")
+    assert {one.name: "+ 7" in one.read_text() for one in Path().glob("A.old*")} == {"A.old": False, "A.old2": True}
+
+
+@pytest.mark.parametrize(
+    ("kind", "invariant", "code", "text"),
+    [
+        (1, "0x < 2", 0, " 5 distinct"),
+        (1, "1x < Two", 12, "x < Two is violated"),
+        (1, "1x < Tow", 151, "x < Tow"),
+        (0, "1x < Two", 0, "\n42\n"),
+    ],
+)
+def test_toolbox_model(tlc: Run, kind: int, invariant: str, code: int, text: str) -> None:
     Path("M.toolbox").mkdir()
     Path("M.toolbox/M___One.launch").write_text(f"""<launchConfiguration>
         <stringAttribute key="specName" value="M"/>
-        <intAttribute key="modelBehaviorSpecType" value="1"/>
+        <intAttribute key="modelBehaviorSpecType" value="{kind}"/>
+        <stringAttribute key="modelExpressionEval" value="40 + Two"/>
         <stringAttribute key="modelBehaviorSpec" value="Spec"/>
         <stringAttribute key="modelParameterNewDefinitions" value="Two == 2"/>
         <listAttribute key="modelParameterConstants"><listEntry value="P;;{{p1, p2}};1;1"/></listAttribute>
@@ -208,6 +293,7 @@ def test_toolbox_model(tlc: Run, invariant: str, code: int, text: str) -> None:
         </launchConfiguration>""")
     found, printed = tlc("M.toolbox/M___One.launch")
     assert found == code and text in printed
+    assert CliRunner().invoke(comitia, ["check", "M.toolbox/M___One.launch"]).exit_code == code
 
 
 @pytest.mark.slow

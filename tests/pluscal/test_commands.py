@@ -77,7 +77,8 @@ def test_an_outdated_translation_is_reported(run, edit, name):
     assert (code, COUNTS in output) == (0, True)
     assert f"its translation differ in `{name}`" in output
     assert run("check", "--retranslate")[0] != 0
-    assert run("translate", "--check") == (1, "Lock.tla has an outdated translation\n")
+    code, output = run("translate", "--check")
+    assert code == 1 and output.endswith("Lock.tla has an outdated translation\n")
     assert run("translate")[0] == 0
     assert run("check")[0] != 0
 
@@ -175,6 +176,30 @@ def test_the_option_termination_is_not_dropped_silently(run):
     endless = "begin Loop: while TRUE do owner := 1 end while; end process;"
     text = LOCK[: LOCK.index("begin\n  Take")] + endless + LOCK[LOCK.index("end algorithm") :]
     assert "`termination` cannot hold" in run("translate", text=f"(*PlusCal options (termination)*)\n{text}")[1]
+
+
+def test_a_configuration_without_termination_gives_a_warning(run, tmp_path):
+    text = f"(*PlusCal options (termination)*)\n{LOCK}"
+    assert "warning" not in run("check", text=text)[1]
+    (tmp_path / "Lock.cfg").write_text("SPECIFICATION Spec \\* PROPERTY Termination")
+    assert "add `PROPERTY Termination` to Lock.cfg" in run("check")[1]
+
+
+@pytest.mark.parametrize("option", ["wf", "sf", "wfNext", "noDoneDisjunct"])
+def test_an_option_of_the_official_command_line_is_not_dropped_silently(run, tmp_path, option):
+    stated = f"PlusCal options ({option})"
+    run("translate", text=LOCK.replace("fair ", "") + stated)
+    assert f"write `{stated}`" in run("check", edit=(stated, ""))[1]
+    before = (tmp_path / "Lock.tla").read_text()
+    assert f"write `{stated}`" in run("translate")[1]
+    assert (tmp_path / "Lock.old").read_text() == before
+
+
+@pytest.mark.parametrize(("other", "is_shared"), [("= 2", True), ("\\in 2..3", True), ('= "p"', False), ("= 3", False)])
+def test_a_shared_process_identifier_gives_a_warning(run, other, is_shared):
+    text = LOCK.replace("end algorithm", f"process p {other} begin P: skip; end process; end algorithm")
+    output = run("check", text=text.replace("\\in 1..2", "\\in {1} \\cup {1, 2}"))[1]
+    assert ("several processes have an identifier in {2}" in output, "several" in output) == (is_shared, is_shared)
 
 
 def test_translate_loses_no_text(run, tmp_path):

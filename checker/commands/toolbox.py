@@ -10,9 +10,8 @@ from ...model.diagnostics import ConfigError, InputError
 from ...model.files import is_file, read_data
 from ...model.modules.loader import load_module
 from ...model.semantics.resolved import ResolvedModule
-from ..catalog import Target
-from ..commands.output import write_output
-from .flags import Flags, unsupported
+from ..catalog import Settings, Target
+from .output import write_output
 
 BEHAVIOURS = {
     "0": {},
@@ -27,8 +26,6 @@ FORMULAS = {
     "alias": "ALIAS",
     "postCondition": "POSTCONDITION",
 }
-CHECKS = {"modelCorrectnessInvariants": "INVARIANT", "modelCorrectnessProperties": "PROPERTY"}
-"""The lists of formulas to check. An entry starts with 1 if its box is ticked, and with 0 if it is not."""
 ASSIGNMENT = re.compile(r"([^;]+);([^;]*);(.*);([01]);([01])", re.DOTALL)
 """A constant or an override: its name, parameters and value; whether it is a model value; whether it is symmetric."""
 
@@ -54,6 +51,11 @@ class _Model:
 
     def entries(self, key: str) -> list[str]:
         return [entry.get("value", "") for entry in self._attributes.get(key, ())]
+
+    def ticked(self, kind: str) -> tuple[str, ...]:
+        """Return the invariants or properties to check. An entry starts with 1 if its box is ticked, else with 0."""
+        formulas = (entry[1:].rstrip() for entry in self.entries(f"modelCorrectness{kind}") if entry.startswith("1"))
+        return tuple(f"({one.strip()})" if self._is_variable(one.strip()) else one for one in formulas)
 
     def define(self, kind: str, body: str, parameters: str = "") -> str:
         """Add a definition and return its name. The body starts its own line, which keeps its bullets aligned."""
@@ -103,10 +105,10 @@ def _overridden(label: str, spec: ResolvedModule) -> tuple[str, str]:
     return label.rpartition("!")[2], f"[{definition.module}] "
 
 
-def write_model(path: Path, folder: Path, flags: Flags, library: tuple[Path, ...]) -> Target:
+def write_model(path: Path, folder: Path, library: tuple[Path, ...], settings: Settings, *, simulates: bool) -> Target:
     """Write the module and the configuration of a Toolbox model into `folder`, and return them as a target.
 
-    Raise SpecError if the model is invalid, or asks for a kind of search that `flags` do not select.
+    Raise SpecError if the model is invalid, or asks for another kind of search than the caller's.
     """
     model = _Model(path)
     spec, kind = model.text("specName"), model.text("modelBehaviorSpecType")
@@ -116,8 +118,8 @@ def write_model(path: Path, folder: Path, flags: Flags, library: tuple[Path, ...
     home = next((one for one in (beside.parent, beside) if is_file(one / f"{spec}.tla")), None)
     if home is None:
         raise InputError(f"{path} is a model of {spec}.tla, which is neither in its folder nor in the folder above")
-    _read_mode(model, flags)
-    module = load_module(home / f"{spec}.tla", library)
+    _require_mode(model, simulates)
+    module = load_module(home / f"{spec}.tla", library, prefers_algorithm=settings.retranslates)
     model.declare(model.text("modelParameterModelValues"))
     for entry in (*model.entries("modelParameterConstants"), *model.entries("modelParameterDefinitions")):
         model.add_assignment(entry, module)
@@ -125,13 +127,22 @@ def write_model(path: Path, folder: Path, flags: Flags, library: tuple[Path, ...
         model.add_formula("SYMMETRY", " \\cup ".join(f"Permutations({name})" for name in model.symmetric))
     if kind != "0":
         _add_behaviour(model, BEHAVIOURS[kind])
+        # As settings, the formulas keep their own text as their names in the report.
+        settings = Settings(invariants=model.ticked("Invariants"), properties=model.ticked("Properties")).combined_with(
+            settings
+        )
+    elif module.variables:  # a configuration must then name a behaviour; like the Toolbox, give it an empty one
+        model.add_formula("INIT", f"FALSE /\\ {module.variables[0].name} = 0")
+        model.add_formula("NEXT", f"FALSE /\\ {module.variables[0].name}' = 0")
     if (expression := model.text("modelExpressionEval")).strip():
         model.definitions.append(f"ASSUME PrintT({model.define('expression', expression)})")
     name = "MC" if not is_file(home / "MC.tla") else f"MC_{spec}_"
     lines = [f"---- MODULE {name} ----", f"EXTENDS {spec}, TLC", *(f"CONSTANT {one}" for one in model.model_values)]
     lines += [model.text("modelParameterNewDefinitions"), "----", *model.definitions, "===="]
     config = [*(f"CONSTANT {one} = {one}" for one in model.model_values), *model.config]
-    target = Target(name, folder / f"{name}.tla", folder / f"{name}.cfg", library=(home, *library))
+    target = Target(
+        path.stem, folder / f"{name}.tla", folder / f"{name}.cfg", library=(home, *library), settings=settings
+    )
     write_output(target.module, (f"{line}\n" for line in lines))
     write_output(target.config, (f"{line}\n" for line in config))
     return target
@@ -143,19 +154,16 @@ def _add_behaviour(model: _Model, behaviour: dict[str, str]) -> None:
             model.add_formula(keyword, model.text(key))
         elif key in behaviour:
             raise ConfigError(f"{model.path} has no formula for {keyword}")
-    for key, keyword in CHECKS.items():
-        for entry in model.entries(key):
-            if entry.startswith("1"):
-                model.add_formula(keyword, entry[1:])
     if model.text("modelCorrectnessCheckDeadlock") == "false":
         model.config.append("CHECK_DEADLOCK FALSE")
 
 
-def _read_mode(model: _Model, flags: Flags) -> None:
-    if model.text("mcMode", "true") == "false" and not flags.simulates:
+def _require_mode(model: _Model, simulates: bool) -> None:
+    if model.text("mcMode", "true") == "false" and not simulates:
         depth = model.text("simuDepth", "100")
-        raise InputError(f"{model.path} asks for simulation", hint=f"add `-simulate -depth {depth}`")
+        raise InputError(f"{model.path} asks for simulation", hint=f"add `--simulate --depth {depth}`")
     if model.text("dfidMode") == "true":
-        raise unsupported(f"the depth-first search that {model.path} asks for")
+        raise InputError(f"Comitia does not support the depth-first search that {model.path} asks for")
     if extra := model.text("TLCCmdLineParameters").strip():
-        raise unsupported(f"TLC's flags inside {model.path}", f"remove `{extra}` there, and pass it to comitia-tlc")
+        hint = f"remove `{extra}` there, and pass it to comitia-tlc"
+        raise InputError(f"Comitia does not support TLC's flags inside {model.path}", hint=hint)

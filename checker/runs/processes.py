@@ -1,0 +1,54 @@
+"""Finds PlusCal processes that share an identifier, and therefore one entry of `pc`."""
+
+from __future__ import annotations
+
+from collections import Counter
+from collections.abc import Iterator
+from typing import cast
+
+from ...model.diagnostics import ParseError, SemanticError
+from ...model.pluscal.algorithm import find_algorithm
+from ...model.semantics import ir
+from ...model.source import Source
+from ...model.values.core import as_frozenset
+from ...model.values.text import brief
+from ..interpreted.failures import constant_value
+from ..interpreted.program import Program
+
+
+def shared_identifier_warnings(program: Program, process_set: ir.Definition) -> Iterator[str]:
+    """Warn if the sets that a translation unites in `ProcSet` overlap. Raise SpecError if one cannot be evaluated."""
+    problem = program.problem
+    has_pc = any(variable.name == "pc" for variable in problem.module.variables)
+    is_constant = problem.levels.definition_level(process_set) is ir.Level.CONSTANT
+    if not (has_pc and is_constant and (span := process_set.span)) or problem.resolve(process_set) is not process_set:
+        return
+    parts = _operands(process_set.body, _process_count(span.source))
+    counts = Counter(one for part in parts for one in as_frozenset(constant_value(program, part)))
+    if shared := frozenset(one for one, count in counts.items() if count > 1):
+        yield (
+            f"{span.place}: several processes have an identifier in {brief(shared)}. "
+            "They share one entry of `pc`, so only the first of them runs"
+        )
+
+
+def _process_count(source: Source) -> int:
+    if (header := find_algorithm(source)) is None:
+        return 0
+    from ...model.pluscal.parser import parse_algorithm
+
+    try:
+        return len(parse_algorithm(source, header).processes)
+    except (ParseError, SemanticError):  # the loader has warned that only the file's translation is checked
+        return 0
+
+
+def _operands(union: ir.Expr, count: int) -> list[ir.Expr]:
+    """Split `(A) \\cup (B) \\cup (C)` into `count` operands; `A` may be a union too. Return none if it has fewer."""
+    operands: list[ir.Expr] = []
+    for _ in range(count - 1):
+        if not (isinstance(union, ir.Builtin) and union.operator.name == "\\cup"):
+            return []
+        union, right = cast("tuple[ir.Expr, ir.Expr]", union.args)
+        operands.append(right)
+    return operands and [*operands, union]
