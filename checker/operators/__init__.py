@@ -29,12 +29,13 @@ def row_of(operator: Operator) -> Row | None:
 def native_of(definition: ir.Definition) -> Row | None:
     """Return the operator table's entry that overrides this TLA+ definition with native code, if there is one."""
     row = ROWS.get(key_of(definition))
-    if row is None or not (row.in_tlc or _is_shipped(definition)):
+    if row is None or not (row.in_tlc or is_shipped(definition)):
         return None
     return row if row.arity == len(definition.params) else None
 
 
-def _is_shipped(definition: ir.Definition) -> bool:
+def is_shipped(definition: ir.Definition) -> bool:
+    """Test whether a definition is in a module that ships with Comitia."""
     span = definition.span
     return span is not None and span.source.path is not None and span.source.path.parent == STANDARD_FOLDER
 
@@ -51,4 +52,17 @@ def has_trait(node: object, trait: Trait) -> bool:
     return row is not None and trait in row.traits
 
 
-__all__ = ["INLINE", "ROWS", "Effect", "Key", "Row", "Trait", "effect_of", "has_trait", "key_of", "native_of", "row_of"]
+__all__ = [
+    "INLINE",
+    "ROWS",
+    "Effect",
+    "Key",
+    "Row",
+    "Trait",
+    "effect_of",
+    "has_trait",
+    "is_shipped",
+    "key_of",
+    "native_of",
+    "row_of",
+]

@@ -1,0 +1,253 @@
+r"""Finds the ways in which Init or an action can be satisfied, and the values that each way assigns.
+
+The walk follows the interpreter: the first `x' = e` or `x' \in S` on a path assigns x, and later ones are tests. Where
+the interpreter would loop over a large set, the walk picks one unknown element instead. That is sound only because a
+step needs just some witness, so nothing is picked inside ENABLED, which may be negated.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Sequence
+from typing import Any, NamedTuple
+
+from ....model.semantics import ir
+from ....model.semantics.operators import LANGUAGE_OPERATORS
+from ....model.source import Span
+from ....model.values.core import Value
+from ...interpreted.program import Program
+from ..circuit import NO, YES, Lit
+from . import sets
+from .expressions import Expressions, Ranges, patterns_of
+from .faults import NotEnumerable
+from .scopes import Closure, Names, Scope, with_definitions
+from .space import Space
+from .values import Guarded, LazySet, State
+
+MAX_LISTED = 8
+r"""An `\E` over a set that depends on the state, or is lazy, is expanded if the set has at most this many elements."""
+MAX_LISTED_CONSTANTS = 24
+r"""The same limit for an `\E` over a constant set."""
+MAX_TESTED = 512
+r"""The same limit for an `\E` that assigns nothing."""
+MAX_REPLAYED = 4096
+r"""The interpreter needs the witness of an `\E` to replay a step if the set has more elements than this."""
+MAX_WAYS = 16
+"""If a conjunct has more ways than this, they are merged before the next conjunct is evaluated."""
+
+
+class Way(NamedTuple):
+    """A condition under which a formula holds, and the values of the variables that are then assigned."""
+
+    guard: Lit
+    assigned: State
+
+
+class Evaluator(Expressions):
+    """Evaluates expressions and actions."""
+
+    def __init__(self, program: Program, space: Space) -> None:
+        super().__init__(program, space)
+        self.witnesses: dict[Span, list[Guarded]] = {}
+        r"""The unknown elements picked for each `\E` whose set the interpreter could not list, by the bound's span."""
+        self.is_enumerable = True
+        """False once an element has been picked from such a set, by any construct."""
+        self._may_pick = True
+
+    def enabled(self, node: ir.Enabled, scope: Scope) -> Lit:
+        self.space.span = node.span
+        if node.own:
+            self.space.refuse("ENABLED in an instantiated module")
+        outer, self._may_pick = self._may_pick, False
+        try:
+            ways = self.walk(node.action, Scope(scope.names, scope.state, (None,) * len(scope.state)))
+        finally:
+            self._may_pick = outer
+        return self.space.circuit.any(way.guard for way in ways)
+
+    def merged(self, ways: Sequence[Way]) -> Way:
+        """Merge ways that assign the same variables into one, in which new unknowns select among them."""
+        circuit = self.space.circuit
+        selectors = circuit.one_of(len(ways))
+        columns = zip(*(way.assigned for way in ways), strict=True)
+        state = tuple(None if one[0] is None else self.space.merge(zip(selectors, one, strict=True)) for one in columns)
+        return Way(circuit.all(circuit.implies(s, way.guard) for s, way in zip(selectors, ways, strict=True)), state)
+
+    # --- the walk -----------------------------------------------------------------------------------------------------
+
+    def walk(self, node: ir.Expr, scope: Scope) -> list[Way]:
+        """List the ways to satisfy an action. If `scope.next` is None, the formula assigns the current state."""
+        if not any(value is None for value in _assigned(scope)):
+            try:
+                return self.space.release(self.space.capture(self._check, node, scope))
+            except NotEnumerable:
+                pass  # the walk may still handle it, by picking an element of the set
+        match node:
+            case ir.Junction(is_and=True):
+                return self._conjunction([(YES, item, scope.names) for item in node.items], scope)
+            case ir.Junction():
+                return self._disjunction([(YES, item, scope) for item in node.items])
+            case ir.Quantifier(is_forall=False):
+                return self._exists(node, scope)
+            case ir.Quantifier() if self._assigns(node, scope) or self.program.branching.ways(node).several:
+                instances = self.instances(node.bounds, scope)
+                return self._conjunction([(guard, node.body, names) for guard, names in instances], scope)
+            case ir.If() | ir.Case():
+                return self._disjunction([(guard, body, scope) for guard, body in self.arms(node, scope)])
+            case ir.Let():
+                return self.walk(node.body, with_definitions(node, scope))
+            case ir.Call() | ir.LocalRef() if (entered := self._entered(node, scope)) is not None:
+                return self.walk(*entered)
+            case ir.Builtin():
+                return self._relation_ways(node, scope)
+            case ir.Unchanged():
+                return self._unchanged(node.expr, scope)
+            case ir.ActionSubscript(is_angle=True):
+                changes = ir.Builtin(
+                    node.span, LANGUAGE_OPERATORS[r"\lnot"], (ir.Unchanged(node.span, node.subscript),)
+                )
+                return self._conjunction([(YES, item, scope.names) for item in (node.action, changes)], scope)
+            case ir.ActionSubscript():
+                stutters = ir.Unchanged(node.span, node.subscript)
+                return self._disjunction([(YES, item, scope) for item in (node.action, stutters)])
+            case _:
+                return self._check(node, scope)
+
+    def _check(self, node: ir.Expr, scope: Scope) -> list[Way]:
+        guard = self.test(node, scope)
+        return [] if guard == NO else [Way(guard, _assigned(scope))]
+
+    def _assigns(self, node: ir.Expr, scope: Scope) -> bool:
+        """Test whether a formula may assign a variable."""
+        facts = self.facts(node)
+        if any(type(scope.names.get(name)) is Closure for name in facts.free):
+            return True
+        return facts.primed if scope.next is not None else any(scope.state[index] is None for index in facts.reads)
+
+    def _entered(self, node: ir.Expr, scope: Scope) -> tuple[ir.Expr, Scope] | None:
+        """Return the expression for which a name or call stands, with its scope, or None if it has no definition."""
+        if isinstance(node, ir.LocalRef):
+            binding: Any = scope.names[node.local]
+            return (binding.code, scope.with_names(binding.names)) if type(binding) is Closure else None
+        if not isinstance(node, ir.Call):
+            return None
+        callee, names = self.callee(node.target, scope.names)
+        if isinstance(callee, ir.Definition):
+            if self.is_native(callee) or (callee.is_recursive and not self._assigns(node, scope)):
+                return None
+        elif not isinstance(callee, ir.Lambda):
+            return None
+        bindings = dict(zip(callee.params, self.arguments(callee, node.args, scope), strict=True))
+        return callee.body, scope.with_names({**names, **bindings})
+
+    def _under(self, guard: Lit, node: ir.Expr, scope: Scope) -> list[Way]:
+        ways = self.space.under(guard, self.walk, node, scope) or ()
+        return [Way(lit, way.assigned) for way in ways if (lit := self.space.circuit.both(guard, way.guard)) != NO]
+
+    def _joined(self, ways: Iterable[Way]) -> list[Way]:
+        """Combine the ways that assign the same values."""
+        groups: dict[State, list[Lit]] = {}
+        for way in ways:
+            groups.setdefault(way.assigned, []).append(way.guard)
+        return [Way(lit, state) for state, lits in groups.items() if (lit := self.space.circuit.any(lits)) != NO]
+
+    def _disjunction(self, arms: Iterable[tuple[Lit, ir.Expr, Scope]]) -> list[Way]:
+        return self._joined([way for arm in arms for way in self._under(*arm)])
+
+    def _conjunction(self, items: Sequence[tuple[Lit, ir.Expr, Names]], scope: Scope) -> list[Way]:
+        """Walk guarded conjuncts from left to right. A conjunct whose guard is false is skipped."""
+        both = self.space.circuit.both
+        ways = [Way(YES, _assigned(scope))]
+        for present, node, names in items:
+            if len(ways) > MAX_WAYS and self._may_pick:
+                groups: dict[object, list[Way]] = {}
+                for way in ways:
+                    groups.setdefault(tuple(value is None for value in way.assigned), []).append(way)
+                ways = [self.merged(group) for group in groups.values()]
+            after: list[Way] = []
+            for guard, assigned in ways:
+                inner = Scope(names, assigned, None) if scope.next is None else Scope(names, scope.state, assigned)
+                after += [Way(both(guard, -present), assigned), *self._under(both(guard, present), node, inner)]
+            ways = self._joined(after)
+        return ways
+
+    def _choices(self, values: Value, limit: int) -> Sequence[Guarded]:
+        """List the elements of a set, or pick one unknown element if the set has more than `limit`."""
+        if self._may_pick and sets.size(values) > limit:
+            self.is_enumerable &= not _needs_witness(values)
+            return [sets.pick(self.space, values)]
+        return self.space.elements(values)
+
+    def _exists(self, node: ir.Quantifier, scope: Scope) -> list[Way]:
+        space = self.space
+        assigns = self._assigns(node, scope)
+        ranges: Ranges = []
+        for bound in node.bounds:
+            values = self.set_of(bound, scope)
+            limit = MAX_TESTED if not assigns else MAX_LISTED_CONSTANTS if type(values) is frozenset else MAX_LISTED
+            for pattern in patterns_of(bound):
+                ranges.append((pattern, self._choices(values, limit)))
+                if self._may_pick and _needs_witness(values):
+                    guard, element = ranges[-1][1][0]
+                    self.witnesses.setdefault(bound.span, []).append(
+                        (guard, space.capture(space.expanded, element).value)
+                    )
+        arms = [(guard, node.body, scope.with_names(names)) for guard, names in self.combined(ranges, scope.names)]
+        return self._disjunction(arms)
+
+    # --- assignments --------------------------------------------------------------------------------------------------
+
+    def _unassigned(self, node: ir.Expr, scope: Scope, is_primed: bool = False) -> int | None:
+        """Return the index of the variable that `node` denotes, if it is one that the formula has yet to assign."""
+        if isinstance(node, ir.Prime) and not is_primed:
+            return self._unassigned(node.expr, scope, True)
+        if isinstance(node, ir.VariableRef):
+            index = node.variable.index
+            return index if is_primed == (scope.next is not None) and _assigned(scope)[index] is None else None
+        entered = self._entered(node, scope) if not getattr(node, "args", ()) and not self._is_recursive(node) else None
+        return None if entered is None else self._unassigned(*entered, is_primed)
+
+    def _is_recursive(self, node: ir.Expr) -> bool:
+        return isinstance(node, ir.Call) and isinstance(node.target, ir.Definition) and node.target.is_recursive
+
+    def _relation_ways(self, node: Any, scope: Scope) -> list[Way]:
+        space, name = self.space, node.operator.name if node.operator.module is None else None
+        if name == "=>":
+            premise = self.test(node.args[0], scope)
+            return self._joined([Way(-premise, _assigned(scope)), *self._under(premise, node.args[1], scope)])
+        index = self._unassigned(node.args[0], scope) if name in ("=", r"\in", r"\subseteq") else None
+        if index is None:
+            return self._check(node, scope)
+        value = self.value(node.args[1], scope)
+        space.span = node.span
+        options: Sequence[Guarded] = [(YES, value)]
+        if name != "=":
+            options = self._choices(
+                space.narrowed(value, frozenset) if name == r"\in" else sets.Subsets(space, value), 1
+            )
+        expanded = [(guard, space.under(guard, space.expanded, item)) for guard, item in options]
+        return [Way(guard, _with(_assigned(scope), index, item)) for guard, item in expanded if item is not None]
+
+    def _unchanged(self, node: ir.Expr, scope: Scope) -> list[Way]:
+        if scope.next is not None:
+            if isinstance(node, ir.VariableRef) and scope.next[node.variable.index] is None:
+                return [Way(YES, _with(scope.next, node.variable.index, self.value(node, scope)))]
+            if isinstance(node, ir.Tuple):
+                items = [(YES, ir.Unchanged(item.span, item), scope.names) for item in node.elements]
+                return self._conjunction(items, scope)
+            if isinstance(node, ir.Let):
+                return self._unchanged(node.body, with_definitions(node, scope))
+            if not getattr(node, "args", ()) and not self._is_recursive(node) and (inner := self._entered(node, scope)):
+                return self._unchanged(*inner)
+        return self._joined([Way(self.is_unchanged(node, scope), _assigned(scope))])
+
+
+def _needs_witness(values: Value) -> bool:
+    return isinstance(values, LazySet) and values.size() > MAX_REPLAYED
+
+
+def _assigned(scope: Scope) -> State:
+    return scope.state if scope.next is None else scope.next
+
+
+def _with(state: State, index: int, value: Value) -> State:
+    return (*state[:index], value, *state[index + 1 :])

@@ -1,0 +1,198 @@
+"""Compares symbolic values as the interpreter does: with an error for values of different kinds, and in TLC's order.
+
+Kinds are checked for the compared values themselves, for the fields of compared functions, and for the elements of
+compared sets. Deeper inside the elements of a set, values of different kinds count as unequal.
+"""
+
+from __future__ import annotations
+
+import itertools
+from collections.abc import Iterable
+
+from ....model.values.core import Bool, ModelValue, Value, comparison_class
+from ....model.values.order import display_order
+from ....model.values.sets import is_member
+from ...interpreted import runtime
+from ..circuit import NO, YES, Lit
+from . import integers
+from .space import Space
+from .values import Choice, Guarded, LazySet, Mixed, Set, Symbolic, Table, alternatives, kind_of, make_set
+
+Classes = dict[object, Lit]
+"""For each class of mutually comparable values, the condition that some value belongs to it.
+
+Untyped model values are comparable with everything, and belong to no class.
+"""
+INCOMPARABLE = "cannot compare values of different kinds"
+
+
+def classes_of(space: Space, value: Value) -> Classes:
+    if not isinstance(value, Symbolic):
+        found = comparison_class(value)
+        return {} if found is None else {found: YES}
+    if value.classes is None:
+        if type(value) is Mixed:
+            value.classes = _united(space, value.parts)
+        else:
+            value.classes = _united(space, space.cases(value)) if value.kind is ModelValue else {value.kind: YES}
+    return value.classes
+
+
+def _united(space: Space, items: Iterable[Guarded]) -> Classes:
+    found: dict[object, list[Lit]] = {}
+    for guard, item in items:
+        for name, lit in classes_of(space, item).items():
+            found.setdefault(name, []).append(space.circuit.both(guard, lit))
+    return {name: space.circuit.any(lits) for name, lits in found.items()}
+
+
+def element_classes(space: Space, values: Value) -> Classes:
+    if type(values) is not Set:
+        return _united(space, ((YES, element) for element in values))
+    if values.element_classes is None:
+        values.element_classes = _united(space, space.elements(values))
+    return values.element_classes
+
+
+def _differ(space: Space, a: Classes, b: Classes) -> Lit:
+    return space.circuit.any(space.circuit.both(g, h) for x, g in a.items() for y, h in b.items() if x != y)
+
+
+def _clash(space: Space, a: Value, b: Value) -> Lit:
+    """Return the condition that the interpreter cannot compare two values that are unequal."""
+    if a is b:
+        return NO
+    lits = [_differ(space, classes_of(space, a), classes_of(space, b))]
+    for (g, x), (h, y) in itertools.product(alternatives(a), alternatives(b)):
+        if kind_of(x) is kind_of(y) is tuple:
+            lits.append(space.circuit.all((g, h, _function_clash(space, space.table(x), space.table(y)))))
+        elif kind_of(x) is kind_of(y) is frozenset:
+            lits.append(space.circuit.all((g, h, _set_clash(space, space.explicit(x), space.explicit(y)))))
+    return space.circuit.any(lits)
+
+
+def _set_clash(space: Space, a: Value, b: Value) -> Lit:
+    differ = _differ(space, element_classes(space, a), element_classes(space, b))
+    if differ == NO:
+        return NO
+    return space.circuit.both(differ, space.same(integers.cardinality(space, a), integers.cardinality(space, b)))
+
+
+def _function_clash(space: Space, a: Table, b: Table) -> Lit:
+    """Compare the domains, and then the values in order: the first difference decides."""
+    circuit = space.circuit
+    lits = [NO if a.fields.keys() == b.fields.keys() else _set_clash(space, domain(space, a), domain(space, b))]
+    keys = display_order(frozenset(a.fields.keys() & b.fields.keys()))
+    clashes = [_clash(space, a.fields[key][1], b.fields[key][1]) for key in keys]
+    if any(clash != NO for clash in clashes):
+        reached = space.same(domain(space, a), domain(space, b))
+        for key, clash in zip(keys, clashes, strict=True):
+            (guard, x), (_, y) = a.fields[key], b.fields[key]
+            equal = circuit.implies(guard, space.same(x, y))
+            lits.append(circuit.all((reached, -equal, clash)))
+            reached = circuit.both(reached, equal)
+    return circuit.any(lits)
+
+
+def domain(space: Space, table: Table) -> Value:
+    if table.listed:
+        return space.gather((guard, key) for guard, key, _ in table.entries())
+    return make_set({key: guard for key, (guard, _) in table.fields.items()})
+
+
+def equal(space: Space, a: Value, b: Value) -> Lit:
+    """Evaluate `a = b`."""
+    if not isinstance(a, Symbolic) and not isinstance(b, Symbolic):
+        return YES if a == b or space.native(runtime.equal, a, b) else NO
+    same = space.same(a, b)
+    if not (type(a) is Choice and a.kind is kind_of(b) is not ModelValue):
+        space.fail(space.circuit.both(-same, _clash(space, a, b)), INCOMPARABLE)
+    return same
+
+
+def member(space: Space, element: Value, values: Value) -> Lit:
+    r"""Evaluate `element \in values`."""
+    values = space.narrowed(values, frozenset)
+    if isinstance(values, LazySet):
+        return space.some(alternatives(element), values.contains)
+    if type(values) is frozenset and not isinstance(element, Symbolic):
+        return YES if space.native(is_member, element, values) else NO
+    found = space.has(values, element)
+    if found != YES and (classes := classes_of(space, element)):
+        space.fail(space.circuit.both(-found, _differ(space, classes, element_classes(space, values))), INCOMPARABLE)
+    return found
+
+
+def subset(space: Space, a: Value, b: Value) -> Lit:
+    r"""Evaluate `a \subseteq b`."""
+    return space.every(space.elements(a), lambda element: member(space, element, b))
+
+
+def precedes(space: Space, a: Value, b: Value) -> Lit:
+    """Test whether `a` comes before `b` in TLC's order, which decides CHOOSE and the order of folds."""
+    circuit = space.circuit
+    if type(a) is Mixed or type(b) is Mixed:
+        pairs = itertools.product(alternatives(a), alternatives(b))
+        return circuit.any(circuit.all((g, h, precedes(space, x, y))) for (g, x), (h, y) in pairs)
+    kind = kind_of(a)
+    if kind is not kind_of(b):
+        return YES if kind is ModelValue else NO
+    if kind is int:
+        return -integers.at_most(space, b, a)
+    if kind is frozenset:
+        return _set_precedes(space, a, b)
+    if kind is tuple:
+        return _function_precedes(space, space.table(a), space.table(b))
+    assert kind in (str, Bool, ModelValue)
+    pairs = itertools.product(space.cases(a), space.cases(b))
+    return circuit.any(
+        circuit.both(g, h) for (g, x), (h, y) in pairs if x != y and display_order(frozenset((x, y)))[0] == x
+    )
+
+
+def _lexicographic(space: Space, positions: Iterable[tuple[Lit, Lit]]) -> Lit:
+    """Given for each position whether it differs and whether the left side is less, test the first that differs."""
+    tied, lits = YES, []
+    for differs, less in positions:
+        lits.append(space.circuit.all((tied, differs, less)))
+        if (tied := space.circuit.both(tied, -differs)) == NO:
+            break
+    return space.circuit.any(lits)
+
+
+def _set_precedes(space: Space, a: Value, b: Value) -> Lit:
+    """Order sets by size, and then by the least element that only one of them has."""
+    a, b = space.explicit(a), space.explicit(b)
+    sizes = integers.cardinality(space, a), integers.cardinality(space, b)
+    positions = [(-space.same(*sizes), precedes(space, *sizes))]
+    for guard, element in in_order(space, space.gather([*space.elements(a), *space.elements(b)])):
+        in_a = space.has(a, element)
+        positions.append((space.circuit.both(guard, -space.circuit.iff(in_a, space.has(b, element))), in_a))
+    return _lexicographic(space, positions)
+
+
+def _function_precedes(space: Space, a: Table, b: Table) -> Lit:
+    """Order functions by domain, and then by their values."""
+    if a.listed or b.listed:
+        space.refuse("ordering functions whose domains hold unknown values")
+    domains = domain(space, a), domain(space, b)
+    positions = [(-space.same(*domains), _set_precedes(space, *domains))]
+    for key in display_order(frozenset(a.fields.keys() & b.fields.keys())):
+        (guard, x), (_, y) = a.fields[key], b.fields[key]
+        positions.append((space.circuit.both(guard, -space.same(x, y)), precedes(space, x, y)))
+    return _lexicographic(space, positions)
+
+
+def in_order(space: Space, values: Value) -> list[Guarded]:
+    """List the possible elements of a set so that the present ones are distinct and ascend in TLC's order."""
+    items: list[Guarded] = []
+    for guard, element in space.distinct(values):
+        carried = element
+        if isinstance(element, Symbolic):
+            # Insert the element: from its place on, each present element is displaced to the next present one's place.
+            for index, (present, other) in enumerate(items):
+                swap = space.circuit.all((guard, present, precedes(space, carried, other)))
+                items[index] = (present, space.if_else(swap, carried, other))
+                carried = space.if_else(swap, other, carried)
+        items.append((guard, carried))
+    return items

@@ -1,0 +1,193 @@
+"""The interface of the symbolic evaluator: initial states, successors and formulas as literals of one circuit."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterable, Iterator, Mapping
+from contextlib import contextmanager
+from dataclasses import dataclass, replace
+from typing import Any, NamedTuple
+
+from ....model.diagnostics import UnsupportedError
+from ....model.problem import Problem
+from ....model.semantics import ir
+from ....model.source import Span
+from ....model.values.core import Value
+from ....model.values.order import ORDER_LOCK, set_string_order
+from ...interpreted.failures import prepared_interpreter
+from ...interpreted.program import Program
+from ...interpreted.startup import create_startup_strings
+from ..circuit import NO, YES, Assignment, Lit
+from ..parts import conjuncts_of
+from .actions import Evaluator, Way
+from .expressions import UNASSIGNED
+from .faults import Fault, Outcome
+from .scopes import Scope
+from .sets import SetSpace
+from .space import Space
+from .values import Bounds, Guarded, State
+
+
+@contextmanager
+def prepared(problem: Problem) -> Iterator[Program]:
+    """Install a model's order of strings, and yield its interpreter. An `Encoder` must be used inside the block."""
+    with ORDER_LOCK, prepared_interpreter():
+        set_string_order(problem.strings)
+        program = Program(problem)
+        create_startup_strings(program)
+        yield program
+
+
+class Formula(NamedTuple):
+    """The truth of a formula. `holds` is meaningless where `fault.lit` is true."""
+
+    holds: Lit
+    fault: Fault
+
+
+@dataclass(frozen=True)
+class Transition:
+    """An unknown state, and the condition that it is an initial state or a successor.
+
+    The unknowns that select the state are free, so `holds` may only be assumed, never negated. `fault.lit` is
+    satisfiable if the evaluation can fail for some choice; it must be tested without assuming `holds`.
+    """
+
+    state: State | None
+    """None if the formula is never satisfied."""
+    holds: Lit
+    fault: Fault
+    is_enumerable: bool
+    """False if some element was picked from a set that is too large for the interpreter to list."""
+    _space: Space
+    _picked: Mapping[Span, list[Guarded]]
+
+    def witnesses(self, assignment: Assignment) -> dict[Span, list[Value]]:
+        r"""Return the elements picked for each `\E` whose set is too large for the interpreter, by its bound's span."""
+        return {
+            span: [self._space.decode(item, assignment) for guard, item in items if assignment.holds(guard)]
+            for span, items in self._picked.items()
+        }
+
+
+class Encoder:
+    """Translates the formulas of one model. Unsupported constructs raise UnsupportedError with their location.
+
+    A tuple of the interpreter's values is also a valid `State`.
+    """
+
+    def __init__(self, program: Program, bounds: Bounds | None = None) -> None:
+        self.program = program
+        self._bounds = bounds or Bounds()
+        self.space = SetSpace(replace(self._bounds, max_integer=None))
+        self.circuit = self.space.circuit
+        self._evaluator = Evaluator(program, self.space)
+        self._blank: State = (None,) * program.variable_count
+
+    @property
+    def bounds_used(self) -> tuple[str, ...]:
+        """The bounds that have restricted some unknown value so far, as phrases."""
+        return tuple(self.space.bounds_used)
+
+    def _evaluate(self, compute: Callable[..., Any], expr: ir.Expr, scope: Scope) -> Outcome:
+        # Analysing the whole expression first tells the analysis which definitions are local to a LET.
+        self.program.analysis.facts(expr)
+        self.space.span = expr.span
+        try:
+            return self.space.capture(compute, expr, scope)
+        except RecursionError:
+            raise UnsupportedError("this is nested too deeply for the symbolic evaluator", self.space.span) from None
+
+    def formula(
+        self,
+        expr: ir.Expr,
+        state: State,
+        next_state: State | None = None,
+        values: Mapping[ir.Local, Value] | None = None,
+    ) -> Formula:
+        """Evaluate a predicate on a state, or an action on two. `values` binds the free names of `expr`."""
+        outcome = self._evaluate(self._evaluator.test, expr, Scope(dict(values or {}), state, next_state))
+        return Formula(outcome.value or NO, outcome.fault)
+
+    def initial(self, expr: ir.Expr) -> Transition:
+        """Create an unknown state that satisfies an initial predicate."""
+        return self._transition(expr, Scope({}, self._blank, None))
+
+    def successor(self, expr: ir.Expr, state: State) -> Transition:
+        """Create an unknown successor of `state` under an action."""
+        return self._transition(expr, Scope({}, state, self._blank))
+
+    def _transition(self, expr: ir.Expr, scope: Scope) -> Transition:
+        picked = self._evaluator.witnesses = {}
+        self._evaluator.is_enumerable = True
+        outcome = self._evaluate(self._complete_way, expr, scope)
+        guard, state = outcome.value or (NO, None)
+        return Transition(state, guard, outcome.fault, self._evaluator.is_enumerable, self.space, picked)
+
+    def _complete_way(self, expr: ir.Expr, scope: Scope) -> Way | None:
+        complete = []
+        for way in self._evaluator.walk(expr, scope):
+            if missing := self._missing(way.assigned):
+                self.space.span = expr.span
+                self.space.under(way.guard, self.space.undefined, f"no value is given to {', '.join(missing)}")
+            else:
+                complete.append(way)
+        return self._evaluator.merged(complete) if complete else None
+
+    def _missing(self, state: State) -> list[str]:
+        return [self.program.variable_name(index) for index, value in enumerate(state) if value is None]
+
+    def satisfying(self, predicates: Iterable[ir.Expr]) -> Transition:
+        r"""Create an unknown state that can be any state, within the bounds, that satisfies all the predicates.
+
+        The state is drawn from conjuncts such as `x \in S`, `x \subseteq S` and `x = e`, which may come in any order.
+        `holds` covers only those conjuncts, so the caller must still assume the predicates.
+        """
+        predicates = list(predicates)
+        conjuncts = [one for expr in predicates for one in conjuncts_of(self.program.problem, expr)]
+        self.space.bounds = self._bounds
+        try:
+            outcome = self.space.capture(self._drawn, conjuncts, predicates[-1].span)
+        finally:
+            self.space.bounds = replace(self._bounds, max_integer=None)
+        guard, state = outcome.value or (NO, None)
+        return Transition(state, guard, outcome.fault, False, self.space, {})
+
+    def _drawn(self, conjuncts: list[ir.Expr], span: Span) -> Way | None:
+        way = Way(YES, self._blank)
+        while missing := self._missing(way.assigned):
+            found = next(filter(None, (self._draw(one, way.assigned) for one in conjuncts)), None)
+            if found is None:
+                raise UnsupportedError(
+                    f"the invariant does not say which values {', '.join(missing)} can have",
+                    span,
+                    hint=rf"add a conjunct such as `{missing[0]} \in S` or `{missing[0]} \subseteq S`, as in a TypeOK; "
+                    "S may be built from Nat, Int and Seq",
+                )
+            ways = self.space.under(way.guard, self.space.release, found)
+            if not ways:
+                return None
+            guard, state = self._evaluator.merged(ways)
+            way = Way(self.circuit.both(way.guard, guard), state)
+        return way
+
+    def _draw(self, conjunct: ir.Expr, state: State) -> Outcome | None:
+        """Walk a conjunct. Return its ways if all give values to the same new variables and read no others."""
+        unknown = {index for index in self.program.analysis.facts(conjunct).reads if state[index] is None}
+        if not unknown:
+            return None
+        outcome = self._evaluate(self._evaluator.walk, conjunct, Scope({}, state, None))
+        if outcome.fault.lit != NO and _reads_unassigned(outcome.fault, set()):
+            return None
+        shapes = {tuple(self._missing(way.assigned)) for way in outcome.value or ()}
+        return outcome if len(shapes) < 2 and tuple(self._missing(state)) not in shapes else None
+
+    def decode(self, state: State, assignment: Assignment) -> State:
+        """Return the state of the interpreter for which a symbolic state stands under an assignment."""
+        return tuple(self.space.decode(value, assignment) for value in state)
+
+
+def _reads_unassigned(fault: Fault, seen: set[int]) -> bool:
+    if id(fault) in seen:
+        return False
+    seen.add(id(fault))
+    return fault.message.endswith(UNASSIGNED) or any(_reads_unassigned(part, seen) for part in fault.parts)

@@ -1,0 +1,322 @@
+"""Evaluates expressions on symbolic values, in the interpreter's order."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterator, Sequence
+from typing import Any
+
+from ....model.semantics import ir
+from ....model.values.core import FALSE, TRUE, Value
+from ...interpreted.program import Program
+from ...operators import row_of
+from ..circuit import NO, YES, Lit
+from . import comparison, functions, sets
+from .calls import Calls
+from .faults import Outcome
+from .operators import TESTS
+from .scopes import Closure, Names, Scope, with_definitions
+from .space import MAX_ELEMENTS, Space
+from .values import Guarded, LazyFunction, Symbolic, boolean, make_table, make_tuple
+
+Pattern = tuple[ir.Local, ...] | ir.Local
+"""A bound variable, or the variables of a tuple such as `<<x, y>>`."""
+Ranges = list[tuple[Pattern, Sequence[Guarded]]]
+"""The possible values of each bound variable of a quantifier."""
+UNASSIGNED = "is used before it has a value"
+REFUSED = {
+    ir.UnboundedQuantifier: "a quantifier or CHOOSE without a set",
+    ir.TemporalOperator: "this operator",
+}
+
+
+def patterns_of(bound: ir.Bound) -> Sequence[Pattern]:
+    return [bound.locals] if bound.is_tuple else bound.locals
+
+
+class Expressions(Calls):
+    """Computes the value of an expression (`value`) or the literal of a formula (`test`).
+
+    A subclass evaluates ENABLED.
+    """
+
+    def __init__(self, program: Program, space: Space) -> None:
+        super().__init__(program, space)
+        self._tests: dict[type, Callable[[Any, Scope], Lit]] = {
+            ir.Junction: self._junction,
+            ir.Quantifier: lambda node, scope: self.shared(node, scope, self._quantifier),
+            ir.Builtin: self._relation,
+            ir.Unchanged: lambda node, scope: self.is_unchanged(node.expr, scope),
+            ir.ActionSubscript: self._subscripted,
+            ir.Enabled: self.enabled,
+        }
+        self._values: dict[type, Callable[[Any, Scope], Value]] = {
+            **dict.fromkeys(self._tests, lambda node, scope: boolean(self.test(node, scope))),
+            ir.Literal: lambda node, _: (TRUE if node.value else FALSE) if type(node.value) is bool else node.value,
+            ir.LocalRef: self._local,
+            ir.VariableRef: self._variable,
+            ir.Call: self.call,
+            ir.Builtin: self._builtin,
+            ir.FunctionApplication: self._application,
+            ir.Choose: lambda node, scope: self.shared(node, scope, self._choose),
+            ir.SetFilter: lambda node, scope: self.shared(node, scope, self._filter),
+            ir.SetMap: lambda node, scope: self.shared(node, scope, self._map),
+            ir.FunctionConstructor: lambda node, scope: self.shared(node, scope, self._function),
+            ir.SetEnumeration: lambda node, scope: space.gather(
+                [(YES, one) for one in self._each(node.elements, scope)]
+            ),
+            ir.Tuple: lambda node, scope: make_tuple(self._each(node.elements, scope)),
+            ir.Record: lambda node, scope: make_table({k: (YES, self.value(one, scope)) for k, one in node.fields}),
+            ir.RecordSet: lambda node, scope: sets.product(
+                space, {k: self.value(one, scope) for k, one in node.fields}
+            ),
+            ir.Times: lambda node, scope: sets.product(space, dict(enumerate(self._each(node.factors, scope), 1))),
+            ir.Except: self._except,
+            ir.If: self._conditional,
+            ir.Case: self._conditional,
+            ir.Let: lambda node, scope: self.value(node.body, with_definitions(node, scope)),
+            ir.Prime: lambda node, scope: self.primed(node.expr, scope),
+        }
+
+    def enabled(self, node: ir.Enabled, scope: Scope) -> Lit:
+        raise NotImplementedError
+
+    def value(self, node: ir.Expr, scope: Scope) -> Value:
+        evaluate = self._values.get(type(node))
+        if evaluate is None:
+            self.space.span = node.span
+            self.space.refuse(REFUSED.get(type(node), "a temporal formula"))
+        return evaluate(node, scope)
+
+    def test(self, node: ir.Expr, scope: Scope) -> Lit:
+        evaluate = self._tests.get(type(node))
+        return self._truth(node, scope) if evaluate is None else evaluate(node, scope)
+
+    def _truth(self, node: ir.Expr, scope: Scope) -> Lit:
+        value = self.value(node, scope)
+        self.space.span = node.span
+        return self.space.truth(value)
+
+    def _each(self, nodes: Sequence[Any], scope: Scope) -> list[Value]:
+        return [self.value(node, scope) for node in nodes]
+
+    # --- names and operators ------------------------------------------------------------------------------------------
+
+    def _local(self, node: ir.LocalRef, scope: Scope) -> Value:
+        binding = scope.names[node.local]
+        return self.force(binding, scope) if type(binding) in (Outcome, Closure) else binding
+
+    def _variable(self, node: ir.VariableRef, scope: Scope) -> Value:
+        value = scope.state[node.variable.index]
+        if value is None:
+            self.space.span = node.span
+            self.space.undefined(f"the variable {node.variable.name} {UNASSIGNED}")
+        return value
+
+    def primed(self, node: ir.Expr, scope: Scope) -> Value:
+        if scope.next is None:
+            self.space.span = node.span
+            self.space.undefined("a primed expression is used where there is no next state")
+        return self.value(node, Scope(scope.names, scope.next, None))
+
+    def is_unchanged(self, node: ir.Expr, scope: Scope) -> Lit:
+        after, before = self.primed(node, scope), self.value(node, scope)
+        self.space.span = node.span
+        return comparison.equal(self.space, after, before)
+
+    def _builtin(self, node: ir.Builtin, scope: Scope) -> Value:
+        operator = node.operator
+        key = (operator.module, operator.name)
+        if key in TESTS:
+            return boolean(self._relation(node, scope))
+        bindings = [
+            # The message of an assertion is evaluated only if the assertion fails.
+            TRUE if key == ("TLC", "Assert") and index else self._operand(arg, scope)
+            for index, arg in enumerate(node.args)
+        ]
+        self.space.span = node.span
+        return self.builtin(key, row_of(operator), bindings, scope)
+
+    def _operand(self, arg: ir.Argument, scope: Scope) -> Any:
+        return Closure(arg, scope.names) if isinstance(arg, ir.Lambda | ir.OperatorRef) else self.value(arg, scope)
+
+    def _relation(self, node: Any, scope: Scope) -> Lit:
+        space, name = self.space, node.operator.name
+        test = TESTS.get((node.operator.module, name))
+        if test is None:
+            return self._truth(node, scope)
+        if name == r"\lnot":
+            return -self.test(node.args[0], scope)
+        if name == "=>":
+            premise = self.test(node.args[0], scope)
+            return space.circuit.implies(premise, space.under(premise, self.test, node.args[1], scope) or NO)
+        a, b = self.value(node.args[0], scope), self.value(node.args[1], scope)
+        space.span = node.span
+        return test(space, a, b)
+
+    # --- formulas -----------------------------------------------------------------------------------------------------
+
+    def _junction(self, node: ir.Junction, scope: Scope) -> Lit:
+        items = [(YES, item) for item in node.items]
+        return self.space.every(items, lambda item: self.test(item, scope), 1 if node.is_and else -1)
+
+    def _subscripted(self, node: ir.ActionSubscript, scope: Scope) -> Lit:
+        sign = 1 if node.is_angle else -1
+        parts = (lambda: self.test(node.action, scope), lambda: -sign * self.is_unchanged(node.subscript, scope))
+        return self.space.every([(YES, part) for part in parts], lambda part: part(), sign)
+
+    def bind(self, pattern: Pattern, element: Value, names: Names) -> Names:
+        if isinstance(pattern, ir.Local):
+            return {**names, pattern: element}
+        return {**names, **dict(zip(pattern, functions.components(self.space, element, len(pattern)), strict=True))}
+
+    def set_of(self, bound: ir.Bound, scope: Scope) -> Value:
+        values = self.value(bound.set, scope)
+        self.space.span = bound.set.span
+        return self.space.narrowed(values, frozenset)
+
+    def _ranges(self, bounds: Sequence[ir.Bound], scope: Scope) -> Ranges:
+        lists = [(bound, self.space.elements(self.set_of(bound, scope))) for bound in bounds]
+        return [(pattern, items) for bound, items in lists for pattern in patterns_of(bound)]
+
+    def instances(self, bounds: Sequence[ir.Bound], scope: Scope) -> Iterator[tuple[Lit, Names]]:
+        """Yield the names in scope for each combination of values of the bound variables, with its guard."""
+        return self.combined(self._ranges(bounds, scope), scope.names)
+
+    def combined(self, ranges: Ranges, outer: Names) -> Iterator[tuple[Lit, Names]]:
+        def bound(row: Sequence[Value]) -> Names:
+            names = outer
+            for (pattern, _), element in zip(ranges, row, strict=True):
+                names = self.bind(pattern, element, names)
+            return names
+
+        for guard, row in self.space.combinations(items for _, items in ranges):
+            if (names := self.space.under(guard, bound, row)) is not None:
+                yield guard, names
+
+    def _quantifier(self, node: ir.Quantifier, scope: Scope) -> Lit:
+        ranges, sign = self._ranges(node.bounds, scope), 1 if node.is_forall else -1
+
+        def from_position(position: int, names: Names) -> Lit:
+            if position == len(ranges):
+                return self.test(node.body, scope.with_names(names))
+            pattern, items = ranges[position]
+            return self.space.every(
+                items, lambda item: from_position(position + 1, self.bind(pattern, item, names)), sign
+            )
+
+        return from_position(0, scope.names)
+
+    def _predicate(self, bound: ir.Bound, body: ir.Expr, scope: Scope) -> Callable[[Value], Lit]:
+        pattern = patterns_of(bound)[0]
+        return lambda element: self.test(body, scope.with_names(self.bind(pattern, element, scope.names)))
+
+    def _choose(self, node: ir.Choose, scope: Scope) -> Value:
+        """Choose the first element in TLC's order, as the interpreter does, so that equal sets give equal results."""
+        space, circuit = self.space, self.space.circuit
+        test = self._predicate(node.bound, node.body, scope)
+        items = space.elements(self.set_of(node.bound, scope))
+        options: list[Guarded] = []
+        found = NO
+        for guard, element in items:
+            if not isinstance(element, Symbolic):
+                reached = circuit.both(guard, -found)
+                passes = space.under(reached, test, element) or NO
+                options.append((circuit.both(reached, passes), element))
+                found = circuit.either(found, circuit.both(guard, passes))
+        best = space.merge(options) if any(guard != NO for guard, _ in options) else None
+        for guard, element in items:
+            if isinstance(element, Symbolic):
+                is_earlier = YES if best is None else circuit.implies(found, comparison.precedes(space, element, best))
+                reached = circuit.both(guard, is_earlier)
+                wins = circuit.both(reached, space.under(reached, test, element) or NO)
+                best = element if best is None else space.if_else(wins, element, best)
+                found = circuit.either(found, wins)
+        space.span = node.span
+        space.fail(YES if best is None else -found, "CHOOSE finds no element that satisfies its condition")
+        return best
+
+    # --- sets and functions -------------------------------------------------------------------------------------------
+
+    def _filter(self, node: ir.SetFilter, scope: Scope) -> Value:
+        return sets.filtered(
+            self.space, self.set_of(node.bound, scope), self._predicate(node.bound, node.predicate, scope)
+        )
+
+    def _map(self, node: ir.SetMap, scope: Scope) -> Value:
+        space = self.space
+        return space.gather(
+            (guard, space.under(guard, self.value, node.element, scope.with_names(names)))
+            for guard, names in self.instances(node.bounds, scope)
+        )
+
+    def _function(self, node: ir.FunctionConstructor, scope: Scope) -> Value:
+        space = self.space
+        sets_ = [(bound, self.set_of(bound, scope)) for bound in node.bounds]
+        factors = [(pattern, values) for bound, values in sets_ for pattern in patterns_of(bound)]
+        domain = factors[0][1]
+        if len(factors) > 1:
+            domain = sets.product(space, {index: values for index, (_, values) in enumerate(factors, 1)})
+
+        def rule(key: Value) -> Value:
+            names = scope.names if node.this is None else {**scope.names, node.this: function}
+            parts = functions.components(space, key, len(factors)) if len(factors) > 1 else [key]
+            for (pattern, _), part in zip(factors, parts, strict=True):
+                names = self.bind(pattern, part, names)
+            return self.value(node.body, scope.with_names(names))
+
+        if node.this is not None:
+            memo: dict[object, Outcome] = {}
+
+            def unfold(key: Value) -> Value:
+                space.fail(-comparison.member(space, key, domain), functions.OUTSIDE)
+                return self.memoised(memo, key, rule, key)
+
+            function = LazyFunction(domain, lambda key: self.recurse(unfold, [key]))
+            return function
+        is_open = type(domain) is sets.Interval and domain.high is not None and domain.size() == float("inf")
+        return (
+            space.tabulate(domain, rule) if is_open or sets.size(domain) <= MAX_ELEMENTS else LazyFunction(domain, rule)
+        )
+
+    def _application(self, node: ir.FunctionApplication, scope: Scope) -> Value:
+        function, key = self.value(node.function, scope), self.value(node.arg, scope)
+        self.space.span = node.span
+        return functions.apply(self.space, function, key)
+
+    def _except(self, node: ir.Except, scope: Scope) -> Value:
+        function = self.value(node.function, scope)
+        for update in node.updates:
+
+            def new(old: Value, update: ir.Update = update) -> Value:
+                return self.value(update.value, scope.with_names({**scope.names, update.at: old}))
+
+            path = self._each(update.path, scope)
+            self.space.span = update.span
+            function = functions.update(self.space, function, path, new)
+        return function
+
+    # --- conditionals -------------------------------------------------------------------------------------------------
+
+    def arms(self, node: ir.If | ir.Case, scope: Scope) -> list[tuple[Lit, ir.Expr]]:
+        """List the arms that may be taken, with exclusive guards. The first arm whose condition holds is taken."""
+        space = self.space
+        if isinstance(node, ir.If):
+            condition = self.test(node.condition, scope)
+            return [arm for arm in ((condition, node.then), (-condition, node.otherwise)) if arm[0] != NO]
+        arms, rest = [], YES
+        for condition, body in node.arms:
+            holds = space.under(rest, self.test, condition, scope) or NO
+            arms.append((space.circuit.both(rest, holds), body))
+            rest = space.circuit.both(rest, -holds)
+        if node.other is None:
+            space.span = node.span
+            space.fail(rest, "no arm of a CASE applies")
+        else:
+            arms.append((rest, node.other))
+        return [arm for arm in arms if arm[0] != NO]
+
+    def _conditional(self, node: ir.If | ir.Case, scope: Scope) -> Value:
+        arms = self.arms(node, scope)
+        if len(arms) == 1 and arms[0][0] == YES:
+            return self.value(arms[0][1], scope)
+        return self.space.merge([(guard, self.space.under(guard, self.value, body, scope)) for guard, body in arms])

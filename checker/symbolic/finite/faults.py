@@ -1,0 +1,165 @@
+"""Tracks the conditions under which an evaluation has no result.
+
+An undefined expression is neither false nor a default value. Each operation records the condition of its failure, and
+each construct that evaluates a part only sometimes, such as IF or a conjunction, restricts the part's faults to that
+case. Wherever the resulting fault holds, the computed value is meaningless.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterable, Sequence
+from typing import Any, NamedTuple, NoReturn, TypeVar
+
+from ....model.diagnostics import EvaluationError, UnsupportedError
+from ....model.source import Span
+from ....model.values.core import Value, written_out
+from ....model.values.sets import TooManyElements
+from ...interpreted.runtime import FAILURES
+from ..circuit import NO, YES, Assignment, Circuit, Lit
+
+T = TypeVar("T")
+
+
+class Fault(NamedTuple):
+    """A condition under which an evaluation fails: either one cause, or a group of `parts` in evaluation order."""
+
+    lit: Lit
+    message: str = ""
+    span: Span | None = None
+    is_limit: bool = False
+    """True if the encoder gives up here, although the interpreter might compute a value."""
+    parts: Sequence[Fault] = ()
+
+    def cause(self, assignment: Assignment) -> Fault:
+        """Return the first single cause that applies under an assignment that makes `lit` true."""
+        fault = self
+        while fault.parts:
+            fault = next(part for part in fault.parts if assignment.holds(part.lit))
+        return fault
+
+
+NO_FAULT = Fault(NO)
+
+
+class Outcome:
+    """The value of an evaluation and its fault. The value is None if the evaluation always fails."""
+
+    __slots__ = ("fault", "value")
+
+    def __init__(self, value: Any, fault: Fault) -> None:
+        self.value = value
+        self.fault = fault
+
+
+class Undefined(Exception):
+    """Abandons an evaluation that fails whenever it is reached. The fault is recorded before this is raised."""
+
+
+class NotEnumerable(UnsupportedError):
+    """The elements of a set are needed, but it is infinite or too large."""
+
+
+class Faults:
+    """Collects the faults of the evaluation in progress. `span` is the expression that is being evaluated."""
+
+    def __init__(self) -> None:
+        self.circuit = Circuit()
+        self.span: Span | None = None
+        self.faults: list[Fault] = []
+
+    def fail(self, lit: Lit, message: str, *, is_limit: bool = False) -> None:
+        """Record that the current operation fails if `lit` holds."""
+        if lit != NO:
+            self.faults.append(Fault(lit, message, self.span, is_limit))
+            if lit == YES:
+                raise Undefined
+
+    def undefined(self, message: str, *, is_limit: bool = False) -> NoReturn:
+        self.faults.append(Fault(YES, message, self.span, is_limit))
+        raise Undefined
+
+    def refuse(self, what: str, hint: str | None = None) -> NoReturn:
+        raise UnsupportedError(f"the symbolic evaluator does not support {what}", self.span, hint=hint)
+
+    def native(self, function: Callable[..., Value], *constants: Value) -> Any:
+        """Call a function of the interpreter on constants, and turn its error into a fault."""
+        try:
+            result = function(*constants)
+            return result if result is None or type(result) is bool else written_out(result)
+        except TooManyElements as error:
+            raise NotEnumerable(error.message, self.span) from error
+        except EvaluationError as error:
+            self.undefined(error.message)
+        except FAILURES:
+            self.undefined("an operator is applied to a value of the wrong kind")
+
+    def _grouped(self, start: int, guard: Lit) -> Fault:
+        """Remove the faults from position `start` on, and return them as one that applies only where `guard` holds."""
+        parts = self.faults[start:]
+        del self.faults[start:]
+        if len(parts) == 1 and guard == YES:
+            return parts[0]
+        return Fault(self.circuit.both(guard, self.circuit.any(part.lit for part in parts)), parts=parts)
+
+    def _restrict(self, start: int, guard: Lit) -> None:
+        if (fault := self._grouped(start, guard)).lit != NO:
+            self.faults.append(fault)
+
+    def under(self, guard: Lit, compute: Callable[..., T], *args: Any) -> T | None:
+        """Evaluate something that is reached only if `guard` holds. Return None if it never yields a value."""
+        if guard == NO:
+            return None
+        start, span = len(self.faults), self.span
+        try:
+            result = compute(*args)
+        except Undefined:
+            result = None
+        self.span = span
+        if len(self.faults) > start:
+            self._restrict(start, guard)
+        return result
+
+    def capture(self, compute: Callable[..., Any], *args: Any) -> Outcome:
+        """Evaluate something and set its faults aside. They take effect at each `release`."""
+        start = len(self.faults)
+        try:
+            value = self.under(YES, compute, *args)
+            return Outcome(value, self._grouped(start, YES) if len(self.faults) > start else NO_FAULT)
+        finally:
+            del self.faults[start:]
+
+    def release(self, outcome: Outcome) -> Any:
+        if outcome.fault.lit != NO:
+            self.faults.append(outcome.fault)
+        if outcome.value is None:
+            raise Undefined
+        return outcome.value
+
+    def every(self, items: Iterable[tuple[Lit, T]], test: Callable[[T], Lit], sign: int = 1) -> Lit:
+        """Test that all present items pass, from left to right: an item is not evaluated after one that fails the test.
+
+        With `sign` -1, test that some item passes instead, and stop at the first that does.
+        """
+        circuit, faults = self.circuit, self.faults
+        lits: list[Lit] = []
+        reached, counted = YES, 0
+        for guard, item in items:
+            if guard == NO:
+                continue
+            start = len(faults)
+            try:
+                lit = sign * test(item)
+            except Undefined:
+                lit = NO
+            if len(faults) > start:
+                reached, counted = circuit.all([reached, *lits[counted:]]), len(lits)
+                self._restrict(start, circuit.both(reached, guard))
+            if lit == YES:
+                continue
+            if lit == NO and guard == YES:
+                return sign * NO
+            lits.append(circuit.implies(guard, lit))
+        return sign * circuit.all(lits)
+
+    def some(self, items: Iterable[tuple[Lit, T]], test: Callable[[T], Lit]) -> Lit:
+        return self.every(items, test, -1)

@@ -1,0 +1,220 @@
+"""Operations on symbolic functions, records and sequences."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Sequence
+from itertools import pairwise
+
+from ....model.values.core import EMPTY_SEQUENCE, Value
+from ...interpreted import runtime
+from ..circuit import NO, YES, Lit
+from . import comparison, integers
+from .space import MAX_SPREAD, Space
+from .values import (
+    Choice,
+    Entry,
+    Guarded,
+    Integer,
+    LazyFunction,
+    Symbolic,
+    Table,
+    choice,
+    kind_of,
+    make_function,
+    make_table,
+    make_tuple,
+    width_of,
+)
+
+OUTSIDE = "a function is applied outside of its domain"
+
+
+def domain(space: Space, function: Value) -> Value:
+    if type(function) is tuple:
+        return function[0].as_set
+    return function.domain if type(function) is LazyFunction else comparison.domain(space, space.table(function))
+
+
+def _matches(space: Space, table: Table, key: Value) -> list[Entry]:
+    """List the entries that `key` may select, each with the condition that it does."""
+    both, fields = space.circuit.both, table.fields
+    if type(key) is Choice or width_of(key) <= len(fields):
+        found = [(both(lit, fields[k][0]), k, fields[k][1]) for lit, k in space.cases(key) if k in fields]
+    else:
+        found = [(both(guard, space.same(key, k)), k, item) for k, (guard, item) in fields.items()]
+    return [*found, *((both(guard, space.same(key, k)), k, item) for guard, k, item in table.listed)]
+
+
+def apply(space: Space, function: Value, key: Value) -> Value:
+    """Evaluate `function[key]`."""
+    if not isinstance(key, Symbolic):
+        if type(function) is tuple:
+            index = function[0].get(key)
+            return space.native(runtime.apply, function, key) if index is None else function[index]
+        if type(function) is Table and not function.listed:
+            guard, item = function.fields.get(key, (NO, None))
+            space.fail(-guard, OUTSIDE)
+            return item
+    function, key = space.narrowed(function, tuple), space.expanded(key)
+    if type(function) is LazyFunction:
+        space.fail(-comparison.member(space, key, function.domain), OUTSIDE)
+        return function.rule(key)
+    table = space.table(function)
+    matches = _matches(space, table, key)
+    if not (type(key) is Choice and all(table.fields.get(case, (NO,))[0] == YES for case in key.cases)):
+        space.fail(-space.circuit.any(guard for guard, _, _ in matches), OUTSIDE)
+    return space.merge((guard, item) for guard, _, item in matches)
+
+
+def update(space: Space, function: Value, path: Sequence[Value], new: Callable[[Value], Value]) -> Value:
+    """Evaluate `[function EXCEPT !path = new(@)]`. A key outside the domain changes nothing."""
+    if not path:
+        return new(function)
+    table, key = space.table(function), space.expanded(path[0])
+
+    def updated(guard: Lit, at: Value, old: Value) -> Entry:
+        is_here = space.same(key, at)
+        item = space.under(space.circuit.both(guard, is_here), update, space, old, path[1:], new)
+        return guard, at, old if item is None else space.if_else(is_here, item, old)
+
+    if isinstance(key, Symbolic) or key not in table.fields:
+        # The interpreter fails if it cannot compare the key with those of the domain.
+        comparison.member(space, key, comparison.domain(space, table))
+    return _rebuilt(table, [updated(*entry) for entry in table.entries()])
+
+
+def _rebuilt(table: Table, entries: Sequence[Entry]) -> Value:
+    """Build a function with the same keys as `table`, from entries in the order of `Table.entries`."""
+    count = len(table.fields)
+    fields = {key: (guard, item) for guard, key, item in entries[:count]}
+    return make_table(fields, entries[count:], is_sequence=table.is_sequence)
+
+
+def single(space: Space, key: Value, item: Value) -> Value:
+    """Evaluate `key :> item`."""
+    key = space.expanded(key)
+    keys = space.cases(key) if width_of(key) <= MAX_SPREAD else [(YES, key)]
+    return make_function((guard, case, item) for guard, case in keys)
+
+
+def combined(space: Space, first: Value, second: Value) -> Value:
+    """Evaluate `first @@ second`."""
+    circuit = space.circuit
+    a, b = space.table(first), space.table(second)
+
+    def is_new(guard: Lit, key: Value) -> Lit:
+        return circuit.both(guard, -circuit.any(lit for lit, _, _ in _matches(space, a, key)))
+
+    fields = dict(a.fields)
+    for key, (guard, item) in b.fields.items():
+        kept, old = fields.get(key, (NO, None))
+        fields[key] = (circuit.either(kept, is_new(guard, key)), space.if_else(kept, old, item))
+    return make_table(fields, [*a.listed, *((is_new(guard, key), key, item) for guard, key, item in b.listed)])
+
+
+def components(space: Space, value: Value, count: int) -> list[Value]:
+    """Unpack a tuple for a pattern such as `<<x, y>>`."""
+    is_match = space.same(domain(space, value), frozenset(range(1, count + 1)))
+    space.fail(-is_match, f"a value does not match the tuple of {count} variables")
+    return [apply(space, value, index) for index in range(1, count + 1)]
+
+
+# --- sequences --------------------------------------------------------------------------------------------------------
+
+
+def sequence_items(space: Space, table: Table) -> tuple[Lit, list[Guarded]]:
+    """Return the condition that a function is a sequence, and its possible items in order."""
+    circuit = space.circuit
+    items: list[Guarded] = []
+    while matches := [one for one in _matches(space, table, len(items) + 1) if one[0] != NO]:
+        items.append((circuit.any(guard for guard, _, _ in matches), space.merge((g, item) for g, _, item in matches)))
+        if len(items) == len(table.fields) + len(table.listed):
+            break
+    if table.is_sequence:
+        return YES, items
+    indices = frozenset(range(1, len(items) + 1))
+    inside = (circuit.implies(guard, space.has(indices, key)) for guard, key, _ in table.entries())
+    gapless = (circuit.implies(later[0], earlier[0]) for earlier, later in pairwise(items))
+    return circuit.all([*inside, *gapless]), items
+
+
+def items_of(space: Space, sequence: Value) -> list[Guarded]:
+    """List the possible items of a sequence. The present ones come first."""
+    if kind_of(sequence) is str or any(kind_of(part) is str for _, part in getattr(sequence, "parts", ())):
+        space.undefined("a string that is not constant is used as a sequence", is_limit=True)
+    is_sequence, items = sequence_items(space, space.table(sequence))
+    space.fail(-is_sequence, "expected a sequence")
+    return items
+
+
+def sequence_of(items: Sequence[Guarded]) -> Value:
+    return make_table(dict(enumerate(items, 1)), is_sequence=True)
+
+
+def _length(space: Space, items: Sequence[Guarded]) -> Value:
+    guards = [YES, *(guard for guard, _ in items), NO]
+    return choice({n: space.circuit.both(guards[n], -guards[n + 1]) for n in range(len(items) + 1)})
+
+
+def length(space: Space, sequence: Value) -> Value:
+    return _length(space, items_of(space, sequence))
+
+
+def concatenate(space: Space, first: Value, second: Value) -> Value:
+    front, back = items_of(space, first), items_of(space, second)
+    return space.split(lambda n: sequence_of([*((YES, item) for _, item in front[:n]), *back]), _length(space, front))
+
+
+def append(space: Space, sequence: Value, item: Value) -> Value:
+    return concatenate(space, sequence, make_tuple([item]))
+
+
+def _non_empty(space: Space, name: str, sequence: Value) -> list[Guarded]:
+    items = items_of(space, sequence)
+    space.fail(-items[0][0] if items else YES, f"{name} of the empty sequence")
+    return items
+
+
+def head(space: Space, sequence: Value) -> Value:
+    return _non_empty(space, "Head", sequence)[0][1]
+
+
+def tail(space: Space, sequence: Value) -> Value:
+    return sequence_of(_non_empty(space, "Tail", sequence)[1:])
+
+
+def subsequence(space: Space, sequence: Value, low: Value, high: Value) -> Value:
+    circuit = space.circuit
+    items = items_of(space, sequence)
+    low, high = space.narrowed(low, int), space.narrowed(high, int)
+    has_items = integers.at_most(space, low, high)
+    inside = circuit.both(integers.at_most(space, 1, low), integers.at_most(space, high, _length(space, items)))
+    space.fail(circuit.both(has_items, -inside), "SubSeq reaches beyond the sequence")
+    kept = [(integers.at_most(space, index, high), item) for index, (_, item) in enumerate(items, 1)]
+    starts = range(1, len(items) + 1)
+    options = [(space.same(low, start), sequence_of(kept[start - 1 :])) for start in starts]
+    if type(low) is Integer or any(case not in starts for _, case in space.cases(low)):
+        options.append((-circuit.any(guard for guard, _ in options), EMPTY_SEQUENCE))
+    return space.merge(options)
+
+
+def compacted(space: Space, items: Sequence[Guarded]) -> Value:
+    """Build the sequence of the items that are present."""
+    result = EMPTY_SEQUENCE
+    for guard, item in items:
+        result = space.if_else(guard, append(space, result, item), result)
+    return result
+
+
+def select(space: Space, sequence: Value, test: Callable[[Value], Value]) -> Value:
+    def keeps(guard: Lit, item: Value) -> Lit:
+        return space.circuit.both(guard, space.under(guard, lambda: space.truth(test(item))) or NO)
+
+    return compacted(space, [(keeps(guard, item), item) for guard, item in items_of(space, sequence)])
+
+
+def is_prefix(space: Space, first: Value, second: Value) -> Lit:
+    a, b = items_of(space, first), items_of(space, second)
+    fits = integers.at_most(space, _length(space, a), _length(space, b))
+    pairs = [(space.circuit.both(fits, guard), (x, y)) for (guard, x), (_, y) in zip(a, b, strict=False)]
+    return space.circuit.both(fits, space.every(pairs, lambda pair: comparison.equal(space, *pair)))

@@ -1,0 +1,104 @@
+"""Arithmetic on symbolic integers.
+
+An integer with few possible values is a `Choice`, so that a finite model needs only a SAT solver. Any other is a term
+of the solver's unbounded arithmetic.
+"""
+
+from __future__ import annotations
+
+import operator
+from collections.abc import Iterable
+
+from ....model.values.core import Value
+from ...interpreted import runtime
+from ..circuit import NO, YES, Lit, Range
+from .space import Space
+from .values import Integer, choice, width_of
+
+MAX_PAIRS = 4096
+"""The most pairs of possible operands for which the result of an operation is tabulated."""
+MAX_RESULTS = 256
+"""A result with more possible values than this becomes a term."""
+MAX_EXPONENT = 16
+"""The greatest exponent of an unbounded integer."""
+TABULATED = {"+": operator.add, "-": operator.sub, "*": operator.mul, "div": operator.floordiv, "mod": operator.mod}
+
+
+def range_of(space: Space, number: Value) -> Range:
+    if type(number) is Integer:
+        return space.circuit.ranges[number.term]
+    return (number, number) if type(number) is int else (min(number.cases), max(number.cases))
+
+
+def at_most(space: Space, a: Value, b: Value) -> Lit:
+    if type(a) is int and type(b) is int:
+        return YES if a <= b else NO
+    circuit = space.circuit
+    a, b = space.narrowed(a, int), space.narrowed(b, int)
+    if type(a) is Integer or type(b) is Integer:
+        return circuit.at_most(space.term(a), space.term(b))
+    (a_low, a_high), (b_low, b_high) = range_of(space, a), range_of(space, b)
+    if a_high <= b_low or a_low > b_high:
+        return YES if a_high <= b_low else NO
+    if type(b) is int:
+        return circuit.any(guard for guard, x in space.cases(a) if x <= b)
+    return circuit.any(circuit.both(guard, at_most(space, a, y)) for guard, y in space.cases(b))
+
+
+def arithmetic(space: Space, name: str, a: Value, b: Value) -> Value:
+    """Apply `+`, `-`, `*`, `div` or `mod`. Division rounds down."""
+    circuit = space.circuit
+    a, b = space.narrowed(a, int), space.narrowed(b, int)
+    if name == "div":
+        space.fail(space.same(b, 0), "division by zero")
+    elif name == "mod":
+        space.fail(at_most(space, b, 0), "the second argument of `%` must be positive")
+    divides = name in ("div", "mod")
+    if width_of(a) * width_of(b) <= MAX_PAIRS:
+        results: dict[int, list[Lit]] = {}
+        for h, y in space.cases(b):
+            for g, x in space.cases(a):
+                results.setdefault(0 if divides and y == 0 else TABULATED[name](x, y), []).append(circuit.both(g, h))
+        if len(results) <= MAX_RESULTS:
+            return choice({number: circuit.any(lits) for number, lits in results.items()})
+    if name not in ("+", "-"):
+        # Splitting an operand into its few cases keeps the arithmetic linear, and so decidable.
+        if name == "*" and type(b) is Integer:
+            a, b = b, a
+        if 1 < width_of(b) <= MAX_RESULTS:
+            return space.split(lambda y: arithmetic(space, name, a, y), b)
+    x, y = space.term(a), space.term(b)
+    if name == "div" and (is_negative := at_most(space, b, -1)) != NO:
+        zero = circuit.numeral(0)
+        x, y = (circuit.if_else(is_negative, circuit.arithmetic("-", zero, term), term) for term in (x, y))
+    return Integer(circuit.arithmetic(name, x, y))
+
+
+def power(space: Space, base: Value, exponent: Value) -> Value:
+    if type(base) is not Integer:
+        return space.split(lambda x, y: space.native(runtime.power, x, y), base, exponent)
+
+    def repeated(count: int) -> Value:
+        space.fail(YES if count < 0 else NO, "the exponent must not be negative")
+        space.fail(space.same(base, 0) if count == 0 else NO, "0^0 is undefined")
+        if count > MAX_EXPONENT:
+            space.refuse(f"a power of an unbounded integer with an exponent above {MAX_EXPONENT}")
+        result: Value = 1
+        for _ in range(count):
+            result = arithmetic(space, "*", result, base)
+        return result
+
+    return space.split(repeated, space.narrowed(exponent, int))
+
+
+def count(space: Space, lits: Iterable[Lit]) -> Value:
+    """Return the number of true literals."""
+    lits = list(lits)
+    certain = lits.count(YES)
+    counts = space.circuit.at_least(lit for lit in lits if lit != YES)
+    pairs = zip(counts, [*counts[1:], NO], strict=True)
+    return choice({certain + n: space.circuit.both(reached, -exceeded) for n, (reached, exceeded) in enumerate(pairs)})
+
+
+def cardinality(space: Space, values: Value) -> Value:
+    return count(space, (guard for guard, _ in space.distinct(values)))

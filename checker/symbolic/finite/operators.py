@@ -1,0 +1,239 @@
+"""The symbolic implementations of built-in and library operators, by module and name.
+
+Each takes the `Space` and the evaluated arguments; an operator argument is a Python function. An operator without an
+entry is evaluated through its TLA+ definition, or by calling the interpreter on each possible value of its arguments.
+"""
+
+from __future__ import annotations
+
+import math
+from collections.abc import Callable, Iterable
+from functools import partial
+from typing import Final
+
+from ....model.values.core import BOOLEANS, FALSE, TRUE, Value
+from ...operators import Key
+from ..circuit import NO, YES, Lit
+from . import functions, integers, sets
+from .comparison import equal, in_order, member, subset
+from .space import Space
+from .values import Guarded, LazySet, boolean
+
+Operator = Callable[..., Value]
+
+TESTS: Final[dict[Key, Callable[..., Lit]]] = {
+    (None, r"\lnot"): lambda space, a: -space.truth(a),
+    (None, "=>"): lambda space, a, b: space.circuit.implies(space.truth(a), space.truth(b)),
+    (None, r"\equiv"): lambda space, a, b: space.circuit.iff(space.truth(a), space.truth(b)),
+    (None, "="): equal,
+    (None, "#"): lambda space, a, b: -equal(space, a, b),
+    (None, r"\in"): member,
+    (None, r"\notin"): lambda space, a, b: -member(space, a, b),
+    (None, r"\subseteq"): subset,
+    ("Naturals", r"\leq"): integers.at_most,
+    ("Naturals", r"\geq"): lambda space, a, b: integers.at_most(space, b, a),
+    ("Naturals", "<"): lambda space, a, b: -integers.at_most(space, b, a),
+    ("Naturals", ">"): lambda space, a, b: -integers.at_most(space, a, b),
+    ("SequencesExt", "IsPrefix"): functions.is_prefix,
+    ("SequencesExt", "Contains"): lambda space, sequence, value: space.some(
+        functions.items_of(space, sequence), lambda item: equal(space, item, value)
+    ),
+}
+"""The operators whose result is a Boolean, which they return as a literal."""
+
+
+def _arithmetic(name: str) -> Operator:
+    return lambda space, a, b: integers.arithmetic(space, name, a, b)
+
+
+def _is_finite(space: Space, values: Value) -> Value:
+    values = space.narrowed(values, frozenset)
+    if type(values) is sets.Interval:
+        return FALSE if values.high is None else TRUE
+    if isinstance(values, LazySet) and values.size() == math.inf:
+        space.refuse("IsFiniteSet of a set that may be infinite")
+    return TRUE
+
+
+def _assert(space: Space, condition: Value, _message: Value) -> Value:
+    space.fail(-space.truth(condition), "an assertion fails")
+    return TRUE
+
+
+def _fold(space: Space, step: Operator, start: Value, items: Iterable[Guarded]) -> Value:
+    """Replace the result by `step(result, item)` for each item that is present."""
+    result = start
+    for guard, item in items:
+        result = space.if_else(guard, space.under(guard, step, result, item), result)
+    return result
+
+
+def _fold_set(space: Space, op: Operator, start: Value, values: Value) -> Value:
+    return _fold(space, lambda result, item: op(item, result), start, in_order(space, values))
+
+
+def _fold_function(space: Space, op: Operator, start: Value, function: Value, keys: Value = None) -> Value:
+    keys = functions.domain(space, function) if keys is None else keys
+    return _fold_set(space, lambda key, result: op(functions.apply(space, function, key), result), start, keys)
+
+
+def _fold_left(space: Space, op: Operator, start: Value, sequence: Value) -> Value:
+    return _fold(space, op, start, functions.items_of(space, sequence))
+
+
+def _fold_right(space: Space, op: Operator, sequence: Value, start: Value) -> Value:
+    return _fold(space, lambda result, item: op(item, result), start, reversed(functions.items_of(space, sequence)))
+
+
+def _sum(space: Space, image: Operator, values: Value) -> Value:
+    add = partial(integers.arithmetic, space, "+")
+    return _fold(space, lambda total, item: add(total, image(item)), 0, space.distinct(values))
+
+
+def _sum_function(space: Space, function: Value, keys: Value = None) -> Value:
+    keys = functions.domain(space, function) if keys is None else keys
+    return _sum(space, partial(functions.apply, space, function), keys)
+
+
+def _range(space: Space, function: Value) -> Value:
+    return space.gather((guard, item) for guard, _, item in space.table(function).entries())
+
+
+def _is_injective(space: Space, function: Value) -> Value:
+    sizes = (integers.cardinality(space, one) for one in (functions.domain(space, function), _range(space, function)))
+    return boolean(space.same(*sizes))
+
+
+def _subsets_of_size(space: Space, size: Value, values: Value) -> Value:
+    return sets.Filter(
+        space, sets.Subsets(space, values), lambda one: equal(space, integers.cardinality(space, one), size)
+    )
+
+
+def _bounded_sequences(space: Space, values: Value, longest: Value) -> Value:
+    def up_to(length: int) -> Value:
+        return frozenset() if length < 0 else sets.Sequences(space, values, length)
+
+    return space.split(up_to, space.narrowed(longest, int))
+
+
+def _select_index(space: Space, sequence: Value, test: Operator, order: Callable[..., Iterable[Value]]) -> Value:
+    """Return the index of the first item in the given order that passes the test, or 0."""
+    options, rest = [], YES
+    for index, (guard, item) in order(list(enumerate(functions.items_of(space, sequence), 1))):
+        reached = space.circuit.both(rest, guard)
+        found = space.circuit.both(reached, space.under(reached, lambda one: space.truth(test(one)), item) or NO)
+        options.append((found, index))
+        rest = space.circuit.both(rest, -found)
+    return space.merge([*options, (rest, 0)])
+
+
+def _copies(space: Space, element: Value, bag: Value) -> Value:
+    is_in = member(space, element, functions.domain(space, bag))
+    return space.if_else(is_in, space.under(is_in, functions.apply, space, bag, element), 0)
+
+
+def _combine_bags(space: Space, name: str, keys: Value, a: Value, b: Value) -> Value:
+    def copies(key: Value) -> Value:
+        return integers.arithmetic(space, name, _copies(space, key, a), _copies(space, key, b))
+
+    return space.tabulate(sets.filtered(space, keys, lambda key: integers.at_most(space, 1, copies(key))), copies)
+
+
+_MODULES: Final[dict[str | None, dict[str, Operator]]] = {
+    None: {
+        "BOOLEAN": lambda space: BOOLEANS,
+        "STRING": sets.Strings,
+        "SUBSET": sets.Subsets,
+        "UNION": lambda space, values: sets.union(space, space.elements(values)),
+        "DOMAIN": functions.domain,
+        r"\cup": lambda space, a, b: sets.union(space, [(YES, a), (YES, b)]),
+        r"\cap": sets.intersection,
+        "\\": sets.difference,
+        "FunctionSet": sets.function_set,
+    },
+    "Naturals": {
+        "Nat": lambda space: sets.Interval(space, 0, None),
+        "+": _arithmetic("+"),
+        "-": _arithmetic("-"),
+        "*": _arithmetic("*"),
+        r"\div": _arithmetic("div"),
+        "%": _arithmetic("mod"),
+        "^": integers.power,
+        "..": sets.interval,
+    },
+    "Integers": {
+        "Int": lambda space: sets.Interval(space, None, None),
+        "-.": lambda space, a: integers.arithmetic(space, "-", 0, a),
+    },
+    "Sequences": {
+        "Seq": sets.Sequences,
+        "Len": functions.length,
+        "Head": functions.head,
+        "Tail": functions.tail,
+        r"\o": functions.concatenate,
+        "Append": functions.append,
+        "SubSeq": functions.subsequence,
+        "SelectSeq": functions.select,
+    },
+    "FiniteSets": {"IsFiniteSet": _is_finite, "Cardinality": integers.cardinality},
+    "Bags": {
+        "BagToSet": functions.domain,
+        "SetToBag": lambda space, values: space.tabulate(values, lambda _: 1),
+        "BagIn": lambda space, element, bag: boolean(integers.at_most(space, 1, _copies(space, element, bag))),
+        "CopiesIn": _copies,
+        "BagCardinality": _sum_function,
+        "(+)": lambda space, a, b: _combine_bags(
+            space, "+", sets.union(space, [(YES, functions.domain(space, bag)) for bag in (a, b)]), a, b
+        ),
+        "(-)": lambda space, a, b: _combine_bags(space, "-", functions.domain(space, a), a, b),
+    },
+    "TLC": {
+        ":>": functions.single,
+        "@@": functions.combined,
+        "Assert": _assert,
+        "Print": lambda space, _, value: value,
+        "PrintT": lambda space, _: TRUE,
+        "TLCEval": lambda space, value: value,
+    },
+    "Functions": {
+        "Range": _range,
+        "IsInjective": _is_injective,
+        "FoldFunction": _fold_function,
+        "FoldFunctionOnSet": _fold_function,
+        "SumFunction": _sum_function,
+        "SumFunctionOnSet": _sum_function,
+    },
+    "SequencesExt": {
+        "ToSet": _range,
+        "SetToSeq": lambda space, values: functions.compacted(space, in_order(space, values)),
+        "SeqOf": _bounded_sequences,
+        "BoundedSeq": _bounded_sequences,
+        "SelectInSeq": partial(_select_index, order=iter),
+        "SelectLastInSeq": partial(_select_index, order=reversed),
+        "FoldSeq": _fold_function,
+        "FoldLeft": _fold_left,
+        "FoldRight": _fold_right,
+    },
+    "FiniteSetsExt": {
+        "FoldSet": _fold_set,
+        "ReduceSet": lambda space, op, values, start: _fold_set(space, op, start, values),
+        "SumSet": lambda space, values: _sum(space, lambda item: item, values),
+        "MapThenSumSet": _sum,
+        "Quantify": lambda space, values, test: integers.cardinality(
+            space, sets.filtered(space, values, lambda item: space.truth(test(item)))
+        ),
+        "kSubset": _subsets_of_size,
+    },
+    "Apalache": {
+        "ApaFoldSet": lambda space, op, start, values: _fold(space, op, start, in_order(space, values)),
+        "ApaFoldSeqLeft": _fold_left,
+        # The definition of Gen is a placeholder, so evaluating it would hide values.
+        "Gen": lambda space, _: space.refuse("Gen in this position"),
+    },
+}
+
+OPERATORS: Final[dict[Key, Operator]] = {
+    **{key: lambda space, *args, test=test: boolean(test(space, *args)) for key, test in TESTS.items()},
+    **{(module, name): operator for module, rows in _MODULES.items() for name, operator in rows.items()},
+}

@@ -1,0 +1,389 @@
+"""Set operators, the sets that are given by a rule, and the creation of unknown elements and subsets."""
+
+from __future__ import annotations
+
+import math
+from collections.abc import Callable, Sequence
+
+from ....model.values.core import FALSE, ModelValue, Value
+from ....model.values.order import display_order
+from ..circuit import NO, YES, Lit
+from . import functions, integers
+from .comparison import classes_of, domain, member, subset
+from .space import Space
+from .values import Guarded, Integer, LazySet, Set, kind_of, make_function, make_set, make_table
+
+MAX_INTERVAL = 64
+"""An interval with more elements than this is lazy, and an unknown element of it is left to the solver's arithmetic."""
+MAX_OPEN_INTERVAL = 32
+"""How many elements of an interval with unbounded ends are listed. If it can have more, the answer is undecided."""
+MAX_BITS = 20_000
+"""An unknown subset of a set with at most this many elements has a bit for each. Otherwise its size is bounded."""
+
+
+class SetSpace(Space):
+    """A `Space` that can merge lazy sets."""
+
+    def lazy_union(self, parts: Sequence[Guarded]) -> Value:
+        return Union(self, parts)
+
+
+def size(values: Value) -> float:
+    """Return an upper bound on the number of elements of a set."""
+    if isinstance(values, LazySet):
+        return values.size()
+    return len(values.bits) + len(values.listed) if type(values) is Set else len(values)
+
+
+def _product(sizes: Sequence[float]) -> float:
+    """Multiply sizes. A finite product saturates instead of overflowing."""
+    return 0 if 0 in sizes else math.inf if math.inf in sizes else min(math.prod(map(float, sizes)), 1e100)
+
+
+def bounded(values: Value) -> Value:
+    return values.bounded() if isinstance(values, LazySet) else values
+
+
+def _one_of(space: Space, items: Sequence[Guarded]) -> Guarded:
+    if not items:
+        return NO, FALSE
+    selectors = space.circuit.one_of(len(items))
+    is_present = space.circuit.all(
+        space.circuit.implies(s, guard) for s, (guard, _) in zip(selectors, items, strict=True)
+    )
+    return is_present, space.merge((s, item) for s, (_, item) in zip(selectors, items, strict=True))
+
+
+def pick(space: Space, values: Value) -> Guarded:
+    """Create an unknown value that can be any element of a set. Return it with the condition that it is one."""
+    values = space.narrowed(values, frozenset)
+    return values.pick() if isinstance(values, LazySet) else _one_of(space, space.elements(values))
+
+
+def _subset_items(space: Space, values: Value) -> list[Guarded]:
+    """Create the guarded elements of an unknown subset of a set that is already within the bounds."""
+    circuit = space.circuit
+    if type(values) is Union and values.size() > MAX_BITS:
+        return [(circuit.both(g, h), item) for g, part in values.parts for h, item in _subset_items(space, part)]
+    if size(values) <= MAX_BITS:
+        items = space.elements(values)
+    else:
+        count = space.bounds.set_size
+        space.use_bound(f"at most {count} elements from each infinite or very large set in a subset")
+        items = [pick(space, values) for _ in range(count)]
+    return [(circuit.both(guard, circuit.unknown()), item) for guard, item in items]
+
+
+def _is_of_kind(space: Space, value: Value, kind: type) -> bool:
+    """Test whether a value has the kind of a set's elements. Fail if not, unless it is an untyped model value."""
+    if kind_of(value) is kind:
+        return True
+    is_typed = space.circuit.any(classes_of(space, value).values()) if kind_of(value) is ModelValue else YES
+    space.fail(is_typed, "a value is tested for membership in a set of values of another kind")
+    return False
+
+
+class _Rule(LazySet):
+    def __init__(self, space: Space) -> None:
+        super().__init__()
+        self.space = space
+
+
+class Strings(_Rule):
+    def size(self) -> float:
+        return math.inf
+
+    def contains(self, value: Value) -> Lit:
+        return YES if _is_of_kind(self.space, value, str) else NO
+
+    def elements(self) -> list[Guarded]:
+        return self.space.too_large("STRING")
+
+    def pick(self) -> Guarded:
+        self.space.refuse("an unknown element of STRING", hint="use a finite set of strings")
+
+
+class Interval(_Rule):
+    """`low..high`, Nat or Int. None stands for an infinite end."""
+
+    def __init__(self, space: Space, low: Value | None, high: Value | None) -> None:
+        super().__init__(space)
+        self.low, self.high = low, high
+        self.least = -math.inf if low is None else integers.range_of(space, low)[0]
+        self.greatest = math.inf if high is None else integers.range_of(space, high)[1]
+
+    def size(self) -> float:
+        return max(0, self.greatest - self.least + 1)
+
+    def contains(self, value: Value) -> Lit:
+        space = self.space
+        if not _is_of_kind(space, value, int):
+            return NO
+        above = YES if self.low is None else integers.at_most(space, self.low, value)
+        return space.circuit.both(above, YES if self.high is None else integers.at_most(space, value, self.high))
+
+    def elements(self) -> list[Guarded]:
+        space = self.space
+        if self.high is None:
+            return space.too_large("Int" if self.low is None else "Nat")
+        if self.size() < math.inf:
+            return [(self.contains(n), n) for n in range(int(self.least), int(self.greatest) + 1)]
+        *listed, beyond = (integers.arithmetic(space, "+", self.low, n) for n in range(MAX_OPEN_INTERVAL + 1))
+        message = f"an interval may have more than {MAX_OPEN_INTERVAL} elements"
+        space.fail(integers.at_most(space, beyond, self.high), message, is_limit=True)
+        return [(integers.at_most(space, number, self.high), number) for number in listed]
+
+    def pick(self) -> Guarded:
+        if (part := self.bounded()) is not self:
+            return pick(self.space, part)
+        number = Integer(self.space.circuit.unknown_integer((self.least, self.greatest)))
+        return self.contains(number), number
+
+    def bounded(self) -> Value:
+        limit = self.space.bounds.max_integer
+        if limit is None or self.high is not None:
+            return self
+        self.space.use_bound(f"elements of Nat and Int of at most {limit} in absolute value in the first state")
+        return interval(self.space, -limit if self.low is None else self.low, limit)
+
+
+def interval(space: Space, low: Value, high: Value) -> Value:
+    if type(low) is int and type(high) is int and high - low < MAX_INTERVAL:
+        return frozenset(range(low, high + 1))
+    values = Interval(space, space.narrowed(low, int), space.narrowed(high, int))
+    return values if values.size() > MAX_INTERVAL else make_set({n: guard for guard, n in values.elements()})
+
+
+class Union(_Rule):
+    """The union of the sets whose guards hold."""
+
+    def __init__(self, space: Space, parts: Sequence[Guarded]) -> None:
+        super().__init__(space)
+        # Like the interpreter, search explicit sets first, so that `"none" \in Nat \cup {"none"}` is no error.
+        self.parts = sorted(parts, key=lambda part: isinstance(part[1], LazySet))
+
+    def size(self) -> float:
+        return sum(size(part) for _, part in self.parts)
+
+    def contains(self, value: Value) -> Lit:
+        return self.space.some(self.parts, lambda part: member(self.space, value, part))
+
+    def elements(self) -> list[Guarded]:
+        space = self.space
+        lists = [(guard, space.under(guard, space.elements, part) or ()) for guard, part in self.parts]
+        return [(space.circuit.both(g, h), element) for g, items in lists for h, element in items]
+
+    def pick(self) -> Guarded:
+        space = self.space
+        picks = [(guard, space.under(guard, pick, space, part) or (NO, None)) for guard, part in self.parts]
+        return _one_of(space, [(space.circuit.both(g, h), item) for g, (h, item) in picks if h != NO])
+
+    def bounded(self) -> Value:
+        return Union(self.space, [(guard, bounded(part)) for guard, part in self.parts])
+
+
+def union(space: Space, parts: Sequence[Guarded]) -> Value:
+    """Return the union of the sets whose guards hold."""
+    narrowed = [(guard, space.under(guard, space.narrowed, part, frozenset)) for guard, part in parts]
+    sets = [(guard, part) for guard, part in narrowed if part is not None]
+    if any(isinstance(part, LazySet) for _, part in sets):
+        nested = [(g, part.parts if type(part) is Union else [(YES, part)]) for g, part in sets]
+        return Union(space, [(space.circuit.both(g, h), inner) for g, inners in nested for h, inner in inners])
+    return space.gather((space.circuit.both(g, h), item) for g, part in sets for h, item in _unordered(part))
+
+
+def _unordered(values: Value) -> list[Guarded]:
+    if type(values) is frozenset:
+        return [(YES, element) for element in display_order(values)]
+    return [*((guard, element) for element, guard in values.bits.items()), *values.listed]
+
+
+class Filter(_Rule):
+    """The elements of a set that pass a test."""
+
+    def __init__(self, space: Space, base: Value, test: Callable[[Value], Lit]) -> None:
+        super().__init__(space)
+        self.base = base
+        self.test = test
+
+    def _kept(self, guard: Lit, value: Value) -> Guarded:
+        return self.space.circuit.both(guard, self.space.under(guard, self.test, value) or NO), value
+
+    def size(self) -> float:
+        return size(self.base)
+
+    def contains(self, value: Value) -> Lit:
+        return self._kept(member(self.space, value, self.base), value)[0]
+
+    def elements(self) -> list[Guarded]:
+        return [self._kept(*item) for item in self.space.elements(self.base)]
+
+    def pick(self) -> Guarded:
+        return self._kept(*pick(self.space, self.base))
+
+    def bounded(self) -> Value:
+        base = bounded(self.base)
+        return self if base is self.base else Filter(self.space, base, self.test)
+
+
+def filtered(space: Space, base: Value, test: Callable[[Value], Lit]) -> Value:
+    values = Filter(space, space.narrowed(base, frozenset), test)
+    return values if isinstance(values.base, LazySet) else space.gather(values.elements())
+
+
+def intersection(space: Space, a: Value, b: Value) -> Value:
+    if isinstance(a, LazySet) and size(b := space.narrowed(b, frozenset)) < a.size():
+        a, b = b, a
+    return filtered(space, a, lambda element: member(space, element, b))
+
+
+def difference(space: Space, a: Value, b: Value) -> Value:
+    return filtered(space, a, lambda element: -member(space, element, b))
+
+
+class Subsets(_Rule):
+    """`SUBSET base`."""
+
+    def __init__(self, space: Space, base: Value) -> None:
+        super().__init__(space)
+        self.base = space.narrowed(base, frozenset)
+
+    def size(self) -> float:
+        count = size(self.base)
+        return count if count == math.inf else 2.0 ** min(count, 300)
+
+    def contains(self, value: Value) -> Lit:
+        return subset(self.space, value, self.base) if _is_of_kind(self.space, value, frozenset) else NO
+
+    def elements(self) -> list[Guarded]:
+        space = self.space
+        items = space.elements(self.base)
+        space.require_listable(2.0 ** min(len(items), 300))
+        rows = space.combinations([(YES, None), item] for item in items)
+        return [(guard, space.gather((YES, element) for element in row)) for guard, row in rows]
+
+    def pick(self) -> Guarded:
+        return YES, self.space.gather(_subset_items(self.space, bounded(self.base)))
+
+    def bounded(self) -> Value:
+        return Subsets(self.space, bounded(self.base))
+
+
+class Functions(_Rule):
+    """`[domain -> values]`, a set of records, or a Cartesian product. `range_at` gives the set of values for a key."""
+
+    def __init__(self, space: Space, keys: Value, range_at: Callable[[Value], Value], key_kind: type | None) -> None:
+        super().__init__(space)
+        self.keys = keys
+        self.range_at = range_at
+        self.key_kind = key_kind
+        """The kind of key that a function must have to be tested for membership, if any."""
+
+    def _ranges(self) -> list[tuple[Lit, Value, Value]]:
+        return [(guard, key, self.range_at(key)) for guard, key in self.space.distinct(self.keys)]
+
+    def size(self) -> float:
+        if isinstance(self.keys, LazySet) and self.keys.size() > MAX_BITS:
+            return math.inf
+        return _product([size(values) + (guard != YES) for guard, _, values in self._ranges()])
+
+    def contains(self, value: Value) -> Lit:
+        space = self.space
+        if not _is_of_kind(space, value, tuple):
+            return NO
+        table = space.table(value)
+        entries = table.entries()
+        if self.key_kind is not None:
+            foreign = space.circuit.any(guard for guard, key, _ in entries if kind_of(key) is not self.key_kind)
+            space.fail(foreign, "a function is tested for membership in a set of functions with other kinds of key")
+        if (fits := space.same(domain(space, table), self.keys)) == NO:
+            return NO
+        if self.key_kind is not None:
+            entries = [
+                (YES, key, space.under(fits, functions.apply, space, value, key)) for _, key, _ in self._ranges()
+            ]
+        pairs = [(guard, (item, self.range_at(key))) for guard, key, item in entries if item is not None]
+        return space.circuit.both(fits, space.under(fits, space.every, pairs, lambda one: member(space, *one)) or NO)
+
+    def elements(self) -> list[Guarded]:
+        space = self.space
+        ranges = self._ranges()
+        options = [
+            [*((space.circuit.both(guard, h), item) for h, item in space.elements(values)), (-guard, None)]
+            for guard, _, values in ranges
+        ]
+        space.require_listable(_product([sum(lit != NO for lit, _ in items) for items in options]))
+        keys = [key for _, key, _ in ranges]
+        return [
+            (guard, make_function((YES, key, item) for key, item in zip(keys, row, strict=True) if item is not None))
+            for guard, row in space.combinations(options)
+        ]
+
+    def pick(self) -> Guarded:
+        space = self.space
+        picks = [(guard, key, pick(space, values)) for guard, key, values in self._ranges()]
+        is_member = space.circuit.all(space.circuit.implies(guard, lit) for guard, _, (lit, _) in picks)
+        return is_member, make_function((guard, key, item) for guard, key, (_, item) in picks)
+
+    def bounded(self) -> Value:
+        return Functions(self.space, self.keys, lambda key: bounded(self.range_at(key)), self.key_kind)
+
+
+def function_set(space: Space, keys: Value, values: Value) -> Value:
+    values = space.narrowed(values, frozenset)
+    return Functions(space, space.narrowed(keys, frozenset), lambda _: values, None)
+
+
+def product(space: Space, sets: dict[Value, Value]) -> Value:
+    """Build a set of records, or a Cartesian product if the keys are 1..n."""
+    ranges = {key: space.narrowed(values, frozenset) for key, values in sets.items()}
+    return Functions(space, frozenset(sets), ranges.__getitem__, type(next(iter(sets))))
+
+
+class Sequences(_Rule):
+    """`Seq(base)`, or its sequences of at most `longest` elements."""
+
+    def __init__(self, space: Space, base: Value, longest: int | None = None) -> None:
+        super().__init__(space)
+        self.base = space.narrowed(base, frozenset)
+        self.longest = longest
+
+    def size(self) -> float:
+        if self.longest is None:
+            return math.inf
+        return sum(_product([size(self.base)] * length) for length in range(self.longest + 1))
+
+    def contains(self, value: Value) -> Lit:
+        space = self.space
+        if not _is_of_kind(space, value, tuple):
+            return NO
+        items = functions.items_of(space, value)
+        fits = YES if self.longest is None or len(items) <= self.longest else -items[self.longest][0]
+        inside = space.under(fits, space.every, items, lambda item: member(space, item, self.base))
+        return space.circuit.both(fits, inside or NO)
+
+    def elements(self) -> list[Guarded]:
+        space = self.space
+        if self.longest is None:
+            return space.too_large("`Seq(S)`")
+        rows = (row for n in range(self.longest + 1) for row in space.combinations([space.elements(self.base)] * n))
+        return [(guard, functions.sequence_of([(YES, item) for item in row])) for guard, row in rows]
+
+    def pick(self) -> Guarded:
+        space, circuit = self.space, self.space.circuit
+        fields: dict[Value, Guarded] = {}
+        present = YES
+        for index in range(1, self._length() + 1):
+            is_member, item = pick(space, self.base)
+            present = circuit.all((present, circuit.unknown(), is_member))
+            fields[index] = (present, item)
+        return YES, make_table(fields, is_sequence=True)
+
+    def _length(self) -> int:
+        if self.longest is not None:
+            return self.longest
+        self.space.use_bound(f"elements of Seq(S) of length at most {self.space.bounds.sequence_length}")
+        return self.space.bounds.sequence_length
+
+    def bounded(self) -> Value:
+        return Sequences(self.space, bounded(self.base), self._length())

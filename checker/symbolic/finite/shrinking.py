@@ -1,0 +1,66 @@
+"""Makes a solver's counterexample small: few elements, short sequences, and then small numbers."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Sequence
+
+from ....model.values.core import FALSE, Bool, Value
+from ..circuit import NO, YES, Assignment, Lit
+from ..solver import Solver
+from . import integers
+from .space import Space
+from .values import Choice, Integer, Mixed, Set, State, Table
+
+MAX_QUERIES = 300
+RESOURCES = 5_000_000
+"""The solver's resource limit for each attempt. A counterexample is valid even if it is not minimal."""
+SMALL_NUMBERS = (100, 10, 3, 1, 0)
+
+
+def _parts(value: Value) -> Iterator[Value]:
+    yield value
+    if type(value) is Table:
+        inner = [part for _, key, item in value.entries() for part in (key, item)]
+    else:
+        inner = [item for _, item in (value.listed if type(value) is Set else getattr(value, "parts", ()))]
+    for item in inner:
+        yield from _parts(item)
+
+
+def _absences(value: Value) -> list[Lit]:
+    if type(value) is Set:
+        return [-guard for guard in (*value.bits.values(), *(guard for guard, _ in value.listed))]
+    if type(value) is Mixed:
+        return [-guard for guard, part in value.parts if type(part) in (Set, Table, frozenset, tuple)]
+    return [-guard for guard, _, _ in value.entries()] if type(value) is Table else []
+
+
+def _smallness(space: Space, value: Value) -> list[Lit]:
+    if type(value) is Integer:
+        sides = ((integers.at_most(space, -n, value), integers.at_most(space, value, n)) for n in SMALL_NUMBERS)
+        return [space.circuit.both(*pair) for pair in sides]
+    if type(value) is Choice and value.kind is int:
+        return [-value.cases[number] for number in sorted(value.cases, key=abs)[:0:-1]]
+    return [value.cases[FALSE]] if type(value) is Choice and value.kind is Bool else []
+
+
+def small_assignment(space: Space, solver: Solver, required: Sequence[Lit], state: State) -> Assignment:
+    """Given that the last query, for `required`, was satisfiable, return a solution in which `state` is small."""
+    parts = [part for value in state for part in _parts(value)]
+    wishes = [
+        *(lit for part in parts for lit in _absences(part)),
+        *(n for part in parts for n in _smallness(space, part)),
+    ]
+    best, kept = solver.assignment(), list(required)
+    pending = [[lit for lit in dict.fromkeys(wishes) if lit not in (YES, NO)]]
+    last_query = solver.queries + MAX_QUERIES
+    while pending and solver.queries < last_query:
+        group = pending.pop()
+        if all(map(best.holds, group)):
+            kept += group
+        elif solver.check(*kept, *group, resources=RESOURCES):
+            best = solver.assignment()
+            kept += group
+        elif len(group) > 1:
+            pending += [group[len(group) // 2 :], group[: len(group) // 2]]
+    return best

@@ -1,0 +1,415 @@
+"""The operations that all kinds of symbolic value share: merging, splitting into cases, comparing and decoding."""
+
+from __future__ import annotations
+
+import itertools
+import math
+from collections.abc import Callable, Iterable, Sequence
+from typing import Any
+
+from ....model.values.core import TRUE, Bool, Value, function
+from ....model.values.order import display_order, ordered
+from ..circuit import NO, YES, Assignment, Lit, Term
+from .faults import Faults, NotEnumerable, Undefined
+from .values import (
+    Bounds,
+    Choice,
+    Entry,
+    Guarded,
+    Integer,
+    LazyFunction,
+    LazySet,
+    Mixed,
+    Set,
+    Symbolic,
+    Table,
+    alternatives,
+    boolean,
+    choice,
+    kind_of,
+    make_function,
+    make_set,
+    make_table,
+    width_of,
+)
+
+MAX_SPREAD = 48
+"""A symbolic element of a set with at most this many cases is spread over the bits of those constants."""
+MAX_CASES = 20_000
+"""The most combinations of constants that an operation without a symbolic implementation is tried on."""
+MAX_ELEMENTS = 200_000
+"""The most elements of a lazy set that are listed."""
+KIND_NAMES = {int: "an integer", Bool: "TRUE or FALSE", frozenset: "a set", tuple: "a function"}
+
+
+class Space(Faults):
+    """Operates on the symbolic values of one circuit."""
+
+    def __init__(self, bounds: Bounds) -> None:
+        super().__init__()
+        self.bounds = bounds
+        self.bounds_used: dict[str, None] = {}
+        """The bounds that have cut off some value, as phrases, in the order of their first use."""
+
+    def use_bound(self, phrase: str) -> None:
+        self.bounds_used[phrase] = None
+
+    # --- kinds --------------------------------------------------------------------------------------------------------
+
+    def narrowed(self, value: Value, kind: type) -> Value:
+        """Return `value` as a value of the given kind, and fail where it has another."""
+        if kind_of(value) is kind:
+            return value
+        guard, part = next((one for one in alternatives(value) if kind_of(one[1]) is kind), (NO, None))
+        self.fail(-guard, f"expected {KIND_NAMES[kind]}")
+        return part
+
+    def truth(self, value: Value) -> Lit:
+        value = self.narrowed(value, Bool)
+        return value.cases[TRUE] if type(value) is Choice else YES if value is TRUE else NO
+
+    def term(self, number: Value) -> Term:
+        if type(number) is Integer:
+            return number.term
+        if type(number) is int:
+            return self.circuit.numeral(number)
+        (first, _), *rest = number.cases.items()
+        term = self.circuit.numeral(first)
+        for case, guard in rest:
+            term = self.circuit.if_else(guard, self.circuit.numeral(case), term)
+        return term
+
+    def explicit(self, values: Value) -> Value:
+        """Return a set as a frozenset or a `Set`."""
+        values = self.narrowed(values, frozenset)
+        if not isinstance(values, LazySet):
+            return values
+        if values.expanded is None:
+            self.require_listable(values.size())
+            values.expanded = self.capture(lambda: self.gather(values.elements()))
+        return self.release(values.expanded)
+
+    def require_listable(self, size: float) -> None:
+        """Refuse a finite set that is too large to list. An infinite set refuses in its own words."""
+        if MAX_ELEMENTS < size < math.inf:
+            self.too_large(f"a set of more than {MAX_ELEMENTS:,} elements")
+
+    def too_large(self, what: str) -> Any:
+        raise NotEnumerable(
+            f"the symbolic evaluator cannot list the elements of {what}",
+            self.span,
+            hint=r"such a set can be used after `\in` and `\subseteq`, and in an `\E` of Init or of an action",
+        )
+
+    def elements(self, values: Value) -> Sequence[Guarded]:
+        """List the possible elements of a set: the constants in TLC's order, and then the symbolic ones."""
+        values = self.explicit(values)
+        if type(values) is frozenset:
+            self.native(lambda: bool(ordered(values)))
+            return [(YES, element) for element in ordered(values)]
+        if values.elements is None:
+            constants = display_order(frozenset(values.bits))
+            values.elements = [*((values.bits[element], element) for element in constants), *values.listed]
+        return values.elements
+
+    def distinct(self, values: Value) -> list[Guarded]:
+        """List the possible elements of a set, so that no two that are present are equal."""
+        found: list[Guarded] = []
+        for guard, element in self.elements(values):
+            repeated = self._among(element, found) if isinstance(element, Symbolic) else NO
+            found.append((self.circuit.both(guard, -repeated), element))
+        return found
+
+    def table(self, value: Value) -> Table:
+        """Return a function as a `Table`, even if it is a constant."""
+        value = self.narrowed(value, tuple)
+        if type(value) is LazyFunction:
+            value = self.tabulate(value.domain, value.rule)
+        if type(value) is Table:
+            return value
+        fields = {key: (YES, item) for key, item in zip(value[0].keys_in_order, value[1:], strict=True)}
+        return Table(fields, (), value[0].is_sequence)
+
+    def tabulate(self, domain: Value, rule: Callable[[Value], Value]) -> Value:
+        entries = ((guard, key, self.under(guard, rule, key)) for guard, key in self.distinct(domain))
+        return make_function(entry for entry in entries if entry[2] is not None)
+
+    def expanded(self, value: Value) -> Value:
+        """Return `value` with all lazy sets and functions in it expanded."""
+        if not isinstance(value, Symbolic) or value.width < math.inf or type(value) is Integer:
+            return value
+        if type(value) is Mixed:
+            parts = self._expanded_items(value.parts)
+            return value if parts is None else self.merge(parts)
+        if value.kind is frozenset:
+            value = self.explicit(value)
+            listed = self._expanded_items(value.listed) if type(value) is Set else None
+            return value if listed is None else self.gather([*((g, k) for k, g in value.bits.items()), *listed])
+        table = self.table(value)
+        entries = table.entries()
+        items = self._expanded_items([(guard, item) for guard, _, item in entries])
+        if items is None and table is value:
+            return value
+        if items is not None:
+            entries = [(guard, key, item) for (_, key, _), (guard, item) in zip(entries, items, strict=True)]
+        return make_function((entry for entry in entries if entry[2] is not None), is_sequence=table.is_sequence)
+
+    def _expanded_items(self, items: Sequence[Guarded]) -> list[Guarded] | None:
+        """Expand guarded values. Return None if none of them changes."""
+        new = [(guard, self.under(guard, self.expanded, item)) for guard, item in items]
+        return None if all(a[1] is b[1] for a, b in zip(new, items, strict=True)) else new
+
+    # --- cases --------------------------------------------------------------------------------------------------------
+
+    def cases(self, value: Value) -> list[Guarded]:
+        """List the constants that a value may be. Exactly one guard holds."""
+        circuit = self.circuit
+        if not isinstance(value, Symbolic):
+            return [(YES, value)]
+        if type(value) is Choice:
+            return [(guard, case) for case, guard in value.cases.items()]
+        if type(value) is Mixed:
+            return [(circuit.both(g, h), case) for g, part in value.parts for h, case in self.cases(part)]
+        if type(value) is Integer:
+            low, high = circuit.ranges[value.term]
+            self._require_few(high - low + 1)
+            return [(circuit.equal(value.term, circuit.numeral(n)), n) for n in range(int(low), int(high) + 1)]
+        self._require_few(value.width)
+        if type(value) is Set:
+            options = [[(guard, element), (-guard, None)] for element, guard in value.bits.items()]
+            return [(guard, frozenset(row) - {None}) for guard, row in self.combinations(options)]
+        options = [
+            [*((circuit.both(guard, h), (key, case)) for h, case in self.cases(item)), (-guard, None)]
+            for key, (guard, item) in self.table(value).fields.items()
+        ]
+        return [(guard, function(dict(filter(None, row)))) for guard, row in self.combinations(options)]
+
+    def _require_few(self, count: float) -> None:
+        if count > MAX_CASES:
+            self.refuse("this operation on a value with so many possibilities")
+
+    def combinations(self, options: Iterable[Sequence[Guarded]]) -> list[tuple[Lit, tuple[Value, ...]]]:
+        """List the ways of taking one guarded value from each list, except those that are certainly impossible."""
+        rows: list[tuple[Lit, tuple[Value, ...]]] = [(YES, ())]
+        both = self.circuit.both
+        for items in options:
+            rows = [(lit, (*row, item)) for g, row in rows for h, item in items if (lit := both(g, h)) != NO]
+        return rows
+
+    def split(self, compute: Callable[..., Value], *args: Value) -> Value:
+        """Apply `compute` to each combination of constants that the arguments may be."""
+        options = [self.cases(self.expanded(arg)) for arg in args]
+        self._require_few(math.prod(map(len, options)))
+        return self.merge([(guard, self.under(guard, compute, *row)) for guard, row in self.combinations(options)])
+
+    def gather(self, items: Iterable[Guarded]) -> Value:
+        """Build the set of the values whose guards hold. Skip values that are None."""
+        bits: dict[Value, list[Lit]] = {}
+        listed: dict[Value, list[Lit]] = {}
+        for guard, value in items:
+            if guard == NO or value is None:
+                continue
+            if not isinstance(value, Symbolic):
+                bits.setdefault(value, []).append(guard)
+            elif value.width > MAX_SPREAD and type(value) is not Choice:
+                listed.setdefault(value, []).append(guard)
+            else:
+                for lit, case in self.cases(value):
+                    bits.setdefault(case, []).append(self.circuit.both(guard, lit))
+        either = self.circuit.any
+        return make_set(
+            {element: guards[0] if len(guards) == 1 else either(guards) for element, guards in bits.items()},
+            [(either(guards), element) for element, guards in listed.items()],
+        )
+
+    # --- merging ------------------------------------------------------------------------------------------------------
+
+    def merge(self, options: Iterable[Guarded]) -> Value:
+        """Return the value whose guard holds. At most one may hold, and the result is meaningless if none does.
+
+        Skip values that are None, for which a fault has been recorded.
+        """
+        groups: dict[Value, list[Lit]] = {}
+        for guard, value in options:
+            if guard != NO and value is not None:
+                groups.setdefault(value, []).append(guard)
+        if len(groups) == 1:
+            return next(iter(groups))
+        if not groups:
+            raise Undefined
+        kinds: dict[type, list[Guarded]] = {}
+        for value, guards in groups.items():
+            for lit, part in alternatives(value):
+                kinds.setdefault(kind_of(part), []).append((self.circuit.both(self.circuit.any(guards), lit), part))
+        if len(kinds) == 1:
+            return self._merge_kind(*kinds.popitem())
+        parts = [(self.circuit.any(guard for guard, _ in items), items) for items in kinds.values()]
+        merged = [(guard, self.merge(items)) for guard, items in parts if guard != NO]
+        return Mixed(merged) if len(merged) > 1 else merged[0][1] if merged else next(iter(groups))
+
+    def if_else(self, condition: Lit, a: Value, b: Value) -> Value:
+        return self.merge(((condition, a), (-condition, b)))
+
+    def _merge_kind(self, kind: type, options: list[Guarded]) -> Value:
+        guards, values = [guard for guard, _ in options], [value for _, value in options]
+        select = self.circuit.select
+        if kind is frozenset:
+            return self._merge_sets(guards, values)
+        if kind is tuple:
+            return self._merge_functions(guards, values)
+        if kind is Bool:
+            return boolean(select(guards, list(map(self.truth, values))))
+        if any(type(value) is Integer for value in values):
+            term = self.term(values[-1])
+            for guard, value in options[:-1]:
+                term = self.circuit.if_else(guard, self.term(value), term)
+            return Integer(term)
+        cases: dict[Value, list[Lit]] = {}
+        for guard, value in options:
+            for lit, case in self.cases(value):
+                cases.setdefault(case, []).append(self.circuit.both(guard, lit))
+        return choice({case: self.circuit.any(lits) for case, lits in cases.items()})
+
+    def _merge_sets(self, guards: list[Lit], sets: list[Value]) -> Value:
+        if any(isinstance(values, LazySet) for values in sets):
+            return self.lazy_union(list(zip(guards, sets, strict=True)))
+        tables = [dict.fromkeys(display_order(one), YES) if type(one) is frozenset else one.bits for one in sets]
+        if all(type(values) is frozenset for values in sets):
+            holders: dict[Value, list[Lit]] = {}
+            for guard, table in zip(guards, tables, strict=True):
+                for key in table:
+                    holders.setdefault(key, []).append(guard)
+            return make_set({k: YES if len(g) == len(sets) else self.circuit.any(g) for k, g in holders.items()})
+        keys = dict.fromkeys(itertools.chain.from_iterable(tables))
+        bits = {key: self.circuit.select(guards, [table.get(key, NO) for table in tables]) for key in keys}
+        lists = [values.listed if type(values) is Set else () for values in sets]
+        return make_set(bits, self._merge_lists(guards, lists))
+
+    def lazy_union(self, parts: Sequence[Guarded]) -> Value:
+        """Return the union of the sets whose guards hold, without listing their elements."""
+        raise NotImplementedError
+
+    def _merge_lists(self, guards: list[Lit], lists: list[Sequence[Guarded]]) -> list[Guarded]:
+        """Merge the listed elements of sets.
+
+        An element that several sets share stays as it is. The others share slots by shape, so that a step in which each
+        action adds one message lengthens the list by one for each kind of message.
+        """
+        holders: dict[Value, dict[int, Lit]] = {}
+        for index, items in enumerate(lists):
+            for lit, element in items:
+                found = holders.setdefault(element, {})
+                found[index] = self.circuit.either(found.get(index, NO), lit)
+        merged: list[Guarded] = []
+        slots: dict[object, dict[int, Guarded]] = {}
+        for element, found in holders.items():
+            if len(found) > 1:
+                merged.append((self.circuit.select(guards, [found.get(i, NO) for i in range(len(lists))]), element))
+                continue
+            index, lit = found.popitem()
+            shape = frozenset(element.fields) if type(element) is Table else element.kind
+            number = next(n for n in itertools.count() if index not in slots.get((shape, n), ()))
+            slots.setdefault((shape, number), {})[index] = (self.circuit.both(guards[index], lit), element)
+        for slot in slots.values():
+            if (present := self.circuit.any(lit for lit, _ in slot.values())) != NO:
+                merged.append((present, self.merge((guards[index], item) for index, (_, item) in slot.items())))
+        return merged
+
+    def _merge_functions(self, guards: list[Lit], functions: list[Value]) -> Value:
+        pairs = [(guard, self.under(guard, self.table, one)) for guard, one in zip(guards, functions, strict=True)]
+        tables = [(guard, table) for guard, table in pairs if table is not None]
+        if not tables:
+            raise Undefined
+        guards = [guard for guard, _ in tables]
+        fields: dict[Value, Guarded] = {}
+        for key in dict.fromkeys(key for _, table in tables for key in table.fields):
+            column = [table.fields.get(key, (NO, None)) for _, table in tables]
+            item = self.merge(zip(guards, (item for _, item in column), strict=True))
+            fields[key] = (self.circuit.select(guards, [lit for lit, _ in column]), item)
+        listed: list[Entry] = []
+        for slot in itertools.zip_longest(*(table.listed for _, table in tables), fillvalue=(NO, None, None)):
+            lits, keys, items = zip(*slot, strict=True)
+            key, item = self.merge(zip(guards, keys, strict=True)), self.merge(zip(guards, items, strict=True))
+            listed.append((self.circuit.select(guards, lits), key, item))
+        return make_table(fields, listed, is_sequence=all(table.is_sequence for _, table in tables))
+
+    # --- equality -----------------------------------------------------------------------------------------------------
+
+    def same(self, a: Value, b: Value) -> Lit:
+        """Test equality. Values of different kinds are simply unequal; see `comparison` for the errors."""
+        circuit = self.circuit
+        if a is b:
+            return YES
+        if not isinstance(a, Symbolic):
+            if not isinstance(b, Symbolic):
+                return YES if a == b else NO
+            a, b = b, a
+        if type(a) is Choice and not isinstance(b, Symbolic):
+            return a.cases.get(b, NO)
+        if type(a) is Mixed or type(b) is Mixed:
+            pairs = itertools.product(alternatives(a), alternatives(b))
+            return circuit.any(circuit.all((g, h, self.same(x, y))) for (g, x), (h, y) in pairs)
+        if a.kind is not kind_of(b):
+            return NO
+        if a.kind is frozenset:
+            return circuit.both(self._within(a, b), self._within(b, a))
+        if a.kind is tuple:
+            return self._same_functions(self.table(a), self.table(b))
+        if type(a) is Choice and type(b) is Choice:
+            return circuit.any(circuit.both(guard, b.cases.get(case, NO)) for case, guard in a.cases.items())
+        return circuit.equal(self.term(a), self.term(b))
+
+    def _same_functions(self, a: Table, b: Table) -> Lit:
+        circuit = self.circuit
+        if a.listed or b.listed:
+            return circuit.all(
+                circuit.implies(g, circuit.any(circuit.all((h, self.same(k, j), self.same(x, y))) for h, j, y in other))
+                for entries, other in ((a.entries(), b.entries()), (b.entries(), a.entries()))
+                for g, k, x in entries
+            )
+        shared = [(field, b.fields[key]) for key, field in a.fields.items() if key in b.fields]
+        alone = [
+            -one.fields[key][0] for one, other in ((a, b), (b, a)) for key in one.fields if key not in other.fields
+        ]
+        equal = (circuit.both(circuit.iff(g, h), circuit.implies(g, self.same(x, y))) for (g, x), (h, y) in shared)
+        return circuit.all(itertools.chain(alone, equal))
+
+    def _within(self, a: Value, b: Value) -> Lit:
+        b = self.explicit(b)
+        return self.circuit.all(self.circuit.implies(guard, self.has(b, x)) for guard, x in self.elements(a))
+
+    def _among(self, value: Value, items: Iterable[Guarded]) -> Lit:
+        return self.circuit.any(self.circuit.both(guard, self.same(value, item)) for guard, item in items)
+
+    def has(self, values: Value, element: Value) -> Lit:
+        """Test membership in a frozenset or a `Set`."""
+        circuit = self.circuit
+        is_constant = type(values) is frozenset
+        listed = NO if is_constant or not values.listed else self._among(element, values.listed)
+        bits = values if is_constant else values.bits
+        if width_of(element) > max(1, 4 * len(bits)) and type(element) is not Choice:
+            return circuit.either(listed, self._among(element, self.elements(values)[: len(bits)]))
+        if is_constant:
+            cases = self.cases(element)
+            inside = [guard for guard, case in cases if case in values]
+            return YES if len(inside) == len(cases) else circuit.any(inside)
+        return circuit.any([listed, *(circuit.both(guard, bits.get(case, NO)) for guard, case in self.cases(element))])
+
+    # --- decoding -----------------------------------------------------------------------------------------------------
+
+    def decode(self, value: Value, assignment: Assignment) -> Value:
+        """Return the constant for which an expanded value stands under an assignment."""
+        if not isinstance(value, Symbolic):
+            return value
+        if type(value) is Integer:
+            return assignment.number(value.term)
+        if value.kind is frozenset:
+            present = (element for guard, element in self.elements(value) if assignment.holds(guard))
+            return frozenset(self.decode(element, assignment) for element in present)
+        if type(value) is Table:
+            entries = (entry for entry in value.entries() if assignment.holds(entry[0]))
+            return function({self.decode(key, assignment): self.decode(item, assignment) for _, key, item in entries})
+        options = value.parts if type(value) is Mixed else self.cases(value)
+        return self.decode(
+            next((item for guard, item in options if assignment.holds(guard)), options[0][1]), assignment
+        )

@@ -1,0 +1,217 @@
+"""Symbolic values. A value that does not depend on any unknown is one of the interpreter's own, fully expanded.
+
+A value is meaningful only under the conditions in which it is evaluated: an absent field or an untaken branch may hold
+anything. Symbolic values are immutable and compare by identity.
+"""
+
+from __future__ import annotations
+
+import math
+from collections.abc import Iterable, Sequence
+from dataclasses import dataclass
+from typing import Any
+
+from ....model.values.core import FALSE, TRUE, Value, function
+from ..circuit import NO, YES, Lit, Term
+
+Guarded = tuple[Lit, Value]
+"""A value and the condition under which it is present or chosen."""
+Entry = tuple[Lit, Value, Value]
+"""The condition that a key is in a function's domain, the key, and the function's value there."""
+State = tuple[Value, ...]
+"""The value of each variable, by index. In a state under construction, None marks a variable without a value."""
+
+
+@dataclass(frozen=True)
+class Bounds:
+    """Limits on unknown values that are drawn from infinite sets. A verdict names those that were needed."""
+
+    sequence_length: int = 3
+    """The length of an unknown element of `Seq(S)`."""
+    set_size: int = 4
+    """The size of an unknown subset of a set that is infinite or too large to list."""
+    max_integer: int | None = None
+    """The absolute value of an unknown element of Nat or Int in the first state of an induction step."""
+
+
+class Symbolic:
+    """Base class of values that depend on unknowns, and of sets and functions that are not expanded."""
+
+    __slots__ = ("classes",)
+    kind: Any
+    """The Python type of the constants for which this value can stand, or None if there are several."""
+    width: float = math.inf
+    """The number of constants for which this value can stand, if it is reasonable to list them."""
+
+    def __init__(self) -> None:
+        self.classes: dict[object, Lit] | None = None
+        """A cache for `comparison.classes_of`."""
+
+
+class Choice(Symbolic):
+    """One of several integers, strings, Booleans or model values, all of one kind. Exactly one guard holds."""
+
+    __slots__ = ("cases", "kind", "width")
+
+    def __init__(self, cases: dict[Value, Lit]) -> None:
+        super().__init__()
+        self.cases = cases
+        self.kind = type(next(iter(cases)))
+        self.width = len(cases)
+
+
+class Integer(Symbolic):
+    """An integer that is left to the solver's arithmetic."""
+
+    __slots__ = ("term",)
+    kind = int
+
+    def __init__(self, term: Term) -> None:
+        super().__init__()
+        self.term = term
+
+
+class Mixed(Symbolic):
+    """One of several values of different kinds, such as a record or Nil. Exactly one guard holds."""
+
+    __slots__ = ("parts", "width")
+    kind = None
+
+    def __init__(self, parts: Sequence[Guarded]) -> None:
+        super().__init__()
+        self.parts = parts
+        self.width = sum(width_of(value) for _, value in parts)
+
+
+class Set(Symbolic):
+    """A finite set: a literal for each constant that may be an element, and a list of guarded symbolic elements.
+
+    A listed element may equal another element.
+    """
+
+    __slots__ = ("bits", "element_classes", "elements", "listed", "width")
+    kind = frozenset
+
+    def __init__(self, bits: dict[Value, Lit], listed: Sequence[Guarded]) -> None:
+        super().__init__()
+        self.bits = bits
+        self.listed = listed
+        free = len(bits) - list(bits.values()).count(YES)
+        self.width = math.inf if listed or free > 60 else 2**free
+        self.elements: list[Guarded] | None = None
+        """A cache for `Space.elements`."""
+        self.element_classes: dict[object, Lit] | None = None
+        """A cache for `comparison.element_classes`."""
+
+
+class Table(Symbolic):
+    """A function, record or sequence: a guarded value for each constant key, and a list of entries with symbolic keys.
+
+    The keys that are present are distinct. `is_sequence` is true if the domain is known to be some 1..n.
+    """
+
+    __slots__ = ("fields", "is_sequence", "listed", "width")
+    kind = tuple
+
+    def __init__(self, fields: dict[Value, Guarded], listed: Sequence[Entry], is_sequence: bool) -> None:
+        super().__init__()
+        self.fields = fields
+        self.listed = listed
+        self.is_sequence = is_sequence
+        widths = (float(width_of(value) + (guard != YES)) for guard, value in fields.values())
+        self.width = math.inf if listed else math.prod(widths)
+
+    def entries(self) -> list[Entry]:
+        return [*((guard, key, value) for key, (guard, value) in self.fields.items()), *self.listed]
+
+
+class LazySet(Symbolic):
+    """A set that is given by a rule, because it is infinite or may be too large to list."""
+
+    kind = frozenset
+    expanded: Value | None = None
+    """A cache for `Space.explicit`."""
+
+    def size(self) -> float:
+        """Return an upper bound on the number of elements, which may be infinite."""
+        raise NotImplementedError
+
+    def contains(self, value: Value) -> Lit:
+        """Test membership of a value that is not `Mixed`."""
+        raise NotImplementedError
+
+    def elements(self) -> list[Guarded]:
+        """List all elements, in any order and possibly with repetitions."""
+        raise NotImplementedError
+
+    def pick(self) -> Guarded:
+        """Create an unknown value that can be any element, and return it with the condition that it is one."""
+        raise NotImplementedError
+
+    def bounded(self) -> Value:
+        """Return the part of this set that is within the bounds, and record the bounds that cut something off."""
+        return self
+
+
+class LazyFunction(Symbolic):
+    """A function that is given by a rule, because it is recursive or its domain is infinite."""
+
+    kind = tuple
+
+    def __init__(self, domain: Value, rule: Any) -> None:
+        super().__init__()
+        self.domain = domain
+        self.rule = rule
+
+
+def kind_of(value: Value) -> Any:
+    return value.kind if isinstance(value, Symbolic) else type(value)
+
+
+def width_of(value: Value) -> float:
+    return value.width if isinstance(value, Symbolic) else 1
+
+
+def alternatives(value: Value) -> Sequence[Guarded]:
+    """Split a value into guarded values that each have one kind."""
+    return value.parts if type(value) is Mixed else ((YES, value),)
+
+
+def boolean(lit: Lit) -> Value:
+    return TRUE if lit == YES else FALSE if lit == NO else Choice({TRUE: lit, FALSE: -lit})
+
+
+def choice(cases: dict[Value, Lit]) -> Value:
+    """Build a `Choice` from at least one case, or a constant if no second case is possible."""
+    possible = {key: guard for key, guard in cases.items() if guard != NO}
+    return Choice(possible) if len(possible) > 1 else next(iter(possible or cases))
+
+
+def make_set(bits: dict[Value, Lit], listed: Iterable[Guarded] = ()) -> Value:
+    bits = {key: guard for key, guard in bits.items() if guard != NO}
+    listed = [item for item in listed if item[0] != NO]
+    return Set(bits, listed) if listed or any(guard != YES for guard in bits.values()) else frozenset(bits)
+
+
+def make_table(fields: dict[Value, Guarded], listed: Iterable[Entry] = (), *, is_sequence: bool = False) -> Value:
+    fields = {key: field for key, field in fields.items() if field[0] != NO}
+    listed = [entry for entry in listed if entry[0] != NO]
+    if listed or any(guard != YES or isinstance(value, Symbolic) for guard, value in fields.values()):
+        return Table(fields, listed, is_sequence)
+    return function({key: value for key, (_, value) in fields.items()})
+
+
+def make_function(entries: Iterable[Entry], *, is_sequence: bool = False) -> Value:
+    """Build a function from entries whose present keys are distinct, and whose constant keys all are."""
+    fields: dict[Value, Guarded] = {}
+    listed: list[Entry] = []
+    for guard, key, value in entries:
+        if isinstance(key, Symbolic):
+            listed.append((guard, key, value))
+        else:
+            fields[key] = (guard, value)
+    return make_table(fields, listed, is_sequence=is_sequence)
+
+
+def make_tuple(items: Iterable[Value]) -> Value:
+    return make_table({index: (YES, item) for index, item in enumerate(items, 1)}, is_sequence=True)

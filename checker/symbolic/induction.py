@@ -1,0 +1,280 @@
+"""Checks that an invariant is inductive for the constants of a model, lemma by lemma and action by action.
+
+Initiation: every initial state satisfies each lemma. Consecution: from every state that satisfies all lemmas, reachable
+or not, each action leads to a state that satisfies each lemma. The model's constraints are not used.
+
+An unsatisfiable query cannot be replayed, so the proof also checks that it is not vacuous and that every expression on
+which it rests can be evaluated. The interpreter confirms each counterexample.
+"""
+
+from __future__ import annotations
+
+import time
+from collections.abc import Callable, Iterator, Sequence
+from dataclasses import replace
+
+from ...model.diagnostics import EvaluationError, InputError
+from ...model.problem import NamedExpr, Problem
+from ...model.semantics import ir
+from ...model.values.text import brief
+from ..explain.evaluator import Scope
+from ..interpreted.failures import false_assumption
+from ..interpreted.program import Program
+from ..result import Counterexample, Step
+from .circuit import NO, YES, Assignment, Lit
+from .finite import Bounds, Encoder, Fault, Formula, State, Transition, prepared
+from .finite.shrinking import small_assignment
+from .parts import actions_of, lemmas_of
+from .replay import Replay, confirm, failure_of
+from .results import Answer, Goal, Obligation, ProofResult
+from .solver import Solver, SolverOptions
+
+GAVE_UP = "the solver reached its limit"
+MAX_SHRUNK = 10
+"""Only this many counterexamples of one proof are made small, because that takes many queries."""
+
+
+def prove_inductive(
+    problem: Problem,
+    invariant: NamedExpr,
+    *,
+    implies: Sequence[NamedExpr] = (),
+    assume: Sequence[NamedExpr] = (),
+    bounds: Bounds | None = None,
+    options: SolverOptions | None = None,
+    on_obligation: Callable[[Obligation], None] | None = None,
+) -> ProofResult:
+    """Check that `invariant` is inductive, and that it implies each predicate in `implies`.
+
+    The predicates in `assume` restrict the first state of a step, and are not proved. `on_obligation` is called with
+    each obligation as soon as it is answered. Raises UnsupportedError for a construct that cannot be encoded.
+    """
+    if problem.init is None or problem.next is None:
+        raise InputError("the model has no behaviour", hint="name a SPECIFICATION, or INIT and NEXT")
+    started = time.monotonic()
+    with prepared(problem) as program:
+        proof = _Proof(Encoder(program, bounds), lemmas_of(problem, invariant), options)
+        actions = actions_of(problem, problem.next)
+        obligations: list[Obligation] = []
+        for obligation in proof.obligations(problem.init, actions, implies, assume):
+            obligations.append(obligation)
+            if on_obligation is not None:
+                on_obligation(obligation)
+        return ProofResult(
+            invariant.name,
+            tuple(lemma.name for lemma in proof.lemmas),
+            tuple(action.name for action in actions),
+            tuple(obligations),
+            proof.encoder.bounds_used,
+            (*model_assumptions(problem), *(f"the first state of each step satisfies {one.name}" for one in assume)),
+            tuple(proof.warnings),
+            sum(solver.queries for solver in proof.solvers),
+            time.monotonic() - started,
+        )
+
+
+def model_assumptions(problem: Problem) -> list[str]:
+    """Describe the constants and the replaced definitions of a model, as its configuration gives them."""
+    return [
+        f"{name.name} <- {value.name}" if isinstance(value, ir.Definition) else f"{name.name} = {brief(value)}"
+        for name, value in (*problem.constants.items(), *problem.overrides.items())
+        if not isinstance(value, ir.Definition) or value.name != name.name
+    ]
+
+
+class _Path:
+    """An unknown behaviour of one or two states, and a solver for questions about it.
+
+    `start` is the predicate that the first state satisfies. `given` lists the literals that describe the behaviour.
+    """
+
+    def __init__(self, proof: _Proof, solver: Solver, start: ir.Expr, first: Transition) -> None:
+        self.proof = proof
+        self.solver = solver
+        self.start = start
+        self.transitions = [first]
+        self.action: NamedExpr | None = None
+        self.given = [first.holds]
+
+    def then(self, action: NamedExpr, step: Transition) -> _Path:
+        longer = _Path(self.proof, self.solver, self.start, self.transitions[0])
+        longer.transitions, longer.action, longer.given = [*self.transitions, step], action, [*self.given, step.holds]
+        return longer
+
+    def check(self, *lits: Lit) -> bool | None:
+        return self.solver.check(*self.given, *lits)
+
+    def solution(self, *lits: Lit) -> Assignment:
+        """Return a solution of the last check, which was for `lits`."""
+        self.proof.counterexamples += 1
+        if self.proof.counterexamples > MAX_SHRUNK:
+            return self.solver.assignment()
+        values = tuple(value for transition in self.transitions for value in transition.state or ())
+        return small_assignment(self.proof.encoder.space, self.solver, [*self.given, *lits], values)
+
+    def states(self, assignment: Assignment) -> list[State]:
+        return [self.proof.encoder.decode(transition.state or (), assignment) for transition in self.transitions]
+
+    def replayed(self, assignment: Assignment) -> list[Step]:
+        """Confirm the behaviour with the interpreter, and return its steps."""
+        program = self.proof.encoder.program
+        first, *rest = self.states(assignment)
+        steps = [Replay(program, self.transitions[0].witnesses(assignment)).first_step(self.start, first)]
+        if self.action is not None:
+            stepper = Replay(program, self.transitions[1].witnesses(assignment))
+            steps.append(stepper.next_step(self.action.expr, steps, rest[0]))
+        return steps
+
+
+class _Proof:
+    def __init__(self, encoder: Encoder, lemmas: Sequence[NamedExpr], options: SolverOptions | None) -> None:
+        self.encoder = encoder
+        self.circuit = encoder.circuit
+        self.lemmas = lemmas
+        self.solvers = [Solver(self.circuit, options) for _ in ("initiation", "consecution")]
+        self.warnings: list[str] = []
+        self.counterexamples = 0
+
+    def obligations(
+        self, init: ir.Expr, actions: Sequence[NamedExpr], implies: Sequence[NamedExpr], assume: Sequence[NamedExpr]
+    ) -> Iterator[Obligation]:
+        if (assumption := false_assumption(self.encoder.program)) is not None:
+            reason = f"the assumption at {assumption.span.place} is FALSE"
+            yield Obligation(Goal.SATISFIABILITY, None, None, Answer.VACUOUS, reason=reason)
+            return
+        # Draw the first state before any query, so that an invariant that cannot be encoded is refused at once.
+        hypotheses = [*assume, *self.lemmas]
+        first = self.encoder.satisfying([one.expr for one in hypotheses])
+        yield from self._initiation(init)
+        conjunction = ir.Junction(hypotheses[-1].expr.span, True, tuple(one.expr for one in hypotheses))
+        path = _Path(self, self.solvers[1], conjunction, first)
+        if failures := self._assume(path, hypotheses):
+            yield from failures
+            return
+        for action in actions:
+            yield from self._consecution(path, action)
+        for conclusion in implies:
+            yield from self._conclusions(path, Goal.IMPLICATION, [conclusion])
+
+    def _initiation(self, init: ir.Expr) -> Iterator[Obligation]:
+        initial = self.encoder.initial(init)
+        path = _Path(self, self.solvers[0], init, initial)
+        yield from self._undefined_start(path, "Init", lambda program: program.compile_init(init)(lambda _: None))
+        yield from self._unsatisfiable(path, "Init")
+        if initial.state is not None:
+            yield from self._conclusions(path, Goal.INITIATION, self.lemmas)
+
+    def _assume(self, path: _Path, hypotheses: Sequence[NamedExpr]) -> list[Obligation]:
+        """Assume the invariant in the first state. Return the obligations that fail if it is undefined or FALSE."""
+        failures = list(self._undefined_start(path, "the invariant", None))
+        state = path.transitions[0].state
+        if state is not None and not failures:
+            formulas = [self.encoder.formula(one.expr, state) for one in hypotheses]
+            # A state in which a lemma is undefined is not assumed away. It is an error, unless another lemma is FALSE.
+            path.solver.add(*path.given, *(self.circuit.either(one.holds, one.fault.lit) for one in formulas))
+            for lemma, formula in zip(hypotheses, formulas, strict=True):
+                if not failures and (found := path.check(formula.fault.lit)) is not False:
+                    open_ = Obligation(Goal.EVALUATION, lemma.name, None, Answer.UNDECIDED, reason=GAVE_UP)
+                    failures.append(self._undefined_first(path, open_, lemma, formula.fault) if found else open_)
+            path.solver.add(*(one.holds for one in formulas))
+        return failures or list(self._unsatisfiable(path, "the invariant"))
+
+    def _consecution(self, path: _Path, action: NamedExpr) -> Iterator[Obligation]:
+        step = self.encoder.successor(action.expr, path.transitions[0].state or ())
+        open_ = Obligation(Goal.EVALUATION, None, action.name, Answer.UNDECIDED, reason=GAVE_UP)
+        if found := path.check(step.fault.lit):
+            assignment = path.solution(step.fault.lit)
+            (state,) = path.states(assignment)
+
+            def attempt(program: Program) -> None:
+                program.compile_action(action.expr)(state, lambda _: None)
+
+            cause = step.fault.cause(assignment)
+            yield self._failure(open_, cause, path.replayed(assignment), attempt if step.is_enumerable else None)
+        elif found is None:
+            yield open_
+        longer = path.then(action, step)
+        longer.given.append(-step.fault.lit)
+        if longer.check() is False:
+            self.warnings.append(f"{action.name} is not enabled in any state that satisfies the invariant")
+            yield from (Obligation(Goal.CONSECUTION, one.name, action.name, Answer.PROVED) for one in self.lemmas)
+        else:
+            yield from self._conclusions(longer, Goal.CONSECUTION, self.lemmas)
+
+    def _conclusions(self, path: _Path, goal: Goal, predicates: Sequence[NamedExpr]) -> Iterator[Obligation]:
+        """Check each predicate in the last state of a path. Each need only be defined where the earlier ones hold."""
+        state = path.transitions[-1].state or ()
+        earlier = YES
+        for predicate in predicates:
+            formula = self.encoder.formula(predicate.expr, state)
+            proved = Obligation(goal, predicate.name, path.action and path.action.name, Answer.PROVED)
+            yield self._conclusion(path, proved, predicate.expr, formula, earlier)
+            earlier = self.circuit.all((earlier, formula.holds, -formula.fault.lit))
+
+    def _conclusion(self, path: _Path, proved: Obligation, expr: ir.Expr, formula: Formula, earlier: Lit) -> Obligation:
+        violated = (-formula.holds, -formula.fault.lit)
+        if is_violated := path.check(*violated):
+            steps = path.replayed(path.solution(*violated))
+            confirm(Replay(self.encoder.program, {}).truth(expr, Scope.at(steps)) is False, "the violation")
+            return replace(proved, answer=Answer.REFUTED, counterexample=Counterexample(tuple(steps)))
+        if is_undefined := path.check(formula.fault.lit, earlier):
+            assignment = path.solution(formula.fault.lit, earlier)
+            attempt = _testing(expr, path.states(assignment)[-1])
+            return self._failure(proved, formula.fault.cause(assignment), path.replayed(assignment), attempt)
+        return (
+            replace(proved, answer=Answer.UNDECIDED, reason=GAVE_UP) if None in (is_violated, is_undefined) else proved
+        )
+
+    # --- vacuity and evaluation errors --------------------------------------------------------------------------------
+
+    def _unsatisfiable(self, path: _Path, name: str) -> Iterator[Obligation]:
+        if found := path.check():
+            return
+        within = " within the bounds" if self.encoder.bounds_used else ""
+        reason = (
+            f"{GAVE_UP} on finding a state that satisfies {name}"
+            if found is None
+            else f"no state satisfies {name}{within}"
+        )
+        yield Obligation(
+            Goal.SATISFIABILITY, None, None, Answer.UNDECIDED if found is None else Answer.VACUOUS, reason=reason
+        )
+
+    def _undefined_start(
+        self, path: _Path, name: str, attempt: Callable[[Program], object] | None
+    ) -> Iterator[Obligation]:
+        """Check that the evaluation that yields the first state of a path cannot fail."""
+        start = path.transitions[0]
+        open_ = Obligation(Goal.EVALUATION, None, None, Answer.UNDECIDED, reason=f"{GAVE_UP} on {name}")
+        if found := path.solver.check(start.fault.lit):
+            cause = start.fault.cause(path.solver.assignment())
+            yield self._failure(open_, cause, [], attempt if start.is_enumerable else None)
+        elif found is None:
+            yield open_
+        if start.fault.lit != NO:
+            path.given.append(-start.fault.lit)
+
+    def _undefined_first(self, path: _Path, obligation: Obligation, lemma: NamedExpr, fault: Fault) -> Obligation:
+        assignment = path.solution(fault.lit)
+        (state,) = path.states(assignment)
+        names = [variable.name for variable in self.encoder.program.problem.module.variables]
+        steps = [Step(dict(zip(names, state, strict=True)))]
+        return self._failure(obligation, fault.cause(assignment), steps, _testing(lemma.expr, state))
+
+    def _failure(
+        self, obligation: Obligation, cause: Fault, steps: Sequence[Step], attempt: Callable[[Program], object] | None
+    ) -> Obligation:
+        """Answer an obligation whose evaluation can fail. `attempt` repeats the evaluation in the interpreter."""
+        error = EvaluationError(cause.message, cause.span)
+        if attempt is not None and not cause.is_limit:
+            error = failure_of(self.encoder.program, attempt)
+        if error is None or cause.is_limit:
+            place = f" at {cause.span.place}" if cause.span else ""
+            reason = f"the symbolic evaluator gives up{place}: {cause.message}"
+            return replace(obligation, answer=Answer.UNDECIDED, reason=reason)
+        counterexample = Counterexample(tuple(steps)) if steps else None
+        return replace(obligation, answer=Answer.ERROR, counterexample=counterexample, reason=None, error=error)
+
+
+def _testing(predicate: ir.Expr, state: State) -> Callable[[Program], object]:
+    return lambda program: program.compile_test(predicate)(state)
