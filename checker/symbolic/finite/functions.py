@@ -213,6 +213,20 @@ def select(space: Space, sequence: Value, test: Callable[[Value], Value]) -> Val
     return compacted(space, [(keeps(guard, item), item) for guard, item in items_of(space, sequence)])
 
 
+def sort(space: Space, sequence: Value, before: Callable[[Value, Value], Value]) -> Value:
+    """Sort by insertion from the right, as TLC does. The algorithm matters if `before` is not a strict order."""
+    items = items_of(space, sequence)
+    result: list[Value] = []
+    for moves, item in items:
+        result.append(item)
+        for place in reversed(range(len(result) - 1)):
+            left, right = result[place : place + 2]
+            is_before = space.under(moves, lambda a, b: space.truth(before(a, b)), item, left) or NO
+            moves = space.circuit.both(moves, is_before)
+            result[place : place + 2] = space.if_else(moves, item, left), space.if_else(moves, left, right)
+    return sequence_of([(guard, item) for (guard, _), item in zip(items, result, strict=True)])
+
+
 def is_prefix(space: Space, first: Value, second: Value) -> Lit:
     a, b = items_of(space, first), items_of(space, second)
     fits = integers.at_most(space, _length(space, a), _length(space, b))

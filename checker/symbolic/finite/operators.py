@@ -128,6 +128,12 @@ def _select_index(space: Space, sequence: Value, test: Operator, order: Callable
     return space.merge([*options, (rest, 0)])
 
 
+def _bag(space: Space, bag: Value) -> Value:
+    counts = [(guard, count) for guard, _, count in space.table(bag).entries()]
+    space.fail(-space.every(counts, partial(integers.at_most, space, 1)), "expected a function to positive integers")
+    return bag
+
+
 def _copies(space: Space, element: Value, bag: Value) -> Value:
     is_in = member(space, element, functions.domain(space, bag))
     return space.if_else(is_in, space.under(is_in, functions.apply, space, bag, element), 0)
@@ -182,15 +188,16 @@ _MODULES: Final[dict[str | None, dict[str, Operator]]] = {
         "SetToBag": lambda space, values: space.tabulate(values, lambda _: 1),
         "BagIn": lambda space, element, bag: boolean(integers.at_most(space, 1, _copies(space, element, bag))),
         "CopiesIn": _copies,
-        "BagCardinality": _sum_function,
+        "BagCardinality": lambda space, bag: _sum_function(space, _bag(space, bag)),
         "(+)": lambda space, a, b: _combine_bags(
-            space, "+", sets.union(space, [(YES, functions.domain(space, bag)) for bag in (a, b)]), a, b
+            space, "+", sets.union(space, [(YES, functions.domain(space, _bag(space, one))) for one in (a, b)]), a, b
         ),
         "(-)": lambda space, a, b: _combine_bags(space, "-", functions.domain(space, a), a, b),
     },
     "TLC": {
         ":>": functions.single,
         "@@": functions.combined,
+        "SortSeq": functions.sort,
         "Assert": _assert,
         "Print": lambda space, _, value: value,
         "PrintT": lambda space, _: TRUE,

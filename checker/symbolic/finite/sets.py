@@ -5,18 +5,21 @@ from __future__ import annotations
 import math
 from collections.abc import Callable, Sequence
 
-from ....model.values.core import FALSE, ModelValue, Value
+from ....model.values.core import FALSE, ModelValue, Value, is_sequence
 from ....model.values.order import display_order
+from ...interpreted.runtime import pairs_of
 from ..circuit import NO, YES, Lit
 from . import functions, integers
 from .comparison import classes_of, domain, member, subset
 from .space import Space
-from .values import Guarded, Integer, LazySet, Set, kind_of, make_function, make_set, make_table
+from .values import Guarded, Integer, LazySet, Set, Symbolic, kind_of, make_function, make_set, make_table
 
 MAX_INTERVAL = 64
 """An interval with more elements than this is lazy, and an unknown element of it is left to the solver's arithmetic."""
 MAX_OPEN_INTERVAL = 32
 """How many elements of an interval with unbounded ends are listed. If it can have more, the answer is undecided."""
+MAX_SELECTED = 8
+"""An unknown element of a set with at most this many elements has a selector for each."""
 MAX_BITS = 20_000
 """An unknown subset of a set with at most this many elements has a bit for each. Otherwise its size is bounded."""
 
@@ -57,7 +60,43 @@ def _one_of(space: Space, items: Sequence[Guarded]) -> Guarded:
 def pick(space: Space, values: Value) -> Guarded:
     """Create an unknown value that can be any element of a set. Return it with the condition that it is one."""
     values = space.narrowed(values, frozenset)
-    return values.pick() if isinstance(values, LazySet) else _one_of(space, space.elements(values))
+    if isinstance(values, LazySet):
+        return values.pick()
+    items = space.elements(values)
+    if len(items) <= MAX_SELECTED:
+        return _one_of(space, items)
+    # A solver reasons about the fields of a message far better than about one selector for each possible message.
+    listed = [item for item in items if isinstance(item[1], Symbolic)]
+    constants = [element for _, element in items[: len(items) - len(listed)]]
+    if not constants:
+        return _one_of(space, listed)
+    element = _unknown_like(space, constants)
+    bits = make_set({constant: guard for guard, constant in items[: len(constants)]})
+    return _one_of(space, [(space.has(bits, element), element), *listed])
+
+
+def _unknown_like(space: Space, constants: Sequence[Value]) -> Value:
+    """Create an unknown value, part by part, that can be any of the constants and perhaps other values."""
+    kinds: dict[type, list[Value]] = {}
+    for constant in dict.fromkeys(constants):
+        kinds.setdefault(type(constant), []).append(constant)
+    options: list[Value] = []
+    for kind, group in kinds.items():
+        if kind is tuple:
+            columns: dict[Value, list[Value]] = {}
+            for function in group:
+                for key, item in pairs_of(function):
+                    columns.setdefault(key, []).append(item)
+            fields = {
+                key: (YES if len(column) == len(group) else space.circuit.unknown(), _unknown_like(space, column))
+                for key, column in columns.items()
+            }
+            options.append(make_table(fields, is_sequence=all(map(is_sequence, group))))
+        elif kind is frozenset and len(group) > 1:
+            options.append(make_set({one: space.circuit.unknown() for one in display_order(frozenset().union(*group))}))
+        else:
+            options += group
+    return _one_of(space, [(YES, option) for option in options])[1]
 
 
 def _subset_items(space: Space, values: Value) -> list[Guarded]:
