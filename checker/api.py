@@ -12,6 +12,7 @@ import io
 import itertools
 import os
 import sys
+import time
 from collections.abc import Callable, Iterable, Iterator, Mapping
 from contextlib import contextmanager
 from pathlib import Path
@@ -23,7 +24,7 @@ from ..model.structs import Struct, replace
 from ..model.values.order import ORDER_LOCK, StringOrder
 from .catalog import CONSTANT, Settings, Target, assignment, find_target
 from .engine import Engine, Limits, Observer, Options, Simulation
-from .plain_result import Result, Sweep, Validation, plain_result
+from .plain_result import Proof, Result, Sweep, Validation, plain_result, plain_step
 from .plain_values import Converter
 from .result import CheckResult
 from .workers import AUTO, processors
@@ -35,7 +36,9 @@ __all__ = [
     "linearize",
     "load",
     "make_engine",
+    "prove_inductive",
     "run_check",
+    "run_proof",
     "scenarios",
     "simulate",
     "sweep",
@@ -49,8 +52,11 @@ if TYPE_CHECKING:
     from .histories.checking import HistoryResult
     from .interactive.model import Model
     from .scenarios.source import Scenarios
+    from .symbolic.results import ProofResult
 
 ENGINES = ("auto", "interpreted", "compiled")
+"""The engines that enumerate states."""
+SYMBOLIC = "symbolic"
 DEFAULT_BEHAVIOURS, DEFAULT_DEPTH = 1_000, 100
 MAX_RANDOM_SEED = 1 << 31
 
@@ -69,6 +75,19 @@ class Request(Struct, eq=True):
     watches: tuple[str, ...] = ()
 
 
+class ProofRequest(Struct, eq=True):
+    """What to prove of a model, as names or TLA+ expressions, and how. The fields are options of `prove inductive`."""
+
+    invariants: tuple[str, ...]
+    implies: tuple[str, ...] = ()
+    assume: tuple[str, ...] = ()
+    max_length: int | None = None
+    max_size: int | None = None
+    max_integer: int | None = None
+    seed: int | None = None
+    stop_after: float | None = None
+
+
 def check(
     target: AnyPath,
     *,
@@ -83,6 +102,7 @@ def check(
     max_states: int | None = None,
     max_depth: int | None = None,
     watch: Iterable[str] = (),
+    cinit: str | None = None,
 ) -> Result:
     """Check all reachable states of a model, as `comitia check` does. docs/python.md describes the parameters.
 
@@ -93,7 +113,11 @@ def check(
         if limit is not None:
             _require_integer(name, limit)
     request = replace(_request(engine, workers, deadlock, watch), limits=Limits(max_states, max_depth))
-    return _run_plain(_target(target, config, constants, invariants, properties, library), request)
+    if engine == SYMBOLIC and (max_depth is None or max_states is not None or workers != 1):
+        raise ValueError("the symbolic engine needs max_depth, and takes neither max_states nor workers")
+    if engine != SYMBOLIC and cinit is not None:
+        raise ValueError(f"cinit needs engine={SYMBOLIC!r}")
+    return _run_plain(_target(target, config, constants, invariants, properties, library, cinit), request)
 
 
 def simulate(
@@ -117,6 +141,8 @@ def simulate(
 
     The verdict is "incomplete" if nothing is violated. Without `seed`, one is drawn at random; the result holds it.
     """
+    if engine == SYMBOLIC:
+        raise ValueError("the symbolic engine cannot simulate")
     _require_integer("behaviours", behaviours)
     _require_integer("depth", depth)
     if seed is not None:
@@ -124,6 +150,58 @@ def simulate(
     simulation = replace(seeded_simulation(behaviours, depth, seed), shows_behaviour=show)
     request = replace(_request(engine, workers, deadlock, watch), simulation=simulation)
     return _run_plain(_target(target, config, constants, invariants, properties, library), request)
+
+
+def prove_inductive(
+    target: AnyPath,
+    invariant: str | None = None,
+    *,
+    implies: Iterable[str] = (),
+    assume: Iterable[str] = (),
+    config: AnyPath | None = None,
+    constants: Mapping[str, int | bool | str] | None = None,
+    library: Iterable[AnyPath] = (),
+    cinit: str | None = None,
+    max_length: int | None = None,
+    max_size: int | None = None,
+    max_integer: int | None = None,
+    seed: int | None = None,
+    stop_after: float | None = None,
+) -> Proof:
+    """Prove that an invariant is inductive, as `comitia prove inductive` does. docs/proofs.md has the parameters.
+
+    Raise SpecError if the model cannot be loaded, or uses a construct that the prover does not support.
+    """
+    from .report.proof import print_proof, proof_object
+
+    if not isinstance(invariant, str | None):
+        raise TypeError(f"invariant must be a name or a TLA+ expression, not {invariant!r}")
+    _require_list("implies", implies)
+    _require_list("assume", assume)
+    numbers = {"max_length": max_length, "max_size": max_size, "max_integer": max_integer, "seed": seed}
+    given = {name: _require_integer(name, value, least=0) for name, value in numbers.items() if value is not None}
+    if stop_after is not None and not stop_after > 0:
+        raise ValueError(f"stop_after must be a positive number of seconds, not {stop_after!r}")
+    invariants = () if invariant is None else (invariant,)
+    request = ProofRequest(invariants, tuple(implies), tuple(assume), stop_after=stop_after, **given)
+    found, text = _target(target, config, constants, (), (), library, cinit), io.StringIO()
+    with _isolated():
+        problems: list[Problem] = []
+        proof = run_proof(found, request, problems.append)
+        print_proof(text, proof, found.name)
+        steps = next((one.counterexample.steps for one in proof.failures if one.counterexample), ())
+        trace = tuple(plain_step(step, Converter(problems[0].model_values)) for step in steps)
+        details = proof_object(proof, found.name)
+    return Proof(
+        str(proof.answer),
+        proof.bounds,
+        proof.assumptions,
+        trace,
+        text.getvalue(),
+        proof.warnings,
+        details,
+        proof.exit_code,
+    )
 
 
 def load(
@@ -243,7 +321,54 @@ def run_check(
         return _run(problem, target, request, observer)
 
 
+def run_proof(target: Target, request: ProofRequest, loaded: Callable[[Problem], None] | None = None) -> ProofResult:
+    """Load a model, pass it to `loaded`, and try the proof. Without invariants, try the target's bundled proof.
+
+    Raise SpecError if the model cannot be loaded or encoded. The TLA+ values in the result are valid only until the
+    next check starts.
+    """
+    from .proofs.induction import Claim, prove
+    from .settings import state_predicates
+    from .symbolic.finite import Bounds
+    from .symbolic.solver import SolverOptions
+
+    if not request.invariants:
+        request = _bundled_proof(target, request)
+    deadline = None if request.stop_after is None else time.monotonic() + request.stop_after
+    limits = {"sequence_length": request.max_length, "set_size": request.max_size, "max_integer": request.max_integer}
+    bounds = Bounds(**{name: value for name, value in limits.items() if value is not None})
+    with ORDER_LOCK:
+        settings = replace(target.settings, invariants=request.invariants, properties=(), is_alone=True)
+        problem = _load(replace(target, settings=settings), Request())
+        if loaded is not None:
+            loaded(problem)
+        claim = Claim(
+            state_predicates(problem, "--invariant", request.invariants),
+            state_predicates(problem, "--implies", request.implies),
+            state_predicates(problem, "--assume", request.assume),
+        )
+        return prove(problem, claim, bounds, SolverOptions(request.seed or 0, deadline=deadline))
+
+
+def _bundled_proof(target: Target, request: ProofRequest) -> ProofRequest:
+    """Complete a request from the target's entry in the catalog. Raise InputError if the target is no bundled proof."""
+    if (proof := target.proof) is None:
+        raise InputError(f"there is no invariant to prove for {target.name}", hint="name one with --invariant")
+    return replace(
+        request,
+        invariants=(proof.invariant,),
+        implies=(*proof.implies, *request.implies),
+        assume=(*proof.assume, *request.assume),
+        max_length=proof.sequence_length if request.max_length is None else request.max_length,
+    )
+
+
 def _run(problem: Problem, target: Target, request: Request, observer: Observer | None) -> CheckResult:
+    if request.engine == SYMBOLIC:
+        from .proofs.bounded import check_bounded
+
+        result = check_bounded(problem, request.limits, observer, target.settings.properties)
+        return replace(result, warnings=(*problem.warnings, *result.warnings))
     simulation = request.simulation or _catalog_simulation(target)
     engine = make_engine(request.engine, request.workers)
     unverified: Iterable[str] = ()
@@ -301,6 +426,8 @@ def _catalog_simulation(target: Target) -> Simulation | None:
 def _load(target: Target, request: Request) -> Problem:
     from .loading import load_problem
 
+    if request.engine == SYMBOLIC:
+        target = replace(target, settings=replace(target.settings, action_invariants=True))
     problem = load_problem(target)
     if request.no_deadlock:
         problem.check_deadlock = False
@@ -342,8 +469,8 @@ def _isolated() -> Iterator[None]:
 
 def _request(engine: str, workers: int | str, deadlock: bool, watch: Iterable[str]) -> Request:
     _require_list("watch", watch)
-    if engine not in ENGINES:
-        raise ValueError(f"engine must be one of {', '.join(map(repr, ENGINES))}, not {engine!r}")
+    if engine not in (engines := (*ENGINES, SYMBOLIC)):
+        raise ValueError(f"engine must be one of {', '.join(map(repr, engines))}, not {engine!r}")
     count = processors() if workers == AUTO else _require_integer("workers", workers)
     return Request(engine, count, no_deadlock=not deadlock, watches=tuple(watch))
 
@@ -377,6 +504,7 @@ def _target(
     invariants: Iterable[str],
     properties: Iterable[str],
     library: Iterable[AnyPath],
+    cinit: str | None = None,
 ) -> Target:
     _require_list("invariants", invariants)
     _require_list("properties", properties)
@@ -384,7 +512,7 @@ def _target(
         raise TypeError(f"constants must be a dict, not {constants!r}")
     folders = _folders(library)
     assignments = tuple(_assignment(name, value) for name, value in (constants or {}).items())
-    settings = Settings(assignments, tuple(invariants), tuple(properties))
+    settings = Settings(assignments, tuple(invariants), tuple(properties), cinit=cinit)
     return find_target(os.fspath(target), None if config is None else Path(config), folders, settings)
 
 

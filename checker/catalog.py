@@ -41,6 +41,10 @@ class Settings(Struct, eq=True):
     """True to check a PlusCal algorithm itself, even if its file has a translation."""
     postconditions: tuple[str, ...] = ()
     """Further postconditions, each as `Module!Operator`. The root module is made to extend these modules."""
+    cinit: str | None = None
+    """The name of the predicate that chooses the constants to which the configuration gives no value."""
+    action_invariants: bool = False
+    """True if an invariant may be an action, as it may in the symbolic engine."""
 
     def combined_with(self, other: Settings) -> Settings:
         """Merge these configuration changes with `other`. If both assign a constant, the value in `other` wins."""
@@ -51,6 +55,8 @@ class Settings(Struct, eq=True):
             self.is_alone or other.is_alone,
             self.retranslates or other.retranslates,
             self.postconditions + other.postconditions,
+            other.cinit or self.cinit,
+            self.action_invariants or other.action_invariants,
         )
 
 

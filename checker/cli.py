@@ -30,7 +30,7 @@ SUBCOMMANDS = {
     "export": ".commands.export:export",
     "explore": ".commands.explore:explore",
     "kills": ".commands.kills:kills",
-    "prove": ".symbolic.commands:prove",
+    "prove": ".commands.prove:prove",
     "sweep": ".commands.sweep:sweep",
     "simulate": ".commands.simulate:simulate",
     "attack": "..impl.commands.simulation:attack",

@@ -88,12 +88,13 @@ def configuration(target: Target, module: ResolvedModule) -> Source:
 
 def _adjusted(target: Target, module: ResolvedModule, text: Source) -> Problem:
     """Build the problem of a target that has settings, or no configuration file. `text` is its `configuration`."""
-    from .settings import add_checks, default_configuration, default_notice, with_true_places
+    from .settings import add_checks, default_configuration, default_notice, option_name, with_true_places
 
     settings, has_file = target.settings, is_file(target.config)
     original = read_source(target.config) if has_file else default_configuration(DEFAULT, module)
     config = with_true_places(text, original, settings, module)
-    problem = build_problem(module, config)
+    cinit = None if settings.cinit is None else option_name("--cinit", settings.cinit)
+    problem = build_problem(module, config, cinit=cinit, action_invariants=settings.action_invariants)
     add_checks(problem, settings)
     if not (has_file or settings.invariants or settings.properties):
         problem.warnings.append(default_notice(target, config))

@@ -100,6 +100,25 @@ class Validation(Struct, eq=True):
         return notebook.preformatted(self.report)
 
 
+class Proof(Struct, eq=True):
+    """The outcome of `prove_inductive`. It is truthy only if the invariant is proved. docs/proofs.md has the fields."""
+
+    verdict: str
+    bounds: tuple[str, ...]
+    assumptions: tuple[str, ...]
+    trace: tuple[TraceStep, ...]
+    report: str
+    warnings: tuple[str, ...]
+    details: dict[str, Any]
+    exit_code: int
+
+    def __bool__(self) -> bool:
+        return self.exit_code == 0
+
+    def _repr_html_(self) -> str:
+        return notebook.preformatted(self.report)
+
+
 class Sweep(list[tuple[dict[str, Any], Result]]):
     """The outcome of `sweep`: each combination of constants, with its result."""
 

@@ -107,6 +107,8 @@ class Stats(Struct, eq=True, frozen=False):
     """Statistics of the fingerprint table. None if the engine compares whole states, as the interpreter does."""
     hint: str | None = None
     """In a progress report of a long search: why the search may never end."""
+    queries: int | None = None
+    """The number of solver queries of the symbolic engine, which counts no states. None for the other engines."""
 
 
 class Fingerprints(Struct, eq=True):
@@ -249,6 +251,8 @@ class CheckResult(Struct, eq=True):
     graph: StateGraph | None = None
     seed: int | None = None
     """The random seed of a simulation."""
+    bounds: tuple[str, ...] = ()
+    """The limits of a symbolic check other than its depth, each as a phrase."""
 
     @property
     def explanation(self) -> Explanation | None:

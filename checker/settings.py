@@ -13,7 +13,7 @@ from ..model.diagnostics import ConfigError, InputError, did_you_mean
 from ..model.pluscal.algorithm import DEFAULT_VALUE, find_algorithm
 from ..model.pluscal.options import asks_for_termination
 from ..model.problem import NamedExpr, Problem
-from ..model.properties import add_property
+from ..model.properties import add_invariant, add_property
 from ..model.semantics import ir
 from ..model.semantics.ir import Level
 from ..model.semantics.levels import LEVEL_NAMES, LEVELS_UP_TO
@@ -64,7 +64,7 @@ def _require_definitions(option: str, texts: Sequence[str], module: ResolvedModu
         if name not in module.definitions:
             hint = did_you_mean(name, module.definitions)
             raise ConfigError(
-                f"module {module.name} has no definition `{name}`", _option_name(option, name).span, hint=hint
+                f"module {module.name} has no definition `{name}`", option_name(option, name).span, hint=hint
             )
 
 
@@ -147,8 +147,8 @@ def with_true_places(edited: Source, original: Source, settings: Settings, modul
     config = read_config(edited)
     assignments = [one for option in options for one in option.assignments]
     replacements = [one for option in options for one in option.replacements]
-    invariants = [_option_name("--invariant", name) for name in settings.invariants]
-    properties = [_option_name("--property", name) for name in settings.properties]
+    invariants = [option_name("--invariant", name) for name in settings.invariants]
+    properties = [option_name("--property", name) for name in settings.properties]
     placed = {
         "assignments": _twins(config.assignments, written.assignments, assignments),
         "replacements": _twins(config.replacements, written.replacements, replacements),
@@ -164,7 +164,8 @@ def with_true_places(edited: Source, original: Source, settings: Settings, modul
     return replace(config, **placed)
 
 
-def _option_name(option: str, name: str) -> ConfigName:
+def option_name(option: str, name: str) -> ConfigName:
+    """Return a name that the user gave with `option`, located so that an error points to the option."""
     return ConfigName(name, Span(Source(option, name), 1, 1, 1, len(name)))
 
 
@@ -188,8 +189,9 @@ def add_checks(problem: Problem, settings: Settings) -> None:
     Raise SpecError if one is invalid.
     """
     for text in expressions(settings.invariants):
-        definition, name = defined_by_option(problem, "--invariant", text, Level.STATE)
-        problem.invariants.append(NamedExpr(text, ir.Call(name.span, definition), name.span))
+        most = Level.ACTION if settings.action_invariants else Level.STATE
+        definition, name = defined_by_option(problem, "--invariant", text, most)
+        add_invariant(problem, NamedExpr(text, ir.Call(name.span, definition), name.span))
     for text in expressions(settings.properties):
         definition, name = defined_by_option(problem, "--property", text, Level.TEMPORAL)
         add_property(problem, ir.Call(name.span, definition), name)
@@ -197,6 +199,13 @@ def add_checks(problem: Problem, settings: Settings) -> None:
             problem.warnings.append(
                 f"the property {text} is checked in initial states only; use --invariant to check it in all states"
             )
+
+
+def state_predicates(problem: Problem, option: str, texts: Sequence[str]) -> list[NamedExpr]:
+    """Resolve the names or expressions that the user gave with `option`. Raise SpecError if one is invalid."""
+    _require_definitions(option, texts, problem.module)
+    defined = (defined_by_option(problem, option, text, Level.STATE) for text in dict.fromkeys(texts))
+    return [NamedExpr(name.name, definition.body, name.span) for definition, name in defined]
 
 
 def add_watches(problem: Problem, texts: Sequence[str]) -> None:

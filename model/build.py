@@ -10,10 +10,11 @@ from typing import TypeGuard
 
 from .config import Assignment, ConfigName, Expression, ModelConfig, Replacement, read_constants
 from .config_warnings import config_warnings
+from .constant_init import add_placeholders, apply_initializer
 from .diagnostics import ConfigError, SemanticError, UnsupportedModelError, did_you_mean
 from .pluscal.algorithm import DEFAULT_VALUE, find_algorithm
 from .problem import NamedExpr, Possible, Problem
-from .properties import add_property, add_specification, primed_init
+from .properties import add_invariant, add_property, add_specification, primed_init
 from .semantics import ir
 from .semantics.ir import Level
 from .semantics.levels import LEVEL_NAMES, LEVELS_UP_TO, Levels
@@ -31,8 +32,13 @@ from .values.sets import STRING
 from .verifying import is_verifying
 
 
-def build_problem(module: ResolvedModule, config: ModelConfig) -> Problem:
+def build_problem(
+    module: ResolvedModule, config: ModelConfig, *, cinit: ConfigName | None = None, action_invariants: bool = False
+) -> Problem:
     """Apply `config` to `module` and return the problem to check.
+
+    `cinit` names a predicate that chooses the unassigned constants; see `constant_init`. With `action_invariants`, an
+    INVARIANT may be an action, which every step of Next must then satisfy.
 
     Raises:
         ConfigError: a constant has no value, a name is unknown or does not fit its use, or Init or Next is missing.
@@ -56,6 +62,7 @@ def build_problem(module: ResolvedModule, config: ModelConfig) -> Problem:
     for replacement in config.replacements:
         _replace(problem, replacement, replaced)
     _check_acyclic(problem, config)
+    placeholders = [] if cinit is None else add_placeholders(problem)
     for constant in module.constants.values():
         if constant not in problem.constants:
             raise ConfigError(
@@ -68,13 +75,15 @@ def build_problem(module: ResolvedModule, config: ModelConfig) -> Problem:
     _check_constants(problem, config)
     _behaviour(problem, config)
     for name in config.invariants:
-        problem.invariants.append(_named(problem, name, "INVARIANT", Level.STATE))
+        add_invariant(problem, _named(problem, name, "INVARIANT", Level.ACTION if action_invariants else Level.STATE))
     for name in config.properties:
         definition = _definition(problem, name, "PROPERTY", Level.TEMPORAL)
         add_property(problem, ir.Call(definition.span or name.span, definition), name)
     _restrictions(problem, config)
     _check_complete(problem, config)
     problem.warnings += config_warnings(problem, config)
+    if cinit is not None:
+        apply_initializer(problem, placeholders, _named(problem, cinit, "--cinit", Level.CONSTANT))
     if is_verifying():
         from .verifier import Verifier
 

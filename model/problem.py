@@ -53,6 +53,8 @@ class Problem(Struct, frozen=False):
     overrides: dict[Definition, Definition | object] = field(default_factory=dict)
     init: Expr | None = None
     next: Expr | None = None
+    constant_init: NamedExpr | None = None
+    """The predicate of `--cinit`, with the assumptions about the constants that it chooses. It is part of `init`."""
     constant_conjuncts: list[NamedExpr] = field(default_factory=list)
     """The conjuncts of SPECIFICATION that depend on no variable. They are also part of `init`."""
     invariants: list[NamedExpr] = field(default_factory=list)
@@ -60,7 +62,8 @@ class Problem(Struct, frozen=False):
     action_properties: list[NamedExpr] = field(default_factory=list)
     """The conjuncts `[][A]_v` of each PROPERTY. Each `expr` is `[A]_v` and must hold for every transition.
 
-    If v uses names from enclosing quantifiers or LETs, `expr` is wrapped in those quantifiers and LETs.
+    If v uses names from enclosing quantifiers or LETs, `expr` is wrapped in those quantifiers and LETs. The
+    symbolic engine also accepts an INVARIANT that is an action, which is listed here as it is.
     """
     initial_properties: list[NamedExpr] = field(default_factory=list)
     """The parts of each PROPERTY that are state predicates. They must hold in every initial state."""

@@ -34,6 +34,12 @@ def called_definition(problem: Problem, call: ir.Call) -> ir.Definition | None:
     return value if isinstance(value, ir.Definition) else None
 
 
+def add_invariant(problem: Problem, invariant: NamedExpr) -> None:
+    """Add an invariant to `problem`. If it is an action, add it to the action properties instead."""
+    is_action = problem.levels.level_of(invariant.expr) is Level.ACTION
+    (problem.action_properties if is_action else problem.invariants).append(invariant)
+
+
 def _in_let(let: ir.Let, wrap: Wrap) -> Wrap:
     return lambda expr: wrap(ir.Let(let.span, let.definitions, expr))
 

@@ -17,7 +17,7 @@ from ..engine import Interrupted
 from ..page.options import DiagramOptions
 from ..report.progress import ProgressLine
 from ..result import CheckResult, StateGraph, Stats, Verdict
-from .check_options import CheckOptions, check_options, parse_check_options
+from .check_options import CheckOptions, check_options, parse_check_options, require_engine_options
 from .interrupts import STOP_REQUESTS
 from .output import (
     STANDARD_OUTPUT,
@@ -29,13 +29,14 @@ from .output import (
     write_output,
 )
 from .page_options import diagram_options, html_option, parse_diagram_options, write_page
-from .target_options import settings_options, target_options
+from .target_options import cinit_option, settings_options, target_options
 
 
 @click.command(short_help="Check a model.")
 @target_options
 @settings_options
 @click.option("--retranslate", is_flag=True, help="Check the PlusCal algorithm, not its translation in the file.")
+@cinit_option
 @check_options
 @html_option
 @diagram_options
@@ -52,10 +53,12 @@ def check(
     processes: tuple[str, ...],
     messages: tuple[str, ...],
     retranslate: bool,
+    cinit: str | None,
     **given: object,
 ) -> None:
     """Check TARGET: a .tla file, a Toolbox model (.launch), or a name from `comitia list`."""
-    settings = Settings(constants, invariants, properties, retranslates=retranslate)
+    settings = Settings(constants, invariants, properties, retranslates=retranslate, cinit=cinit)
+    require_engine_options(ctx)
     parsed = parse_check_options(given)
     is_toolbox_model = target.endswith(".launch")
     if is_toolbox_model and config is not None:
@@ -145,7 +148,7 @@ def _run(name: str, find: Callable[[], Target], request: Request, page: _Page | 
 def _report(result: CheckResult, name: str, parsed: CheckOptions) -> None:
     for warning in result.warnings:
         click.echo(f"warning: {warning}", err=True)
-    if parsed.json != STANDARD_OUTPUT and (result.error is None or result.stats.generated):
+    if parsed.json != STANDARD_OUTPUT and (result.error is None or result.stats.generated or result.counterexample):
         from ..report.terminal import print_result
 
         print_result(sys.stdout, result, name, changes_only=parsed.changes_only, bug=seeded_bug(name))

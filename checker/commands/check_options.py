@@ -8,9 +8,10 @@ from pathlib import Path
 from typing import Any
 
 import click
+from click.core import ParameterSource
 
 from ...model.structs import Struct, replace
-from ..api import DEFAULT_BEHAVIOURS, DEFAULT_DEPTH, ENGINES, Request, seeded_simulation
+from ..api import DEFAULT_BEHAVIOURS, DEFAULT_DEPTH, ENGINES, SYMBOLIC, Request, seeded_simulation
 from ..engine import FINGERPRINTS, Checkpointing, Interruption, Limits, Options, Simulation
 from .workers_option import workers_option
 
@@ -23,7 +24,7 @@ MAX_AMOUNT = 1e9
 MAX_COUNTEREXAMPLES = 10_000
 
 
-class _Amount(click.FloatRange):
+class Amount(click.FloatRange):
     """A number of seconds, minutes or megabytes. `inf` stands for MAX_AMOUNT, which no search reaches."""
 
     def convert(self, value: Any, param: click.Parameter | None, ctx: click.Context | None) -> float:
@@ -67,7 +68,11 @@ watch_option = click.option(
 
 OPTIONS: tuple[Callable[..., Any], ...] = (
     click.option(
-        "--engine", type=click.Choice(ENGINES), default="auto", show_default=True, help="The engine that searches."
+        "--engine",
+        type=click.Choice((*ENGINES, SYMBOLIC)),
+        default="auto",
+        show_default=True,
+        help=f"The engine that searches. `{SYMBOLIC}` uses a solver, and needs --max-depth.",
     ),
     workers_option,
     click.option(
@@ -79,7 +84,7 @@ OPTIONS: tuple[Callable[..., Any], ...] = (
     ),
     click.option(
         "--queue-megabytes",
-        type=_Amount(min=0),
+        type=Amount(min=0),
         metavar="N",
         help="Memory for the queue of the compiled engine; the rest goes to files.  [default: a quarter of all memory]",
     ),
@@ -90,7 +95,7 @@ OPTIONS: tuple[Callable[..., Any], ...] = (
     click.option("--max-depth", type=_COUNT, metavar="N", help="Do not explore states deeper than N."),
     click.option(
         "--stop-after",
-        type=_Amount(min=0, min_open=True),
+        type=Amount(min=0, min_open=True),
         metavar="SECONDS",
         help="Stop after this time and report the counts so far.",
     ),
@@ -126,7 +131,7 @@ OPTIONS: tuple[Callable[..., Any], ...] = (
     ),
     click.option(
         "--checkpoint-minutes",
-        type=_Amount(min=0),
+        type=Amount(min=0),
         metavar="N",
         help=f"Minutes between two checkpoints.  [default: {DEFAULT_MINUTES:g}]",
     ),
@@ -149,6 +154,24 @@ SEARCH_OPTIONS = (
     "--checkpoint-minutes",
     "--resume",
 )
+EXPLICIT_OPTIONS = (
+    *(name for name in SEARCH_OPTIONS if name != "--max-depth"),
+    *("--workers", "--fingerprint", "--emit-cpp", "--simulate", "--show", *SIMULATION_OPTIONS),
+)
+"""The options that have no effect on the symbolic engine."""
+
+
+def require_engine_options(ctx: click.Context) -> None:
+    """Raise click.UsageError if an option does not apply to the chosen engine, or the engine lacks one."""
+    is_symbolic = ctx.params["engine"] == SYMBOLIC
+    for option in ctx.command.params:
+        is_given = ctx.get_parameter_source(option.name or "") is not ParameterSource.DEFAULT
+        if is_given and option.opts[0] in (EXPLICIT_OPTIONS if is_symbolic else ("--cinit",)):
+            raise click.UsageError(
+                f"{option.opts[0]} cannot be used {'with' if is_symbolic else 'without'} --engine {SYMBOLIC}"
+            )
+    if is_symbolic and ctx.params["max_depth"] is None:
+        raise click.UsageError(f"--engine {SYMBOLIC} needs --max-depth N, the number of states in a behaviour")
 
 
 def check_options(command: Callable[..., Any]) -> Callable[..., Any]:

@@ -69,6 +69,24 @@ def constant_option(command: click.decorators.FC) -> click.decorators.FC:
     )(command)
 
 
+def only_once(_context: click.Context, _option: click.Parameter, given: Sequence[object]) -> object:
+    """Return the value of an option that is declared with `multiple=True`, but may be given at most once."""
+    if len(given) > 1:
+        raise click.BadParameter("it is given more than once")
+    return given[0] if given else None
+
+
+def cinit_option(command: click.decorators.FC) -> click.decorators.FC:
+    """Add `--cinit` to a command."""
+    return click.option(
+        "--cinit",
+        multiple=True,
+        callback=only_once,
+        metavar="NAME",
+        help="In a symbolic check, let the unassigned constants have any values that satisfy the predicate NAME.",
+    )(command)
+
+
 def settings_options(command: click.decorators.FC) -> click.decorators.FC:
     """Add `--constant`, `--invariant` and `--property` to a command."""
     options: tuple[Callable[[click.decorators.FC], click.decorators.FC], ...] = (

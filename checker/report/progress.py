@@ -59,6 +59,8 @@ class ProgressLine:
 def progress_text(stats: Stats, rate: float, elapsed_seconds: float) -> str:
     """Format progress as `12,345 generated, 678 distinct, 90 on queue, depth 12, 3,456 states/s, 0:07`."""
     minutes, seconds = divmod(int(elapsed_seconds), 60)
+    if stats.queries is not None:
+        return f"nothing violated up to depth {stats.depth}, {stats.queries:,} solver queries, {minutes}:{seconds:02}"
     return (
         f"{stats.generated:,} generated, {stats.distinct:,} distinct, {stats.queue:,} on queue, "
         f"depth {stats.depth}, {rate:,.0f} states/s, {minutes}:{seconds:02}"

@@ -44,6 +44,7 @@ INDENT = "     "
 MAX_CHANGES = 40
 """Maximum number of changes shown for one step."""
 UNNAMED = "(unnamed)"
+INITIAL = "initial state"
 
 
 def print_result(
@@ -55,21 +56,23 @@ def print_result(
     """
     printer = Printer(stream)
     printer.print(Text(f"{model}: {headline(result)}", style=VERDICT_STYLES.get(result.verdict, VIOLATION_STYLE)))
+    for bound in result.bounds:
+        printer.print(f"  bound: {bound}")
     if bug is not None and result.violations:
         for line in wrapped(Text(f"seeded bug: {bug}"), width_of(stream)):
             printer.print(line)
     if result.violated_at is not None:
         printer.print("\n".join(excerpt(result.violated_at)))
     width = width_of(stream)
-    _print_counterexample(printer, result.counterexample, changes_only, width)
-    _print_explanation(printer, result.explanation, width)
+    print_counterexample(printer, result.counterexample, changes_only, width)
+    print_explanation(printer, result.explanation, width)
     for other in result.violations:
         if other.counterexample is result.counterexample:
             continue
         title = HEADLINES[other.verdict].format(violated=other.violated or UNNAMED)
         printer.print(Text(f"{model}: {title}", style=VIOLATION_STYLE))
-        _print_counterexample(printer, other.counterexample, changes_only, width)
-        _print_explanation(printer, other.explanation, width)
+        print_counterexample(printer, other.counterexample, changes_only, width)
+        print_explanation(printer, other.explanation, width)
     printer.print(statistics_line(result.stats, result.engine, result.seed))
     if result.stats.fingerprints is not None:
         printer.print(collision_line(result.stats.fingerprints))
@@ -98,24 +101,29 @@ def headline(result: CheckResult) -> str:
         return f"the postcondition {result.violated} is false"
     if result.verdict is Verdict.INCOMPLETE and result.stats.behaviours is not None:
         return f"nothing violated in {result.stats.behaviours:,} random behaviours"
+    if result.verdict is Verdict.INCOMPLETE and result.stats.queries is not None and result.stats.depth:
+        steps = f"{result.stats.depth - 1:,} step{'' if result.stats.depth == 2 else 's'}"
+        return f"nothing violated up to depth {result.stats.depth:,} ({steps}); longer behaviours were not checked"
     if result.verdict is Verdict.INCOMPLETE and not result.stats.generated:
         return "stopped before the search began"
     return HEADLINES[result.verdict].format(violated=result.violated or UNNAMED)
 
 
-def _print_counterexample(
-    printer: Printer, counterexample: Counterexample | None, changes_only: bool, width: int
+def print_counterexample(
+    printer: Printer, counterexample: Counterexample | None, changes_only: bool, width: int, start: str = INITIAL
 ) -> None:
+    """Print a counterexample, if there is one, between blank lines."""
     if counterexample is None:
         return
     printer.print()
-    for line in counterexample_lines(counterexample, changes_only=changes_only, width=width):
+    for line in counterexample_lines(counterexample, changes_only=changes_only, width=width, start=start):
         for part in wrapped(line, width):
             printer.print(part)
     printer.print()
 
 
-def _print_explanation(printer: Printer, explanation: Explanation | None, width: int) -> None:
+def print_explanation(printer: Printer, explanation: Explanation | None, width: int) -> None:
+    """Print an explanation, if there is one, followed by a blank line."""
     if explanation is None:
         return
     from .explanation_text import explanation_lines
@@ -130,6 +138,8 @@ def statistics_line(stats: Stats, engine: str, seed: int | None = None) -> str:
 
     For a simulation: `5 behaviours of up to 11 states, 300 states generated, seed 42; 0.1 s, …`.
     """
+    if stats.queries is not None:
+        return f"depth {stats.depth}, {stats.queries:,} solver queries; {stats.seconds:.1f} s, {engine}"
     rate = f"{stats.generated / stats.seconds:,.0f} states/s, " if stats.seconds > 0 else ""
     if stats.behaviours is not None:
         found = (
@@ -156,12 +166,12 @@ def collision_line(fingerprints: Fingerprints) -> str:
 
 
 def counterexample_lines(
-    counterexample: Counterexample, *, changes_only: bool = False, width: int = DEFAULT_WIDTH
+    counterexample: Counterexample, *, changes_only: bool = False, width: int = DEFAULT_WIDTH, start: str = INITIAL
 ) -> Iterator[Text]:
-    """Yield the initial state in full, then each step's action and changes."""
+    """Yield the first state in full, under the title `start`, then each step's action and changes."""
     previous: Step | None = None
     for number, step in enumerate(counterexample.steps, 1):
-        line = _step_line(number, step)
+        line = _step_line(number, step, start)
         if counterexample.loop == number - 1 and not counterexample.is_stuttering:
             line.append("  <- the loop starts here", style=ACTION_STYLE)
         yield line
@@ -193,9 +203,9 @@ def _loop_line(counterexample: Counterexample, loop: int) -> Text:
     return line
 
 
-def _step_line(number: int, step: Step) -> Text:
+def _step_line(number: int, step: Step, start: str) -> Text:
     line = Text(f"{number:>3}  ")
-    line.append(called(step.action, step.arguments) if step.action else "initial state", style=ACTION_STYLE)
+    line.append(called(step.action, step.arguments) if step.action else start, style=ACTION_STYLE)
     if step.span is not None:
         line.append(f"  {short_place(step.span)}", style=PLACE_STYLE)
     return line

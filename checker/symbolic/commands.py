@@ -1,4 +1,4 @@
-"""The `comitia prove` command: proves statements for all cluster sizes.
+"""The group `comitia prove`, and its command `quorums`, which proves statements for all cluster sizes.
 
 Each claim is expected to be either proved or refuted. The exit code is 0 if z3 gives every expected answer. It is 1 if
 an answer is unexpected or a claim's assumptions are unsatisfiable, and 3 if z3 cannot decide a claim.
@@ -22,9 +22,9 @@ ASSUMED = (
 )
 
 
-@click.group(short_help="Prove statements for clusters of any size.")
+@click.group(short_help="Prove invariants, and statements about quorums.")
 def prove() -> None:
-    """Prove statements for clusters of any size, with z3."""
+    """Prove invariants, and statements about quorums, with z3."""
 
 
 @prove.command(short_help="Prove that quorums intersect as the protocols require.")

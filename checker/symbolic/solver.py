@@ -7,7 +7,8 @@ are limited by z3's resource counter instead of the clock, so an answer does not
 from __future__ import annotations
 
 import time
-from collections.abc import Iterable, Sequence
+from collections.abc import Callable, Iterable, Sequence
+from concurrent.futures import ThreadPoolExecutor, wait
 from dataclasses import dataclass
 from typing import Any
 
@@ -15,6 +16,7 @@ from .circuit import NO, YES, Assignment, Circuit, Lit
 
 MAX_RESOURCES = 2**32 - 1
 """z3 stores its limits in 32 bits."""
+POLL_SECONDS = 0.05
 
 
 @dataclass(frozen=True)
@@ -35,7 +37,7 @@ class TextSolver:
         # A private context makes the answers independent of earlier queries in the same process.
         self._context = z3.Context()
         self.z3: Any = z3.SolverFor(logic, ctx=self._context) if logic else z3.Solver(ctx=self._context)
-        self.z3.set(random_seed=options.seed)
+        self.z3.set(random_seed=options.seed, ctrl_c=False)
         self._options = options
         self._constants: dict[str, Any] = {}
 
@@ -62,12 +64,23 @@ class TextSolver:
             self.z3.set(timeout=int(min(milliseconds, MAX_RESOURCES)))
         terms = (z3.Ast * len(assumed))(*(self.boolean(name).as_ast() for name in assumed))
         # `Solver.check` would test the sort of each assumption in Python, which dominates the time of easy queries.
-        answer = z3.Z3_solver_check_assumptions(self._context.ref(), self.z3.solver, len(assumed), terms)
-        if answer != z3.Z3_L_UNDEF:
-            return answer == z3.Z3_L_TRUE
-        if "interrupted from keyboard" in self.z3.reason_unknown():
-            raise KeyboardInterrupt
-        return None
+        answer = self._interruptible(
+            lambda: z3.Z3_solver_check_assumptions(self._context.ref(), self.z3.solver, len(assumed), terms)
+        )
+        return None if answer == z3.Z3_L_UNDEF else answer == z3.Z3_L_TRUE
+
+    def _interruptible(self, query: Callable[[], int]) -> int:
+        """Run a query in another thread, because Python handles no signal while its main thread is inside z3."""
+        with ThreadPoolExecutor(1) as pool:
+            future = pool.submit(query)
+            try:
+                while not wait([future], POLL_SECONDS).done:
+                    pass
+            finally:
+                while not future.done():  # a signal handler has raised an exception
+                    self._context.interrupt()
+                    wait([future], POLL_SECONDS)
+        return future.result()
 
     def core(self) -> list[str]:
         """List assumptions that suffice to make the last query unsatisfiable."""
@@ -146,19 +159,45 @@ class Solver:
     def _definition(self, node: int) -> str:
         circuit = self.circuit
         declaration = f"(declare-const v{node} {'Int' if node in circuit.ranges else 'Bool'})"
-        if node in circuit.gates:
-            return f"{declaration}(assert (= v{node} (and {' '.join(map(_text, circuit.gates[node]))})))"
-        if node in circuit.operations:
-            name, operands = circuit.operations[node]
-            return f"{declaration}(assert (= v{node} ({name} {' '.join(map(self._operand, operands))})))"
-        ends = zip((">=", "<="), circuit.ranges.get(node, ()), strict=False)
-        limits = (f"(assert ({name} v{node} {_numeral(end)}))" for name, end in ends if isinstance(end, int))
-        return declaration + "".join(limits)
+        if node in circuit.gates or node in circuit.operations:
+            return f"{declaration}(assert (= v{node} {self._body(node)}))"
+        return declaration + "".join(f"(assert {limit})" for limit in self._limits(node))
+
+    def _body(self, node: int) -> str:
+        if node in self.circuit.gates:
+            return f"(and {' '.join(map(_text, self.circuit.gates[node]))})"
+        name, operands = self.circuit.operations[node]
+        return f"({name} {' '.join(map(self._operand, operands))})"
+
+    def _limits(self, node: int) -> list[str]:
+        ends = zip((">=", "<="), self.circuit.ranges.get(node, ()), strict=False)
+        return [f"({name} v{node} {_numeral(end)})" for name, end in ends if isinstance(end, int)]
 
     def _operand(self, node: int) -> str:
         """Write numerals in place, so that z3 recognises a product with one as linear."""
         low, high = self.circuit.ranges.get(node, (0, 1))
         return _numeral(int(low)) if low == high else _text(node)
+
+
+class QuantifiedSolver(Solver):
+    """A solver for one query with a universal quantifier. z3 eliminates it only if `check` gets no literals."""
+
+    def __init__(self, circuit: Circuit, options: SolverOptions | None = None) -> None:
+        super().__init__(circuit, options)
+        self._solver, self._history = TextSolver(self._options, "LIA"), None
+
+    def add_never(self, lit: Lit, last_free: int) -> None:
+        """Assert that `lit` is false for all values of the inputs whose numbers are above `last_free`."""
+        circuit = self.circuit
+        cone = circuit.cone([lit], YES.__eq__)
+        inner = [node for node in cone if node > last_free]
+        defined = [node for node in inner if node in circuit.gates or node in circuit.operations]
+        inputs = sorted({*inner} - {*defined})
+        bound = "".join(f"(v{node} {'Int' if node in circuit.ranges else 'Bool'})" for node in inputs)
+        limits = " ".join(limit for node in inputs for limit in self._limits(node))
+        lets = "".join(f"(let ((v{node} {self._body(node)}))" for node in defined)
+        body = f"{lets}(not (and {limits} {_text(lit)})){')' * len(defined)}"
+        self._load([node for node in cone if node <= last_free], [f"(assert (forall ((unused Bool){bound}) {body}))"])
 
 
 def _text(lit: Lit) -> str:

@@ -17,6 +17,7 @@ if TYPE_CHECKING:
         check,
         linearize,
         load,
+        prove_inductive,
         scenarios,
         simulate,
         sweep,
@@ -24,7 +25,18 @@ if TYPE_CHECKING:
     )
     from .model.diagnostics import SpecError  # pyright: ignore[reportMissingImports]
 
-__all__ = ["Result", "SpecError", "check", "linearize", "load", "scenarios", "simulate", "sweep", "validate"]
+__all__ = [
+    "Result",
+    "SpecError",
+    "check",
+    "linearize",
+    "load",
+    "prove_inductive",
+    "scenarios",
+    "simulate",
+    "sweep",
+    "validate",
+]
 __version__: str
 
 

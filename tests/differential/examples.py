@@ -46,12 +46,12 @@ class Example:
         return None
 
 
-def examples(folder: Path) -> Iterator[Example]:
-    """Yield the models that are meant for exhaustive search, in manifest order."""
+def examples(folder: Path, mode: str = "exhaustive search") -> Iterator[Example]:
+    """Yield the models that are meant for this mode of checking, in manifest order."""
     for manifest in sorted((folder / "specifications").glob("*/manifest.json")):
         for module in json.loads(manifest.read_text(encoding="utf-8"))["modules"]:
             for model in module["models"]:
-                if model["mode"] != "exhaustive search":
+                if model["mode"] != mode:
                     continue
                 runtime = RUNTIME.fullmatch(model["runtime"])
                 yield Example(

@@ -1,5 +1,5 @@
 ------------------------------ MODULE Apalache ------------------------------
-\* The operators by which a specification speaks to Apalache, and what they mean to everyone else.
+\* Apalache's operators, defined in plain TLA+.
 
 LOCAL INSTANCE FiniteSets
 LOCAL INSTANCE Integers
@@ -16,7 +16,7 @@ Expand(S) == S
 ConstCardinality(e) == e
 
 \* --- data
-\* A value of the type wanted, of that size at most: Apalache alone can tell.
+\* Any value of the annotated type, with collections of at most this size. Only the symbolic engine can generate one.
 Gen(size) == {}
 
 Guess(S) == CHOOSE x \in S : TRUE
@@ -31,7 +31,7 @@ FunAsSeq(f, length, capacity) == SubSeq([i \in 1 .. capacity |-> f[i]], 1, lengt
 \* F(... F(F(x, 1), 2) ..., n).
 Repeat(F(_, _), n, x) ==
   LET RECURSIVE upTo(_)
-      upTo(i) == IF i = 0 THEN x ELSE F(upTo(i - 1), i)
+      upTo(i) == IF i <= 0 THEN x ELSE F(upTo(i - 1), i)
   IN upTo(n)
 
 \* op(... op(op(v, a), b) ..., z).

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from hashlib import blake2b
 from pathlib import Path
 from random import Random
@@ -32,6 +32,9 @@ class Spec:
 
     marked: dict[str, str]
     focus: str
+    universes: dict[str, str] = field(default_factory=dict)
+    """For each variable, a finite set of values of its type."""
+    model_values: tuple[str, ...] = ()
 
     @property
     def files(self) -> dict[str, str]:
@@ -69,7 +72,10 @@ def generate(seed: int, focus: str | None = None, *, is_plain: bool = False) -> 
     if focus != "trace":
         _restrictions(g, focus)
     files = _files(g)
-    return Spec(mutate(files, g.root.variables[0], random) if focus == "malformed" else files, focus)
+    if focus == "malformed":
+        return Spec(mutate(files, g.root.variables[0], random), focus)
+    universes = dict(zip(g.root.variables, map(unmarked, map(g.universe, g.variables)), strict=True))
+    return Spec(files, focus, universes, tuple(g.nodes))
 
 
 def _declare(g: Generator, most: int) -> None:

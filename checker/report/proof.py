@@ -1,0 +1,149 @@
+"""Reports the result of `comitia prove inductive`, as text and as JSON."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Sequence
+from typing import TextIO
+
+from ..symbolic.results import Answer, Goal, Obligation, ProofResult
+from .explanation_json import explanation_object
+from .itf import to_itf
+from .json_report import error_object
+from .layout import width_of, wrapped
+from .styled import PLAIN, Printer, Style, Text
+from .terminal import INITIAL, VIOLATION_STYLE, print_counterexample, print_explanation
+
+CELLS = {
+    Answer.PROVED: "ok",
+    Answer.REFUTED: "FAIL",
+    Answer.UNDECIDED: "?",
+    Answer.ERROR: "ERROR",
+    Answer.VACUOUS: "vacuous",
+}
+NOT_CHECKED = "-"
+STYLES: dict[Answer, Style] = {
+    Answer.PROVED: {"bold": True, "fg": "green"},
+    Answer.UNDECIDED: {"bold": True, "fg": "yellow"},
+}
+INITIAL_COLUMN = "Init"
+UNREACHABLE_HINT = "hint: state 1 need not be reachable. If it is not, add a lemma that excludes it"
+
+
+def print_proof(stream: TextIO, proof: ProofResult, model: str, *, shows_all: bool = False) -> None:
+    """Print the verdict with its bounds and assumptions, the table of lemmas by actions, and the failures.
+
+    Only the first counterexample is printed, unless `shows_all` is set.
+    """
+    printer, width = Printer(stream), width_of(stream)
+    lines = [Text(f"{model}: {headline(proof)}", STYLES.get(proof.answer, VIOLATION_STYLE))]
+    lines += [Text(f"  bound: {bound}") for bound in proof.bounds]
+    lines += [Text(f"  assuming: {'; '.join(proof.assumptions)}")] if proof.assumptions else []
+    for line in (*lines, Text(""), *_table(proof, width), Text("")):
+        for part in wrapped(line, width):
+            printer.print(part)
+    first = next((one for one in proof.failures if one.counterexample is not None), None)
+    for failure in sorted(proof.failures, key=lambda one: one is first):
+        printer.print(Text(_failure_text(failure, proof.invariant), STYLES.get(failure.answer, VIOLATION_STYLE)))
+        for detail in filter(None, (failure.reason, failure.error)):
+            printer.print("\n".join(f"  {line}" for line in str(detail).splitlines()))
+        if shows_all or failure is first:
+            start = INITIAL if failure.goal is Goal.INITIATION else "a state that satisfies the invariant"
+            print_counterexample(printer, failure.counterexample, False, width, start)
+            print_explanation(printer, failure.explanation, width)
+    if first is not None and first.goal is Goal.CONSECUTION:
+        printer.print(UNREACHABLE_HINT)
+    printer.print(f"{len(proof.obligations):,} obligations, {proof.queries:,} solver queries; {proof.seconds:.1f} s")
+
+
+def headline(proof: ProofResult) -> str:
+    """Return the verdict as a short phrase."""
+    name, answer = proof.invariant, proof.answer
+    implied = [one for one in proof.obligations if one.goal is Goal.IMPLICATION]
+    if answer is Answer.PROVED:
+        implies = f" and implies {', '.join(str(one.lemma) for one in implied)}" if implied else ""
+        return f"{name} is inductive{implies}{', within the bounds below' if proof.bounds else ''}"
+    refuted = [one for one in proof.obligations if one.answer is Answer.REFUTED]
+    if refuted and all(one.goal is Goal.IMPLICATION for one in refuted):
+        return f"{name} does not imply {', '.join(str(one.lemma) for one in refuted)}"
+    return {
+        Answer.REFUTED: f"{name} is not inductive",
+        Answer.ERROR: f"{name} is not proved: an expression cannot be evaluated",
+        Answer.VACUOUS: f"{name} is not proved: the proof would be vacuous",
+        Answer.UNDECIDED: f"unknown whether {name} is inductive{' and implies the properties' if implied else ''}",
+    }[answer]
+
+
+def _failure_text(failure: Obligation, invariant: str) -> str:
+    lemma, action = failure.lemma, failure.action
+    subject = " in ".join(filter(None, (lemma, action))) or "Init or the invariant"
+    claim, negation = {
+        Goal.INITIATION: (f"{lemma} holds in every initial state", f"{lemma} is FALSE in an initial state"),
+        Goal.CONSECUTION: (f"{action} preserves {lemma}", f"{action} does not preserve {lemma}"),
+        Goal.IMPLICATION: (f"{invariant} implies {lemma}", f"{invariant} does not imply {lemma}"),
+        Goal.EVALUATION: (f"{subject} can be evaluated", f"{subject} cannot be evaluated"),
+        Goal.SATISFIABILITY: ("the hypotheses are satisfiable", "the hypotheses are unsatisfiable"),
+    }[failure.goal]
+    if failure.answer is Answer.ERROR and failure.goal is not Goal.EVALUATION:
+        return f"an evaluation failed while checking that {claim}"
+    return f"unknown whether {claim}" if failure.answer is Answer.UNDECIDED else negation
+
+
+def _table(proof: ProofResult, width: int) -> Iterator[Text]:
+    """Yield a row for each lemma and a column for each action. If the names do not fit, the actions are numbered."""
+    goals = (Goal.INITIATION, Goal.CONSECUTION)
+    answers = {
+        (one.lemma, one.goal is goals[1] and one.action): one.answer for one in proof.obligations if one.goal in goals
+    }
+    rows = [[answers.get((lemma, action)) for action in (False, *proof.actions)] for lemma in proof.lemmas]
+    margin = max(map(len, proof.lemmas), default=0)
+    titles = [INITIAL_COLUMN, *proof.actions]
+    if is_numbered := margin + sum(size + 2 for size in _widths(titles, rows)) > width:
+        titles[1:] = map(str, range(1, len(titles)))
+    widths = _widths(titles, rows)
+    yield Text("  ".join([" " * margin, *map(str.ljust, titles, widths)]).rstrip(), {"bold": True})
+    for lemma, row in zip(proof.lemmas, rows, strict=True):
+        line, padding = Text(lemma), margin - len(lemma)
+        for answer, size in zip(row, widths, strict=True):
+            line.append(" " * (padding + 2))
+            line.append(_cell(answer), PLAIN if answer in (None, Answer.PROVED) else VIOLATION_STYLE)
+            padding = size - len(_cell(answer))
+        yield line
+    if is_numbered:
+        yield Text(", ".join(f"{number}={action}" for number, action in enumerate(proof.actions, 1)))
+
+
+def _cell(answer: Answer | None) -> str:
+    return NOT_CHECKED if answer is None else CELLS[answer]
+
+
+def _widths(titles: Sequence[str], rows: Sequence[Sequence[Answer | None]]) -> list[int]:
+    return [max([len(title), *(len(_cell(row[index])) for row in rows)]) for index, title in enumerate(titles)]
+
+
+def proof_object(proof: ProofResult, model: str) -> dict[str, object]:
+    """Return the JSON report of a proof. Counterexamples are in the Informal Trace Format."""
+    return {
+        "verdict": str(proof.answer),
+        "invariant": proof.invariant,
+        "lemmas": list(proof.lemmas),
+        "actions": list(proof.actions),
+        "bounds": list(proof.bounds),
+        "assumptions": list(proof.assumptions),
+        "warnings": list(proof.warnings),
+        "obligations": [
+            {
+                "goal": str(one.goal),
+                "lemma": one.lemma,
+                "action": one.action,
+                "answer": str(one.answer),
+                "reason": one.reason,
+                "trace": one.counterexample and to_itf(one.counterexample, model),
+                "explanation": one.explanation and explanation_object(one.explanation),
+                "error": one.error and error_object(one.error),
+            }
+            for one in proof.obligations
+        ],
+        "queries": proof.queries,
+        "seconds": round(proof.seconds, 3),
+        "error": None,
+    }

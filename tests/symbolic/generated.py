@@ -1,0 +1,188 @@
+"""Compares bounded checks and inductive proofs with the interpreter on generated specs.
+
+Run `python -m tests.symbolic.generated`. Each seed gives two cases. The bounded check must end as the explicit search
+to the same depth does. For the proof, the interpreter starts from every state that satisfies a candidate invariant, and
+must find the same lemmas violated.
+"""
+
+from __future__ import annotations
+
+import sys
+import tempfile
+from functools import partial
+from pathlib import Path
+from random import Random
+
+import comitia
+
+from ..differential.generator.specs import Spec, generate
+from .campaigns import AGREES, REFUSED, UNDECIDED, WRONG, Outcome, parser_of, run_cases
+
+FOCUSES = ("invariant", "invariant", "action", "counts")
+DEPTH = 4
+MAX_STATES = 2_000
+NO_ORACLE = "no oracle"
+"""The class of a case that the interpreter cannot answer."""
+UNSUPPORTED = (150, 151)
+
+
+def _written(spec: Spec, folder: str) -> Path:
+    """Write a spec without SYMMETRY and VIEW, which may hide states from the explicit search."""
+    module = spec.write(Path(folder))
+    lines = [line for line in spec.files["Main.cfg"].splitlines() if not line.startswith(("SYMMETRY", "VIEW"))]
+    module.with_suffix(".cfg").write_text("\n".join(lines), encoding="utf-8")
+    return module
+
+
+def _extend(module: Path, definitions: list[str]) -> None:
+    text = module.read_text(encoding="utf-8").rstrip().rstrip("=")
+    module.write_text("\n".join([text, *definitions, "===="]), encoding="utf-8")
+
+
+def _target(model: comitia.Model, random: Random) -> str | None:
+    """Write a predicate for the last state of a random behaviour, or for a mixture of its states."""
+    states = model.initial_states()[:1]
+    while states and len(states) <= DEPTH and (steps := model.successors(states[-1])):
+        states.append(random.choice([step for step in steps if step.state not in states] or steps).state)
+    pool = states if random.random() < 0.4 else states[-1:]
+    return " /\\ ".join(f"{name} = {model.to_tla(random.choice(pool)[name])}" for name in model.variables if pool)
+
+
+def _levels(result: comitia.Result) -> set[int]:
+    """Return the depths of the search at which it may have ended. An error in Next lies one beyond its trace."""
+    length = len(result.trace)
+    return {"deadlock": {length + 1}, "error": {length, length + 1}, "assert": {length, length + 1}}.get(
+        result.verdict, {length}
+    )
+
+
+def _compare_searches(module: Path, invariants: list[str]) -> Outcome:
+    run = partial(comitia.check, module, invariants=invariants, max_depth=DEPTH)
+    explicit = run(engine="interpreted")
+    if explicit.exit_code in UNSUPPORTED:
+        return NO_ORACLE, explicit.report
+    symbolic = run(engine="symbolic")
+    if symbolic.exit_code in UNSUPPORTED:
+        return REFUSED, str(symbolic.error).partition("\n")[0].partition("error: ")[2]
+    if explicit.verdict in ("pass", "incomplete"):
+        is_same = symbolic.verdict == "incomplete" or symbolic.verdict == explicit.verdict
+    else:
+        # Within one depth the engines look in different orders, so they may find different violations.
+        is_same = symbolic.verdict not in ("pass", "incomplete") and bool(_levels(explicit) & _levels(symbolic))
+    if is_same:
+        return AGREES, explicit.verdict
+    return WRONG, f"{invariants}\nexplicit: {explicit.report}\nsymbolic: {symbolic.report}"
+
+
+def bounded_outcome(seed: int) -> Outcome:
+    """Compare the spec's own checks and, if they pass, a search for a random state."""
+    with tempfile.TemporaryDirectory() as folder:
+        module = _written(generate(seed, FOCUSES[seed % len(FOCUSES)]), folder)
+        try:
+            found = _compare_searches(module, [])
+            if found not in ((AGREES, "pass"), (AGREES, "incomplete")):
+                return found
+            target = _target(comitia.load(module), Random(seed))
+            return _compare_searches(module, [f"~({target})"]) if target else found
+        except comitia.SpecError as error:
+            return found if "found" in locals() else (NO_ORACLE, str(error))
+
+
+def _lemmas(spec: Spec, module: Path, random: Random) -> dict[str, str]:
+    """Choose a candidate invariant: types, the spec's own invariant, and a list of states that may be inductive."""
+    model = comitia.load(module)
+    states = list(dict.fromkeys(model.initial_states(constrained=False)))
+    for state in states:
+        if len(states) < 30:
+            found = dict.fromkeys(step.state for step in model.successors(state, constrained=False))
+            states += [one for one in found if one not in states]
+    lemmas = {
+        f"Type{index}": f"{name} \\in {universe}"
+        if all(model.evaluate(f"{name} \\in {universe}", state) for state in states)
+        else f"{name} \\in {universe} \\cup {{{', '.join({model.to_tla(one[name]): 0 for one in states})}}}"
+        for index, (name, universe) in enumerate(spec.universes.items())
+    }
+    if spec.focus == "invariant" and random.random() < 0.7:
+        lemmas["Own"] = "Inv"
+    if states and random.random() < 0.6:
+        kept = [state for state in states[:40] if random.random() < 0.97]
+        rows = (f"<<{', '.join(model.to_tla(state[name]) for name in model.variables)}>>" for state in kept)
+        lemmas["Listed"] = f"<<{', '.join(model.variables)}>> \\in {{{', '.join(rows)}}}"
+    return lemmas
+
+
+def _violated_lemmas(module: Path, lemmas: list[str]) -> set[tuple[str, str | None]]:
+    """Find by enumeration each lemma that is FALSE initially or after a step from a state that satisfies them all."""
+    model = comitia.load(module, invariants=lemmas)
+    config = module.with_name("From.cfg")
+    constants = [line for line in module.with_suffix(".cfg").read_text().splitlines() if line.startswith("CONSTANT")]
+    config.write_text("\n".join([*constants, "INIT Candidate NEXT Next"]), encoding="utf-8")
+    induction = comitia.load(module, config=config, invariants=lemmas)
+    after = {
+        step.state
+        for state in induction.initial_states(constrained=False)
+        for step in induction.successors(state, constrained=False)
+    }
+    initial = model.initial_states(constrained=False)
+    return {("initiation", name) for state in initial for name in model.violated(state)} | {
+        ("consecution", name) for state in after for name in induction.violated(state)
+    }
+
+
+def inductive_outcome(seed: int) -> Outcome:
+    spec = generate(seed, FOCUSES[seed % len(FOCUSES)])
+    with tempfile.TemporaryDirectory() as folder:
+        module = spec.write(Path(folder))
+        kept = ("CONSTANT", "INIT", "NEXT", "SPECIFICATION")
+        lines = [line for line in spec.files["Main.cfg"].splitlines() if line.startswith(kept)]
+        module.with_suffix(".cfg").write_text("\n".join(lines), encoding="utf-8")
+        return _compare_proofs(spec, module, Random(seed))
+
+
+def _compare_proofs(spec: Spec, module: Path, random: Random) -> Outcome:
+    try:
+        lemmas = _lemmas(spec, module, random)
+    except comitia.SpecError as error:
+        return NO_ORACLE, str(error)
+    nodes = spec.model_values
+    declared = [f"CONSTANT {', '.join(nodes)}"] if nodes else []
+    # `TRUE /\\` keeps each definition one lemma.
+    definitions = [f"{name} == TRUE /\\ ({text})" for name, text in lemmas.items()]
+    _extend(module, [*declared, *definitions, "Candidate == " + " /\\ ".join(lemmas)])
+    with module.with_suffix(".cfg").open("a", encoding="utf-8") as config:
+        config.writelines(f"\nCONSTANT {node} = {node}" for node in nodes)
+    try:
+        expected = _violated_lemmas(module, list(lemmas))
+    except comitia.SpecError as error:
+        if error.kind != "evaluation":
+            return NO_ORACLE, str(error)
+        expected = None
+    try:
+        proof = comitia.prove_inductive(module, "Candidate")
+    except comitia.SpecError as error:
+        return REFUSED, error.message
+    if proof.verdict == "undecided":
+        return UNDECIDED, proof.report
+    found = {(one["goal"], one["lemma"]) for one in proof.details["obligations"] if one["answer"] == "refuted"}
+    answers = {one["answer"] for one in proof.details["obligations"]}
+    is_same = "error" in answers if expected is None else found == expected and "error" not in answers
+    return (AGREES, proof.verdict) if is_same else (WRONG, f"{lemmas}\nexplicit: {expected}\n{proof.report}")
+
+
+def main() -> int:
+    parser = parser_of(__doc__, 10)
+    parser.add_argument("--first", type=int, default=0)
+    parser.add_argument("--count", type=int, default=500)
+    parser.add_argument("--only", choices=("bounded", "inductive"))
+    options = parser.parse_args()
+    cases = {
+        f"{kind} {seed}": partial(outcome, seed)
+        for seed in range(options.first, options.first + options.count)
+        for kind, outcome in (("bounded", bounded_outcome), ("inductive", inductive_outcome))
+        if options.only in (None, kind)
+    }
+    return run_cases(cases, options)
+
+
+if __name__ == "__main__":
+    sys.exit(main())

@@ -1,0 +1,165 @@
+"""Tests for `comitia check --engine symbolic`."""
+
+import json
+
+import comitia
+import pytest
+from click.testing import CliRunner
+from comitia.checker.cli import main
+from comitia.checker.symbolic.finite import Encoder
+
+pytestmark = pytest.mark.slow(quick=1)
+
+COUNTER = r"""VARIABLE x
+Init == x = 0
+Add(d) == x' = x + d
+Next == \E d \in 1..2 : Add(d)
+Small == x < 5
+"""
+BANK = r"""VARIABLE x
+Init == x \in Nat /\ x < 10
+Pay(amount) == amount > 1000 /\ x' = x + amount
+Next == \E amount \in Int : Pay(amount)
+"""
+
+
+@pytest.fixture
+def write(tmp_path):
+    def write_model(text, config="", name="M"):
+        module = tmp_path / f"{name}.tla"
+        extends = "EXTENDS Integers, Sequences, FiniteSets, TLC, Apalache, Variants"
+        module.write_text(f"---- MODULE {name} ----\n{extends}\n{text}\n====\n", encoding="utf-8")
+        module.with_suffix(".cfg").write_text(f"INIT Init NEXT Next {config}", encoding="utf-8")
+        return module
+
+    return write_model
+
+
+def check(module, depth=4, **options):
+    return comitia.check(module, engine="symbolic", max_depth=depth, **options)
+
+
+def run(module, *options):
+    return CliRunner().invoke(main, ["check", str(module), "--engine", "symbolic", *options])
+
+
+def test_a_counterexample_is_shortest_and_explained(write):
+    result = check(write(COUNTER, "INVARIANT Small"), 9)
+    assert (result.verdict, result.violated, result.exit_code, len(result.trace)) == ("invariant", "Small", 12, 4)
+    assert result.trace[1].action == "Add" and result.trace[1].arguments == {"d": result.trace[1]["x"]}
+    assert "FALSE x < 5" in result.report
+
+
+def test_a_bounded_pass_is_incomplete(write):
+    result = run(write(COUNTER, "INVARIANT Small"), "--max-depth", "3", "--json", "-")
+    report = json.loads(result.stdout)
+    assert (result.exit_code, report["verdict"], report["depth"], report["bounds"]) == (3, "incomplete", 3, [])
+    assert "no error found" not in check(write(COUNTER, "INVARIANT Small"), 3).report
+
+
+def test_a_model_whose_behaviours_all_end_passes(write):
+    assert check(write(COUNTER, "CONSTRAINT Small"), 9).passed
+    empty = check(write(COUNTER.replace("x = 0", "x \\in {}")))
+    assert empty.warnings == ("nothing was checked: no state satisfies the initial predicate",)
+
+
+def test_invariants_are_checked_outside_the_constraints(write):
+    module = write(COUNTER, "CONSTRAINT Small")
+    assert check(module, 9, invariants=["x < 6"]).trace[-1]["x"] == 6
+    assert check(module, 9, invariants=["x < 7"]).passed
+
+
+def test_steps_are_checked(write):
+    module = write(COUNTER + "ByOne == x' = x + 1", "")
+    assert check(module, invariants=["ByOne"]).verdict == "action"
+    assert check(module, properties=["[][ByOne]_x"]).verdict == "action"
+    assert check(module, invariants=["x' > x"]).verdict == "incomplete"
+    assert check(write(COUNTER + "ByOne == x' = x + 1", "ACTION_CONSTRAINT ByOne INVARIANT Small")).depth == 4
+
+
+def test_integers_are_unbounded(write):
+    result = check(write(BANK), invariants=["x # 123456789012345678901234567890"])
+    first, second = result.trace
+    assert second["x"] == first["x"] + second.arguments["amount"] == 123456789012345678901234567890
+
+
+@pytest.mark.parametrize("choices", ["1..5", "Nat"])
+def test_a_deadlock_is_one_state_without_a_successor(write, choices):
+    module = write(f"VARIABLE x\nInit == x = 0\nNext == \\E d \\in {choices} : x # 3 /\\ d > 0 /\\ x' = x + d")
+    result = check(module)
+    assert (result.verdict, [step["x"] for step in result.trace]) == ("deadlock", [0, 3])
+    assert check(module, deadlock=False).verdict == "incomplete"
+
+
+@pytest.mark.parametrize(
+    ("action", "invariant", "code"),
+    [
+        ("x' = x + <<1, 1>>[x + 1]", "TRUE", 75),
+        ("\\E d \\in Nat : x' = x + <<1>>[d]", "TRUE", 75),
+        ("x' = x + 1", "<<1, 1>>[x + 1] = 1", 76),
+        ('x\' = x + 1 /\\ Assert(x < 2, "too far")', "TRUE", 14),
+    ],
+)
+def test_evaluation_errors_are_located(write, action, invariant, code):
+    result = check(write(f"VARIABLE x\nInit == x = 0\nNext == {action}\nInv == x = x /\\ {invariant}", "INVARIANT Inv"))
+    assert result.exit_code == code and "M.tla:" in result.error and result.trace
+
+
+def test_a_counterexample_that_the_interpreter_rejects_is_not_reported(write, monkeypatch):
+    monkeypatch.setattr(Encoder, "decode", lambda *_: (7,))
+    result = run(write(COUNTER, "INVARIANT Small"), "--max-depth", "5")
+    assert result.exit_code == 255 and "does not confirm" in result.stderr
+
+
+def test_temporal_properties_are_never_skipped_silently(write):
+    module = write(COUNTER + "Grows == <>(x > 3)", "PROPERTY Grows CONSTRAINT Small")
+    result = check(module, 9)
+    assert result.verdict == "incomplete" and "Grows is not checked" in result.report
+    assert run(module, "--max-depth", "2", "--property", "Grows").exit_code == 151
+
+
+@pytest.mark.parametrize("option", ["--workers=1", "--continue", "--coverage", "--simulate", "--max-states=5", None])
+def test_options_without_effect_are_refused(write, option):
+    result = run(write(COUNTER), *(["--max-depth", "2", option] if option else []))
+    assert result.exit_code == 2 and "--engine symbolic" in result.stderr
+
+
+def test_cinit_covers_all_values_of_the_constants(write):
+    module = write(
+        "CONSTANT N, Step\nASSUME N # 7\nConstInit == N \\in Nat\nVARIABLE x\nInit == x = N\n"
+        "Add == x' = x + Step\nNext == Add",
+        "CONSTANT Step = 2",
+    )
+    result = check(module, cinit="ConstInit", invariants=["x # 11 \\/ N = 11 \\/ N = 9"])
+    assert [(step.action, step["x"], step["N"]) for step in result.trace][-1] == ("Add", 11, 5)
+    assert CliRunner().invoke(main, ["check", str(module), "--cinit", "ConstInit"]).exit_code == 2
+
+
+@pytest.mark.parametrize(
+    ("annotation", "reachable", "unreachable"),
+    [
+        ("Int", "x = -70", "x * 2 = 1"),
+        ("Set(Int)", "x = {4, 9}", "Cardinality(x) = 3"),
+        ("Seq(<<Bool, NODE>>)", "Len(x) = 2 /\\ x[1][1] /\\ x[1][2] # x[2][2]", "Len(x) = 3"),
+        ("Str -> $entry", '"k" \\in DOMAIN x /\\ x["k"].size = 5', "Cardinality(DOMAIN x) = 3"),
+        ("Idle(UNIT) | Busy(Int)", 'VariantGetOrElse("Busy", x, 0) = 8', 'VariantTag(x) = "Other"'),
+    ],
+)
+def test_gen_follows_the_annotation(write, annotation, reachable, unreachable):
+    declaration = f"\\* @typeAlias: entry = {{ size: Int }};\nVARIABLE\n  \\* @type: {annotation};\n  x"
+    module = write(f"{declaration}\nInit == x = Gen(2)\nNext == UNCHANGED x")
+    assert check(module, 1, invariants=[f"~({reachable})"]).verdict == "invariant"
+    result = check(module, 1, invariants=[f"~({unreachable})"])
+    assert result.verdict == "incomplete" and "bound: Gen(n)" in result.report
+
+
+def test_gen_without_a_type_is_refused(write):
+    result = check(write("VARIABLE\n\\* @type: Int;\ny, x\nInit == x = Gen(2) /\\ y = 0\nNext == UNCHANGED <<x, y>>"))
+    assert result.exit_code == 150 and "M.tla:6:13" in result.error
+
+
+def test_folds(write):
+    module = write(
+        "VARIABLE x\nInit == x \\in SUBSET (1..12)\nNext == UNCHANGED x\nSum == ApaFoldSet(LAMBDA a, b : a + b, 0, x)"
+    )
+    assert check(module, 1, invariants=["Sum # 77"]).trace[0]["x"] == frozenset(range(2, 13))
