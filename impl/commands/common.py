@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import asyncio
+import logging
 import math
 from collections.abc import Coroutine, Iterator
 from contextlib import contextmanager
@@ -46,6 +47,25 @@ def reporting_errors() -> Iterator[None]:
     except ServiceError as error:
         click.echo(f"Error: {error}", err=True)
         raise click.exceptions.Exit(codes.get(type(error), FAILED)) from error
+
+
+@contextmanager
+def showing_tls_hint() -> Iterator[None]:
+    """Print the first hint about TLS that a client logs. The client keeps trying until its timeout."""
+    from ..runtime.logs import LOGGER
+    from ..runtime.network.handshake import HANDSHAKE_CLOSED
+
+    def show(record: logging.LogRecord) -> bool:
+        if HANDSHAKE_CLOSED in (reason := getattr(record, "reason", "")):
+            click.echo(f"Warning: {reason}", err=True)
+            LOGGER.removeFilter(show)
+        return True
+
+    LOGGER.addFilter(show)
+    try:
+        yield
+    finally:
+        LOGGER.removeFilter(show)
 
 
 def run(main: Coroutine[Any, Any, Result]) -> Result:

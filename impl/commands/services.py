@@ -26,6 +26,7 @@ from .common import (
     make_tls,
     reporting_errors,
     run,
+    showing_tls_hint,
     tls_options,
 )
 
@@ -319,7 +320,7 @@ def client(
     """
 
     def call(talk: Callable[[ServiceClient], Coroutine[Any, Any, Result]]) -> Result:
-        with reporting_errors():
+        with reporting_errors(), showing_tls_hint():
             from ..runtime.cluster import open_client
 
             async def main() -> Result:

@@ -30,7 +30,7 @@ from .errors import (
     StorageFailed,
     StorageRefused,
 )
-from .machine import Digestible, Keyed, Readable, StateMachine
+from .machine import Digestible, Keyed, Readable, StateMachine, Streamable
 from .network.tls import Tls
 from .protocol import Raft, Replicated
 from .replica import Replica
@@ -68,6 +68,7 @@ __all__ = [
     "StorageFailed",
     "StorageRefused",
     "Store",
+    "Streamable",
     "Tls",
     "back_up",
     "cancel_replacement",

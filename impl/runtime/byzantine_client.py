@@ -19,7 +19,7 @@ from ..signing import MAX_PROOF_BYTES
 from .bundler import Bundler, Call
 from .client import TIMEOUT_SECONDS, Caller, enters_new_loop, require_size
 from .clock import NOT_UPGRADED, Need
-from .errors import ClusterReplaced, CommandFailed, NotLeader, OutcomeUnknown, ServiceError, reason_of
+from .errors import ClusterReplaced, CommandFailed, NotLeader, OutcomeUnknown, ResultTooLarge, ServiceError, reason_of
 from .exports import announce_marker, download
 from .keys import Credentials
 from .limits import Limit
@@ -265,7 +265,7 @@ class ByzantineClient:
         if verdict == APPLIED:
             return result
         if result == TOO_LARGE:
-            raise CommandFailed(
+            raise ResultTooLarge(
                 f"the state machine returned {result.decode()}: the limit is {self._limit.maximum} bytes"
             )
         if result == NO_SUCH_OPERATION:

@@ -21,7 +21,16 @@ from .exports import BARRIER, download
 from .limits import Limit
 from .logs import Log
 from .members.sessions import MAX_COMMAND_BYTES, MAX_UNANSWERED, NEW_SESSION, envelope
-from .network.handshake import OLD_VERSION, REQUEST_BYTES, Dialled, Identity, Superseded, dial, parse_address
+from .network.handshake import (
+    HANDSHAKE_CLOSED,
+    OLD_VERSION,
+    REQUEST_BYTES,
+    Dialled,
+    Identity,
+    Superseded,
+    dial,
+    parse_address,
+)
 from .network.requests import STATUSES, Answer, ChangeRequest, Kind, Status, pack_head, unpack
 from .network.tls import Tls
 
@@ -208,7 +217,7 @@ class Client:
         self._opening = asyncio.Lock()
         self._loop: asyncio.AbstractEventLoop | None = None
         self._thread = 0
-        log = Log(client=self._identity.name)
+        log = self._log = Log(client=self._identity.name)
         self._command_limit = Limit("command bytes", MAX_COMMAND_BYTES, log)
         self._query_limit = Limit("query bytes", MAX_QUERY_BYTES, log)
 
@@ -370,7 +379,11 @@ class Client:
                 raise (OutcomeUnknown if may_be_taken else ClusterReplaced)(str(error)) from None
             except (OSError, ServiceError, ValueError) as error:
                 may_be_taken |= was_sent and changes
-                self.leader, tried[target] = None, reason_of(error)
+                reason = reason_of(error)
+                # A restarting member behind a proxy looks the same as a mistake with TLS, so keep trying.
+                if HANDSHAKE_CLOSED in reason and reason != tried.get(target):
+                    self._log.warning("cannot reach a member", extra={"peer": target, "reason": reason})
+                self.leader, tried[target] = None, reason
             else:
                 if status is _DONE:
                     self.leader = target

@@ -232,7 +232,9 @@ def _remote(connection: AsyncConnection, method: Method) -> Callable[..., Corout
     return call
 
 
-def _methods(service: type, binary: bool) -> dict[str, Method]:
+def _open(file: str | Path, service: type | None, tls: Tls | None, timeout: float, binary: bool) -> Any:
+    if service is None:
+        return ConnectedStore(file, tls, timeout, binary)
     methods = methods_of(service)
     if not methods:
         raise TypeError(f"{service.__name__} has no method with @command or @query")
@@ -240,7 +242,9 @@ def _methods(service: type, binary: bool) -> dict[str, Method]:
         raise TypeError(f"{service.__name__}.{min(taken)} has the name of an attribute of every connection")
     if binary:
         raise TypeError("`binary` is an option of the key-value store")
-    return methods
+    connection = AsyncConnection(file, tls, timeout)
+    vars(connection).update({name: _remote(connection, method) for name, method in methods.items()})
+    return connection
 
 
 @overload
@@ -260,13 +264,11 @@ def connect(
     It has the calls of the key-value store, or the commands and queries of the class `service`. `timeout` is the limit
     for each request, in seconds. With `binary`, the store returns bytes in place of text.
     """
+    inner = _open(file, service, tls, timeout, binary)
     if service is None:
-        return Store(ConnectedStore(file, tls, timeout, binary))
-    methods = _methods(service, binary)
-    inner = AsyncConnection(file, tls, timeout)
+        return Store(inner)
     connection = Connection(inner)
-    for name, method in methods.items():
-        setattr(connection, name, connection.blocking(_remote(inner, method)))
+    vars(connection).update({name: connection.blocking(getattr(inner, name)) for name in methods_of(service)})
     return connection
 
 
@@ -285,9 +287,4 @@ def connect_async(
     binary: bool = False,
 ) -> Any:
     """Return the asynchronous form of `connect`, for `async with`."""
-    if service is None:
-        return ConnectedStore(file, tls, timeout, binary)
-    methods = _methods(service, binary)
-    connection = AsyncConnection(file, tls, timeout)
-    vars(connection).update({name: _remote(connection, method) for name, method in methods.items()})
-    return connection
+    return _open(file, service, tls, timeout, binary)

@@ -22,8 +22,11 @@ MIN_TTL_SECONDS, MAX_TTL_SECONDS = 0.5, 10**8
 MAX_HISTORY_CHANGES = 10_000
 MAX_HISTORY_BYTES = 16 * 2**20
 PAGE_BYTES = 30_000
-"""A page of changes ends at this size, and larger values are fetched singly, so that each fits into a signed reply."""
+"""A page ends at this size, and larger values are fetched singly, so that each fits into a signed reply."""
+REVISION_GAP = 2**40
+"""Tokens follow the old cluster's clock in microseconds, so this gap allows for a clock that was 12 days ahead."""
 _CHANGE_BYTES = 24
+_KEY_BYTES = 5
 
 
 class _Request(msgspec.Struct, frozen=True, array_like=True):
@@ -83,7 +86,14 @@ class ValueAt(_Request, frozen=True, tag=23):
     revision: int
 
 
-Request: TypeAlias = Advance | Grant | Renew | Revoke | Acquire | Transaction | Changes | ValueAt
+class Keys(_Request, frozen=True, tag=24):
+    """A query for the keys that begin with `prefix` and follow the key `after`. The result is a `KeyPage`."""
+
+    prefix: str
+    after: str | None
+
+
+Request: TypeAlias = Advance | Grant | Renew | Revoke | Acquire | Transaction | Changes | ValueAt | Keys
 decode_request = msgspec.msgpack.Decoder(Request).decode
 
 
@@ -102,6 +112,13 @@ class Page(NamedTuple):
     reached: int
     has_more: bool
     has_leases: bool
+
+
+class KeyPage(NamedTuple):
+    """The next keys, in order."""
+
+    keys: list[str]
+    has_more: bool
 
 
 class _Lease(msgspec.Struct, array_like=True):
@@ -176,6 +193,10 @@ class Coordination:
         self._revision, self._history_bytes = first_revision, 0
         self._last_number = max(self._last_number, first_revision)
 
+    def skip_ahead(self) -> None:
+        """Continue as after a loss of writes, far beyond the revisions and tokens in this state."""
+        self.skip_to(max(self._revision, self._last_number) + REVISION_GAP)
+
     def record(self, key: str, value: bytes | None) -> None:
         """Note that `key` has been set or deleted, which detaches it from its lease."""
         if key in self.owners:
@@ -216,7 +237,21 @@ class Coordination:
                 return self._page(prefix, after) if first <= after <= self._revision and not self._has_gap else None
             case ValueAt(revision):
                 return self._history[revision - first - 1][1] if first < revision <= self._revision else None
+            case Keys(prefix, last):
+                return self._key_page(prefix, last)
         raise ValueError("a command that changes the store is no query")
+
+    def _key_page(self, prefix: str, after: str | None) -> KeyPage:
+        found = [key for key in self._values if key.startswith(prefix) and (after is None or key > after)]
+        heapq.heapify(found)
+        keys: list[str] = []
+        size = 0
+        while found:
+            size += len(found[0].encode()) + _KEY_BYTES
+            if keys and size > PAGE_BYTES:
+                break
+            keys.append(heapq.heappop(found))
+        return KeyPage(keys, bool(found))
 
     def _page(self, prefix: str, after: int) -> Page:
         changes: list[tuple[int, str, bytes | bool | None]] = []

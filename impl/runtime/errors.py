@@ -60,6 +60,10 @@ class CommandFailed(ServiceError):
         return error
 
 
+class ResultTooLarge(CommandFailed):
+    """The command was applied, but its result does not fit into a signed reply."""
+
+
 class LeaseExpired(ServiceError):
     """A lease has ended, or may have. Its keys are then deleted, and its locks released."""
 

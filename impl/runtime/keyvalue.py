@@ -2,15 +2,18 @@
 
 from __future__ import annotations
 
-from collections.abc import Container
+from collections.abc import Container, Iterable
 from contextlib import suppress
 from enum import IntEnum
+from itertools import chain
 from typing import Protocol
 
 import msgspec  # pyright: ignore[reportMissingImports]
 
 from .clock import NOT_UPGRADED, Context
-from .coordination import Advance, Coordination, Saved, decode_request
+from .coordination import Advance, Coordination, KeyPage, Keys, Saved, decode_request
+from .errors import CommandFailed, ResultTooLarge
+from .snapshots.parts import encode_slices, merge_slices
 
 
 class Operation(IntEnum):
@@ -133,10 +136,24 @@ class KeyValueStore:
         self._coordination = self._coordination or Coordination(self._values, Saved())
         self._coordination.skip_to(first_revision)
 
+    def skip_ahead(self) -> None:
+        """Continue a state whose own cluster may have gone on after it was saved."""
+        if self._coordination is not None:
+            self._coordination.skip_ahead()
+
     def save(self) -> bytes:
         if self._coordination is None:
             return _encode(self._values)
         return _encode((_STATE_FORMAT, self._values, self._coordination.saved()))
+
+    def save_in_parts(self) -> Iterable[bytes]:
+        # Keys and values are immutable, so a shallow copy is a snapshot.
+        values = merge_slices(
+            encode_slices(self._values.copy(), msgspec.msgpack.encode), len(self._values), is_map=True
+        )
+        if self._coordination is None:
+            return values
+        return chain([_STATE_START], values, [_encode(self._coordination.saved())])
 
     def load(self, state: bytes) -> None:
         if state[: len(_STATE_START)] == _STATE_START:
@@ -177,7 +194,23 @@ class KeyValueClient:
 
     async def keys(self, prefix: str = "", limit: int | None = None) -> list[str]:
         """Return the keys that begin with `prefix`, in order: all of them, or the first `limit`."""
-        return _decode_keys(await self._look_up(Operation.KEYS, prefix, _ALL_KEYS if limit is None else limit))
+        limit = _ALL_KEYS if limit is None else limit
+        try:
+            return _decode_keys(await self._look_up(Operation.KEYS, prefix, limit))
+        except ResultTooLarge as too_large:
+            try:
+                return (await self._keys_in_pages(prefix, limit))[:limit]
+            except CommandFailed:  # Members know no pages until all have been upgraded.
+                raise too_large from None
+
+    async def _keys_in_pages(self, prefix: str, limit: int) -> list[str]:
+        keys: list[str] = []
+        while True:
+            answer = await self._service.submit(_encode(Keys(prefix, keys[-1] if keys else None)))
+            page = msgspec.msgpack.decode(answer, type=KeyPage)
+            keys += page.keys
+            if not page.has_more or 0 <= limit <= len(keys):
+                return keys
 
     async def _look_up(self, operation: Operation, key: str, limit: int = 0) -> bytes:
         answer = await self._service.read(_encode(_Lookup(operation, key, limit=limit, minds_leases=True)))

@@ -2,8 +2,9 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Collection
-from typing import Protocol, runtime_checkable
+from collections.abc import Callable, Collection, Generator, Iterable, Iterator
+from contextlib import contextmanager
+from typing import Protocol, cast, runtime_checkable
 
 from .errors import MachineFailed
 from .limits import Limit
@@ -14,7 +15,7 @@ class StateMachine(Protocol):
     """A deterministic service. Every replica has its own instance, and applies the same commands in the same order.
 
     The same state and command must give the same new state and result, so do not use clocks, randomness, files or
-    iteration over sets of strings. An exception in `apply` reaches the client as CommandFailed. If `apply` has a
+    the order of sets. An exception in `apply` reaches the client as CommandFailed. If `apply` has a
     parameter named `context`, it gets the command's `Context`, with an index and an agreed time.
     """
 
@@ -61,6 +62,14 @@ class Digestible(Protocol):
         ...
 
 
+class Streamable(Protocol):
+    """A state machine whose large state a thread encodes, while the replica keeps serving."""
+
+    def save_in_parts(self) -> Iterable[bytes]:
+        """Return the bytes of `save` in parts. Another thread iterates them, so later commands must not alter them."""
+        ...
+
+
 class CheckedMachine:
     """Wraps `machine`, so that failures of `save`, `load` and `state_digest` raise MachineFailed.
 
@@ -79,16 +88,31 @@ class CheckedMachine:
         # Optional methods must be real attributes, because `isinstance` does not consult `__getattr__` in Python 3.12.
         self.apply = machine.apply
         vars(self).update({name: getattr(machine, name) for name in ("read", "keys_of") if hasattr(machine, name)})
+        # A subclass that overrides only `save` has state that the inherited `save_in_parts` would omit.
+        saving_class = next((kind for kind in type(machine).__mro__ if "save" in vars(kind)), object)
+        self._streamable = cast(Streamable, machine) if "save_in_parts" in vars(saving_class) else None
         if isinstance(machine, Digestible):
             self.state_digest = lambda: _bytes_from("state_digest", machine.state_digest)
 
     def save(self) -> bytes:
         """Return the machine's state."""
         self.files.before_pause(max(self.saved_bytes, self.files.latest_bytes))
-        state = _bytes_from("save", self._machine.save)
-        self.saved_bytes = len(state)
-        self._limit.admits(len(state))
-        return self.files.detach(state)
+        if self._streamable is not None and self.files.takes_parts:
+            name, save = "save_in_parts", self._streamable.save_in_parts
+        else:
+            name, save = "save", lambda: [self._machine.save()]
+        with _calling(name):
+            parts = iter(save())
+        return self.files.detach(self._checked_parts(name, parts))
+
+    def _checked_parts(self, name: str, parts: Iterator[object]) -> Iterator[bytes]:
+        size = 0
+        for part in _guarded(name, parts):
+            data = _as_bytes(name, part)
+            size += len(data)
+            yield data
+        self.saved_bytes = size
+        self._limit.admits(size)
 
     def remember_blank_state(self) -> None:
         """Save the state of the new machine. Loading it frees the memory of one large state before the next."""
@@ -118,11 +142,26 @@ def require_state_size(state: bytes, maximum: int) -> bytes:
     return state
 
 
-def _bytes_from(name: str, method: Callable[[], object]) -> bytes:
+@contextmanager
+def _calling(name: str) -> Generator[None]:
     try:
-        value = method()
+        yield
     except Exception as error:
         raise MachineFailed(f"the state machine's `{name}` raised {error!r}") from error
+
+
+def _guarded(name: str, parts: Iterator[object]) -> Iterator[object]:
+    with _calling(name):
+        yield from parts
+
+
+def _bytes_from(name: str, method: Callable[[], object]) -> bytes:
+    with _calling(name):
+        value = method()
+    return _as_bytes(name, value)
+
+
+def _as_bytes(name: str, value: object) -> bytes:
     if not isinstance(value, bytes | bytearray | memoryview):
         raise MachineFailed(f"the state machine's `{name}` returned {type(value).__name__}, not bytes")
     return bytes(value)

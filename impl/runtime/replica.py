@@ -22,9 +22,10 @@ from typing import Any, TypeVar
 
 import msgspec  # pyright: ignore[reportMissingImports]
 
+from .clock import NOT_UPGRADED
 from .errors import MachineFailed, ServiceError, StorageDamaged, StorageFailed, StorageRefused
 from .exports import BARRIER, EXPORT_KINDS, Exports
-from .keyvalue import STORE_CLASS, KeyValueStore
+from .keyvalue import KeyValueStore
 from .limits import Limit
 from .logs import Log, failure_fields
 from .machine import CheckedMachine, StateMachine
@@ -34,6 +35,7 @@ from .network.handshake import Identity
 from .network.requests import KINDS, MAX_RESULT_BYTES, Answer, Kind, Status, pack_head, unpack
 from .network.tls import Tls
 from .network.transport import Incoming, Receiver, Transport
+from .ownership import check_owner, probate
 from .peers import Peers
 from .protocol import Consensus, Raft
 from .seal import Seal
@@ -42,7 +44,7 @@ from .snapshots.files import StateFiles
 from .snapshots.keeper import StateKeeper
 from .storage.disk import DiskStorage
 from .storage.interface import Notebook, Recovered, Storage
-from .storage.roster import MANUAL, Origin, Roster, listed, machine_of, require_machine
+from .storage.roster import MANUAL, Origin, Roster, listed, machine_of, note_machine, require_machine
 
 TICK_SECONDS = 0.05
 MAX_TICKS_A_ROUND = 100
@@ -82,6 +84,7 @@ class Replica(Receiver):
     with; every replica needs it at every start. The cluster may have taken the place of others, which it `replaces`: it
     then stops their members when they connect, and moves their data in `folder` to a subfolder. If the initial state
     of a key-value store lacks writes of an earlier cluster, `first_revision` exceeds all of its revisions and tokens.
+    The store's locks end, unless the cluster replaces another and has no `first_revision`.
 
     Starting raises ServiceError if the storage or the address cannot be used. The replica stops if its disk fails, its
     folder turns out to be outdated or it diverges, and `run` raises the reason. Its calls then go to the others.
@@ -275,10 +278,12 @@ class Replica(Receiver):
             self._running.exception()  # It has been logged; `run` raises it.
         await self._client.close()
 
-    async def salvage(self, note_failure: Callable[[bytes], None]) -> tuple[tuple[int, int], bytes, bool]:
+    async def salvage(
+        self, note_failure: Callable[[bytes], None]
+    ) -> tuple[tuple[int, int], bytes, bool, frozenset[str]]:
         """Apply every stored command, instead of starting, and pass those that raise to `note_failure`; see `survey`.
 
-        Return the position, the state, and whether the folder records that it belongs to this state machine.
+        Return the position, the state, whether the folder records this state machine, and the members in its log.
         """
         apply = self._checked.apply
 
@@ -286,8 +291,9 @@ class Replica(Receiver):
         def apply_and_note(command: bytes, **context: Any) -> bytes:
             try:
                 return apply(command, **context)
-            except Exception:
-                note_failure(command)
+            except Exception as error:
+                if NOT_UPGRADED not in getattr(error, "__notes__", ()):
+                    note_failure(command)
                 raise
 
         self._checked.apply = apply_and_note
@@ -295,7 +301,7 @@ class Replica(Receiver):
             recovered = await self._in_writer(self._storage.recover)
             require_machine(self._notebook, self._machine_class, "name its class with --machine MODULE:CLASS")
             self._make_member(recovered, self.nodes)
-            return self._member.salvage(), self._checked.save(), bool(machine_of(self._notebook))
+            return self._member.salvage(), self._checked.save(), bool(machine_of(self._notebook)), self._member.members
         finally:
             self._storage.close()
             self._writer.shutdown()
@@ -316,9 +322,9 @@ class Replica(Receiver):
         """Rebuild the member from its stored data. Raises ServiceError if the data does not fit the settings."""
         traits, state, is_new = self._protocol.traits, self._initial_state, recovered == Recovered()
         notebook = self._notebook
-        # A user's class may be renamed. But the store would refuse all its commands, and then save an empty state.
-        if self._machine_class == STORE_CLASS:
-            require_machine(notebook, STORE_CLASS, "start the member with the service's own program")
+        is_owner = check_owner(notebook, type(self.machine), recovered)
+        if not is_owner:
+            probate(notebook, type(self.machine), self._checked, self._stop)
         origin = Origin(
             {} if traits.is_joining else self.nodes,
             "" if state is None else hashlib.sha256(state).hexdigest(),
@@ -341,7 +347,8 @@ class Replica(Receiver):
         self._peers = Peers(self.name, self.nodes, self._member, roster, self._repair, self._stop, self._seal)
         self._seal.restore(notebook, self._member.signer)
         roster.begin_run()
-        roster.note_machine(self._machine_class)
+        if is_owner:
+            note_machine(notebook, self._machine_class)
         logged_bytes = sum(map(len, recovered.records))
         self._stored_bytes = self._bytes_after_checkpoint(len(recovered.checkpoint or b"")) + logged_bytes
         if self._peers.awaited:
@@ -354,8 +361,11 @@ class Replica(Receiver):
         if self._initial_state is not None:
             self._checked.load(self._initial_state)
             self._initial_state = None
-            if self._first_revision and isinstance(self.machine, KeyValueStore):
-                self.machine.skip_to(self._first_revision)
+            if isinstance(self.machine, KeyValueStore):
+                if self._first_revision:
+                    self.machine.skip_to(self._first_revision)
+                elif not self._identity.replaces:
+                    self.machine.skip_ahead()
         try:
             self._member: Member = self._protocol.make_member(
                 self.name, self.nodes, self._identity.cluster, self._checked, recovered, founders
@@ -517,6 +527,9 @@ class Replica(Receiver):
 
     def _report(self) -> None:
         """Compare results with the other members, and tell them of this member's progress."""
+        # A member that runs the wrong class must not go on to mark its folder as diverged.
+        if self._failure is not None:
+            raise self._failure
         self._reported_at = time.monotonic()
         self._peers.check_upgrade()
         if self._peers.must_report:
@@ -587,7 +600,7 @@ class Replica(Receiver):
             await self._follow_membership()
         if self._checkpointing is not None and self._checkpointing.done():
             self._checkpointing.result()
-        if self._stored_bytes > self._compact_bytes and self._checkpointing is None:
+        if self._stored_bytes > self._compact_bytes and self._checkpointing is None and self._failure is None:
             await self._begin_checkpoint()
 
     def _post(self, letters: list[Letter]) -> None:

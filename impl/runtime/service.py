@@ -1,19 +1,25 @@
-"""Turns a plain class into a state machine. Arguments, results and state are MessagePack, checked by their types."""
+"""Turns a plain class into a state machine.
+
+Arguments and results are MessagePack, checked by their types. The state is saved as it is; see `snapshots.objects`.
+"""
 
 from __future__ import annotations
 
 import dataclasses
+import dis
 import inspect
 import typing
-from collections.abc import Callable
+from collections.abc import Callable, Collection, Iterable
 from typing import Any, ClassVar, TypeVar
 
 import msgspec  # pyright: ignore[reportMissingImports]
 
 from .clock import Context
+from .snapshots.objects import load_objects, save_objects
 
 Function = TypeVar("Function", bound=Callable[..., Any])
 _MARK = "_comitia_is_query"
+_COLLECTIONS = list, tuple, set, frozenset
 _encode = msgspec.msgpack.Encoder().encode
 _decode_call = msgspec.msgpack.Decoder(tuple[str, dict[str, msgspec.Raw]]).decode
 
@@ -40,14 +46,37 @@ class _Type:
         if "CustomType(" in described:
             raise TypeError(f"{place}: {annotation!r} cannot be encoded; use built-in types and dataclasses")
         self._has_sets = "SetType(" in described
+        self._has_records = "DataclassType(" in described or "StructType(" in described
 
-    def encode(self, value: object) -> bytes:
-        """Return bytes that are the same on all replicas. Raises TypeError if `value` is not of this type."""
+    def encode(self, value: object, *, is_exact: bool = False) -> bytes:
+        """Return bytes that are the same on all replicas. Raises TypeError if `value` is not of this type.
+
+        With `is_exact`, it must not contain an instance of a record's subclass, which would arrive as the record.
+        """
         try:
             checked = self.decode(_encode(value))
+            if is_exact and self._has_records:
+                _refuse_subclasses(value, checked)
         except (TypeError, OverflowError, msgspec.ValidationError) as error:
             raise TypeError(f"{self._place}: {error}") from None
         return _encode(_sort_sets(checked) if self._has_sets else checked)
+
+
+def _refuse_subclasses(value: Any, decoded: Any) -> None:
+    """Raise TypeError if decoding has turned a record in `value` into its base class."""
+    pairs: Iterable[tuple[Any, Any]] = ()
+    if isinstance(decoded, msgspec.Struct) or dataclasses.is_dataclass(decoded):
+        kind = type(decoded)
+        if isinstance(value, kind) and type(value) is not kind:
+            raise TypeError(f"{type(value).__name__} would arrive as its base class {kind.__name__}")
+        names = getattr(kind, "__struct_fields__", None) or getattr(kind, "__dataclass_fields__", ())
+        pairs = [(getattr(value, name, None), getattr(decoded, name, None)) for name in names]
+    elif isinstance(decoded, dict) and isinstance(value, dict):
+        pairs = [(value.get(key), item) for key, item in decoded.items()]
+    elif isinstance(decoded, _COLLECTIONS) and isinstance(value, _COLLECTIONS):
+        pairs = zip(value, decoded, strict=False)
+    for pair in pairs:
+        _refuse_subclasses(*pair)
 
 
 def _sort_sets(value: Any) -> Any:
@@ -88,7 +117,8 @@ class Method:
     def encode_call(self, *args: object, **kwargs: object) -> bytes:
         """Return the command or query for a call. Raises TypeError."""
         given = self._signature.bind(*args, **kwargs).arguments
-        return _encode((self.name, {name: msgspec.Raw(self.arguments[name].encode(given[name])) for name in given}))
+        encoded = {name: msgspec.Raw(self.arguments[name].encode(given[name], is_exact=True)) for name in given}
+        return _encode((self.name, encoded))
 
 
 def methods_of(kind: type) -> dict[str, Method]:
@@ -98,6 +128,19 @@ def methods_of(kind: type) -> dict[str, Method]:
     }
 
 
+def _refuse_set_pops(kind: type, sets: Collection[str]) -> None:
+    """Raise TypeError if a method pops from one of the attributes `sets`. A set's order does not survive a restart."""
+    for name, method in inspect.getmembers(kind, inspect.isfunction):
+        code = getattr(inspect.unwrap(method), "__code__", method.__code__)
+        steps = [(one.opname in ("LOAD_ATTR", "LOAD_METHOD"), one.argval) for one in dis.get_instructions(code)]
+        for (_, owner), (is_attribute, field), call in zip(steps, steps[1:], steps[2:], strict=False):
+            if owner in code.co_varnames[:1] and is_attribute and field in sets and call == (True, "pop"):
+                raise TypeError(
+                    f"{kind.__name__}.{name}: {field}.pop() takes an arbitrary item, so replicas would diverge;"
+                    f" remove min({field}) instead"
+                )
+
+
 class Service:
     """The state machine of `instance`, whose class has commands. The state is the class's annotated attributes."""
 
@@ -105,14 +148,13 @@ class Service:
         self.instance = instance
         kind = type(instance)
         self._methods = methods_of(kind)
-        self._fields = {
-            name: _Type(hint, f"{kind.__name__}.{name}")
-            for name, hint in typing.get_type_hints(kind, include_extras=True).items()
-            if typing.get_origin(hint) is not ClassVar
-        }
+        hints = {name: typing.get_origin(hint) or hint for name, hint in typing.get_type_hints(kind).items()}
+        self._fields = {name: hint for name, hint in hints.items() if hint is not ClassVar}
+        _refuse_set_pops(kind, [name for name, hint in self._fields.items() if hint is set])
+        self._refuse_unsaved()
         takes_context = any(method.contexts for method in self._methods.values())
         self.apply: Callable[..., bytes] = self._apply_in_context if takes_context else self._apply
-        # A replica that starts afresh must have the same kinds of objects as one that loads a snapshot.
+        # This refuses a state that cannot be saved, and copies any default that instances share through their class.
         self.load(self.save())
 
     def _apply(self, command: bytes) -> bytes:
@@ -136,24 +178,32 @@ class Service:
         if not given.keys() <= method.arguments.keys():
             raise TypeError(f"{name} has no parameter {min(given.keys() - method.arguments.keys())!r}")
         arguments = {one: method.arguments[one].decode(raw) for one, raw in given.items()}
-        return method.result.encode(
-            getattr(self.instance, name)(**arguments, **dict.fromkeys(method.contexts, context))
-        )
+        try:
+            result = getattr(self.instance, name)(**arguments, **dict.fromkeys(method.contexts, context))
+        finally:
+            self._refuse_unsaved()
+        return method.result.encode(result)
+
+    def _refuse_unsaved(self) -> None:
+        """Delete the attributes that are not part of the state, and raise TypeError if there were any."""
+        attributes = getattr(self.instance, "__dict__", {})
+        if unsaved := attributes.keys() - self._fields.keys():
+            for name in unsaved:
+                del attributes[name]
+            kind = type(self.instance).__name__
+            raise TypeError(f"{kind}.{min(unsaved)} needs an annotation in the class to be saved")
 
     def save(self) -> bytes:
-        unsaved = getattr(self.instance, "__dict__", {}).keys() - self._fields.keys()
-        if unsaved:
-            raise TypeError(
-                f"{type(self.instance).__name__}.{min(unsaved)} needs an annotation in the class to be saved"
-            )
-        fields = self._fields.items()
-        return _encode({name: msgspec.Raw(kind.encode(getattr(self.instance, name))) for name, kind in fields})
+        return b"".join(self.save_in_parts())
+
+    def save_in_parts(self) -> Iterable[bytes]:
+        return save_objects(self.instance, self._fields)
 
     def load(self, state: bytes) -> None:
-        for name, raw in msgspec.msgpack.decode(state, type=dict[str, msgspec.Raw]).items():
+        for name, value in load_objects(self.instance, state).items():
             if name not in self._fields:
                 raise TypeError(f"the saved state has the attribute {name!r}, which the class lacks")
-            setattr(self.instance, name, self._fields[name].decode(raw))
+            setattr(self.instance, name, value)
 
 
 def as_machine(machine: Any) -> Any:

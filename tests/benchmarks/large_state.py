@@ -23,6 +23,8 @@ from comitia.impl.runtime.keyvalue import KeyValueClient, KeyValueStore
 from comitia.impl.runtime.processes import CLUSTER_FILE, Processes, free_addresses
 
 VALUE_BYTES = 50_000
+WRITERS = 4
+"""Tendermint and HotStuff prune only after a history that is comparable to the state, which one writer fills slowly."""
 PATIENCE_SECONDS = 300
 MAX_MEMORY_FACTOR = 3
 _EPOCH_FIELDS = "term", "view", "ballot", "epoch"
@@ -73,7 +75,7 @@ def _leadership(statuses: list[dict]) -> list[tuple]:
 
 async def _measure(processes: Processes, keys: int) -> dict[str, object]:
     names, folder = list(processes.cluster.nodes), processes.folder
-    client = open_client(folder / CLUSTER_FILE, timeout=PATIENCE_SECONDS)
+    client = open_client(folder / CLUSTER_FILE, timeout=PATIENCE_SECONDS, parallel=WRITERS)
     load = Load(client, keys)
     await _start(client, processes, *names)
     await load.put(1)
@@ -89,7 +91,7 @@ async def _measure(processes: Processes, keys: int) -> dict[str, object]:
     for _ in range(0 if is_byzantine else 1100):
         await load.put(1)
     while not all(_states(folder / name) for name in others) or (await client.status(others[0])).get("pruned") == 0:
-        await asyncio.gather(*[load.put(VALUE_BYTES) for _ in range(1 if is_byzantine else 8)])
+        await asyncio.gather(*[load.put(VALUE_BYTES) for _ in range(WRITERS)])
     for _ in range(8):
         await load.put(1)
     checkpointed = time.monotonic()

@@ -23,7 +23,7 @@ _NAME_THE_CLASS = "name the service's class with --machine MODULE:CLASS (see doc
 class Survivor:
     """The folder of the member `name`. Its log ends at `position`, or is unusable. `problem` says what is wrong.
 
-    `failures` counts the commands that raised when the log was replayed.
+    `failures` counts the commands that raised when the log was replayed. `members` are those that its log names.
     """
 
     name: str
@@ -31,6 +31,7 @@ class Survivor:
     position: tuple[int, int] | None
     problem: str = ""
     failures: int = 0
+    members: frozenset[str] = frozenset()
 
     def __str__(self) -> str:
         if self.position is None:
@@ -61,6 +62,12 @@ class Survey:
         lines = [*map(str, self.survivors)]
         if missing:
             lines.append(f"No data of {listed(missing)}.")
+        if self.chosen.members != self.cluster.nodes.keys():
+            lines.append(
+                f"The log of {name} has the members {listed(self.chosen.members)}, but {self.file} lists"
+                f" {listed(self.cluster.nodes)}. Only the listed ones are surveyed and form the new cluster, so edit"
+                " the file first if it is outdated."
+            )
         lines += [
             f"The new cluster begins with the state of {name} at position {last} ({len(self.state):,} bytes).",
             f"May be lost: every write that had not reached {name}, even if it was acknowledged. If {name} was down or"
@@ -84,6 +91,7 @@ async def survey(
     cluster = read_cluster(file)
     await require_stopped(cluster)
     survivors: list[Survivor] = []
+    has_machine_failed = False
     best: tuple[tuple[bool, tuple[int, int]], Survivor, bytes] | None = None
     for folder in [Path(one) for one in folders] or folders_beside(file, cluster):
         _, owner = read_owner(folder) or (0, {})
@@ -93,24 +101,35 @@ async def survey(
         replica = open_replica(file, name, (make_machine or KeyValueStore)(), folder, administrators=None)
         failed: list[bytes] = []
         try:
-            position, state, is_confirmed = await replica.salvage(failed.append)
+            position, state, is_confirmed, members = await replica.salvage(failed.append)
         except (StorageDamaged, StorageRefused, MachineFailed) as error:
             # Another folder may have no checkpoint yet, and would pass for the store's.
             if isinstance(error, MachineFailed) and make_machine is None:
                 raise ServiceError(f"{folder}: the key-value store cannot load its state; {_NAME_THE_CLASS}") from error
+            has_machine_failed |= isinstance(error, MachineFailed)
             survivors.append(Survivor(name, folder, None, str(error)))
             continue
         if make_machine is None and not is_confirmed and not all(map(is_store_command, failed)):
             raise ServiceError(f"{folder}: its log has commands that are not the key-value store's; {_NAME_THE_CLASS}")
         note = folder / STOPPED
         problem = note.read_text("utf-8", "replace").split(". ")[0].strip() if note.exists() else ""
-        survivors.append(Survivor(name, folder, position, problem, len(failed)))
+        survivors.append(Survivor(name, folder, position, problem, len(failed), members))
         if best is None or (not problem, position) > best[0]:
             best = (not problem, position), survivors[-1], state
     if best is None:
-        reasons = "; ".join(map(str, survivors)) or f"none is beside {file}"
-        raise ServiceError(f"no folder has survived ({reasons}); name one, or restore a backup")
+        raise ServiceError(_no_survivor(file, cluster, survivors, has_machine_failed))
     return Survey(file, cluster, tuple(survivors), best[1], best[2])
+
+
+def _no_survivor(file: Path, cluster: Cluster, unusable: Sequence[Survivor], has_machine_failed: bool) -> str:
+    """Return the reason why a survey has found no state, and what to do."""
+    reasons = "; ".join(map(str, unusable))
+    if has_machine_failed:
+        return f"the state machine has failed ({reasons}); the data is intact, so correct the class and try again"
+    if unusable:
+        return f"no folder has survived ({reasons}); name one, or restore a backup"
+    advice = f"; if it has never run, just start its members, which begin with {cluster.backup}" * bool(cluster.backup)
+    return f"no folder of the cluster {cluster.cluster} is beside {file}; name one, or restore a backup{advice}"
 
 
 async def recover(found: Survey) -> Cluster:

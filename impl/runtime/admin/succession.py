@@ -16,6 +16,7 @@ from pathlib import Path
 
 from ..clock import wall_clock
 from ..cluster import Cluster, write_cluster
+from ..coordination import REVISION_GAP
 from ..errors import ServiceError, StorageDamaged, reason_of
 from ..network.handshake import parse_address
 from ..storage.backups import Backup, write_backup
@@ -23,8 +24,6 @@ from ..storage.disk import fence, file_name, read_owner
 from ..storage.files import create
 
 PROBE_SECONDS = 2.0
-REVISION_GAP = 2**40
-"""Tokens follow the old cluster's clock in microseconds, so this gap allows for a clock that was 12 days ahead."""
 
 
 def make_backup(cluster: Cluster, state: bytes) -> Backup:

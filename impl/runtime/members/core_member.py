@@ -25,6 +25,7 @@ from ..traces.trace_file import TraceFile
 from .commuting import CommutingSessions
 from .member import Member, Round
 from .salvage import undecided_commands
+from .saver import Saver
 from .sessions import STATUS_OF, Sessions, check_envelope, read_machine
 
 MAX_STATE_BYTES = 2**31
@@ -38,6 +39,8 @@ LOYALTY_TICKS = 5
 """After this many ticks without a heartbeat, a follower supports a candidate. No timeout is as short."""
 SUCCESSOR_TICKS = 3
 """The time that each successor of a resigning leader has, before the next one stands for election."""
+IDLE_RECORDS = 64
+"""A log that has grown by this many records is compacted even without new commands. Reads and elections add records."""
 PROPOSED = "Proposed"
 """In a member's trace: a command that a client has asked for, `v`, and its `keys` if commands commute."""
 COMMUTING_TAG = 128
@@ -92,6 +95,7 @@ class CoreMember(Member):
         self._nodes = nodes
         self.results, self.local_clock = self.sessions.results, self.sessions.local_clock
         self.states = files_of(machine)
+        self._saver = Saver(self.sessions, self.states)
         self.members = self.voters = frozenset(nodes)
         self.addresses = {node: nodes[node] for node in nodes if node != name}
         self._inputs: deque[Input] = deque()
@@ -99,12 +103,13 @@ class CoreMember(Member):
         self._taken: set[_Request] = set()
         self._effects = Effects()
         self._has_applied = self._is_replayed = False
+        self._records_at_compaction = self._records
         self._compaction: Compaction | None = None
         self._is_leaving = False
         # The leader that has resigned, and the ticks until this member stands for election.
         self._resigned: str | None = None
         self._turn_ticks = 0
-        # The steps of a checkpoint with a state file, which is written in the background.
+        # The steps of a checkpoint that refers to a state file. Such a checkpoint is written in the background.
         self._is_due = self._is_being_written = self._is_written = False
 
     def _restore(self, recovered: Recovered) -> Any:
@@ -191,17 +196,17 @@ class CoreMember(Member):
         self._taken.update(cast(_Request, one.context) for one in inputs if isinstance(one, Proposal | Read))
         effects = self._effects = self.core.handle(inputs)
         done = Round(send=[(message.dest, self._codec.encode(message)) for message in effects.send])
-        if effects.persist is not None:
-            self._records += 1
-            if effects.restore is not None or (compaction is not None and not is_reference(compaction.data)):
-                done.checkpoint = self._encoded_checkpoint()
-                self._is_due = self._is_being_written = self._is_written = False
-            elif compaction is not None:
-                # The file is not durable yet. Until it is, the disk keeps the log that the snapshot replaces.
-                done.record = self._encode(replace(effects.persist, snapshot=None))
-                self._is_due = True
-            else:
-                done.record = self._encode(effects.persist)
+        self._records += effects.persist is not None
+        is_replaced = effects.persist is not None and effects.restore is not None
+        if is_replaced or (compaction is not None and not is_reference(compaction.data)):
+            done.checkpoint = self._encoded_checkpoint()
+            self._is_due = self._is_being_written = self._is_written = False
+        else:
+            self._is_due |= compaction is not None
+            if effects.persist is not None:
+                # Until the checkpoint is written, the disk keeps the log that the snapshot replaces.
+                persist = effects.persist if compaction is None else replace(effects.persist, snapshot=None)
+                done.record = self._encode(persist)
         done.is_compacted, self._is_written = self._is_written, False
         if self._trace is not None:
             events = [self._proposed_event(one.command) for one in inputs if isinstance(one, Proposal)]
@@ -237,8 +242,9 @@ class CoreMember(Member):
     def saved(self) -> None:
         effects, self._effects = self._effects, Effects()
         if effects.restore is not None:
-            self.states.load(effects.restore, self.sessions.load)
+            self._saver.load(effects.restore)
         for decided in effects.apply:
+            self._saver.note(decided.number, (decided.command,))
             applied = self.sessions.apply(decided.number, decided.command)
             self._answer(decided.context, STATUS_OF[applied.verdict], applied.result)
         self._has_applied |= bool(effects.apply)
@@ -267,11 +273,12 @@ class CoreMember(Member):
         if self._is_due:
             self._is_due, self._is_being_written = False, True
             return self._encoded_checkpoint()
+        has_news = self._has_applied or self._records - self._records_at_compaction >= IDLE_RECORDS
         # A checkpoint during the replay after a start would keep most of the log.
-        self._is_replayed |= self._has_applied and not self.core.has_more
-        if self._has_applied and self._is_replayed:
-            self._has_applied = False
-            self._compaction = Compaction(require_state_size(self.states.save(self.sessions.save), MAX_STATE_BYTES))
+        self._is_replayed |= has_news and not self.core.has_more
+        if has_news and self._is_replayed and (state := self._saver.poll()) is not None:
+            self._has_applied, self._records_at_compaction = False, self._records
+            self._compaction = Compaction(require_state_size(state, MAX_STATE_BYTES))
         return None
 
     def checkpoint_written(self) -> None:

@@ -106,8 +106,8 @@ class Member(ABC):
     def make_checkpoint(self) -> bytes | None:
         """Return a checkpoint that replaces everything stored so far. Called between rounds.
 
-        Returns None if nothing is new, or if the next `handle` will return the checkpoint. Raises MachineFailed if the
-        state cannot be saved.
+        Returns None if nothing is new, if the state is still being saved, or if the next `handle` will return the
+        checkpoint. Raises MachineFailed if the state cannot be saved.
         """
 
     @abstractmethod

@@ -13,10 +13,10 @@ from ..errors import StorageRefused
 from ..keys import Credentials
 from ..machine import StateMachine, files_of
 from ..network.pbft_codec import PBFT_CODEC
-from ..snapshots.files import is_reference
 from ..storage.interface import Recovered
 from ..traces.pbft_tracing import TracedCore
 from .byzantine_member import ByzantineMember
+from .increments import Increments
 from .member import Round
 from .operations import Executor
 
@@ -62,8 +62,9 @@ class PbftMember(ByzantineMember):
         self._machine = machine
         self._use(Executor(machine, config, authentication))
         self.states = files_of(machine)
+        self._increments = Increments(self._executor, self.states)
         if self._durable.state is not None:
-            self.states.load(self._durable.state.service, self._executor.load)
+            self._increments.load(self._durable.state.service)
         self.core = PbftCore(name, config, authentication, self._durable)
         self._persists: list[Persist] = []
         self._trace: TracedCore | None = None
@@ -107,15 +108,15 @@ class PbftMember(ByzantineMember):
                 self._persists.append(effects.persist)
             self._post(effects.send, done)
             if effects.restore is not None:
-                self.states.load(effects.restore, self._executor.load)
+                self._increments.load(effects.restore)
             if effects.apply is None:
                 return
             effects = self._give(Executed(self._execute(effects.apply)))
 
     def _execute(self, execution: Execution) -> Outcome:
-        results = tuple([self._executor.execute(request) for request in execution.requests])
+        results = tuple([self._increments.execute(request) for request in execution.requests])
         self.results.note_digest(self._machine, execution.sequence)
-        return Outcome(results, self.states.save(self._executor.save) if execution.is_checkpoint else None)
+        return Outcome(results, self._increments.save() if execution.is_checkpoint else None)
 
     # Checkpoints -----------------------------------------------------------------------------------------------------
 
@@ -125,10 +126,10 @@ class PbftMember(ByzantineMember):
             return None
         if not self.core.would_install(message):
             return b""
-        return message.state.service if is_reference(message.state.service) else None
+        return Increments.base_of(message.state.service)
 
     def held_states(self) -> Iterable[bytes]:
-        return [state.service for state in self.core.held_states]
+        return [Increments.base_of(state.service) or b"" for state in self.core.held_states]
 
     def make_checkpoint(self) -> bytes | None:
         return PBFT_CODEC.encode((CHECKPOINT_FORMAT, self._records, self._durable))

@@ -38,6 +38,7 @@ from ..traces.trace_file import TraceFile
 from .batches import MAX_BATCH_COMMANDS, pack_batch, split_batches, unpack_batch
 from .changes import Changes, addresses_in
 from .member import Letter, Member, Round
+from .saver import Saver
 from .sessions import STATUS_OF, Sessions, check_envelope, read_machine
 
 MAX_WAITING = 20_000
@@ -123,9 +124,10 @@ class RaftMember(Member):
         self.sessions = Sessions(machine)
         self.results, self.local_clock = self.sessions.results, self.sessions.local_clock
         self.states = files_of(machine)
+        self._saver = Saver(self.sessions, self.states)
         self.may_skip_ticks = not config.lease_ticks
         if durable.snapshot is not None:
-            self.states.load(durable.snapshot.data, self.sessions.load)
+            self._saver.load(durable.snapshot.data)
         self.core = RaftCore(
             name,
             [node for node in founders if node != name],
@@ -325,7 +327,7 @@ class RaftMember(Member):
             # Another member may still have these entries, and commit them as a later leader.
             self._give_up(effects.persist.truncate_from)
         if effects.restore is not None:
-            self.states.load(effects.restore.data, self.sessions.load)
+            self._saver.load(effects.restore.data)
         self._apply_entries(*effects.committed)
         for context in effects.reads:
             answer, query = cast(_Reading, context)
@@ -339,10 +341,14 @@ class RaftMember(Member):
             self._give_up(0)
 
     def _apply_entries(self, first: int, entries: Sequence[Entry]) -> None:
-        apply, proposed = self.sessions.apply, self._proposed
+        apply, proposed = self.sessions.apply_batch, self._proposed
         for index, entry in enumerate(entries, first):
             value = entry.value
-            results = [apply(index, one) for one in unpack_batch(value)] if isinstance(value, bytes) else None
+            results = None
+            if isinstance(value, bytes):
+                envelopes = unpack_batch(value)
+                self._saver.note(index, envelopes)
+                results = apply(index, envelopes)
             if index in proposed:
                 term, answers = proposed.pop(index)
                 self._unanswered -= len(answers)
@@ -378,9 +384,9 @@ class RaftMember(Member):
         # A checkpoint during the replay after a start would keep most of the log.
         backlog = self.core.commit_index - index
         self._is_replayed |= index > log.snapshot_index and backlog <= self.core.config.max_entries_per_apply
-        if index <= log.snapshot_index or not self._is_replayed:
+        if index <= log.snapshot_index or not self._is_replayed or (data := self._saver.poll()) is None:
             return None
-        data = require_state_size(self.states.save(self.sessions.save), self.core.config.max_snapshot_bytes)
+        require_state_size(data, self.core.config.max_snapshot_bytes)
         self._checkpoint = MachineSnapshot(index, log.term_at(index), log.membership_at(index), data)
         return self._encoded_state(self._checkpoint)
 

@@ -12,12 +12,12 @@ from __future__ import annotations
 
 import logging
 import struct
-import zlib
 from collections import OrderedDict
-from collections.abc import Callable
+from collections.abc import Callable, Sequence
 from dataclasses import dataclass, field
 from enum import IntEnum
 from typing import Any, NamedTuple
+from zlib import crc32
 
 import msgspec  # pyright: ignore[reportMissingImports]
 
@@ -26,7 +26,7 @@ from ..errors import MachineFailed
 from ..logs import LOGGER, exception_fields
 from ..machine import Readable, StateMachine
 from ..network.requests import Status
-from .results import DIGEST_INTERVAL, Results
+from .results import Results
 
 MAX_COMMAND_BYTES = 2**20
 MAX_SESSIONS = 10_000
@@ -70,6 +70,7 @@ class Applied(msgspec.Struct, frozen=True, gc=False):
     result: bytes = b""
 
 
+_EXPIRED = Applied(Verdict.EXPIRED)
 _OUT_OF_MEMORY = Applied(Verdict.FAILED, b"MemoryError")
 
 
@@ -93,9 +94,7 @@ class _Session:
 
     def forget(self, answered: int) -> None:
         """Drop the results up to `answered`, which the client has."""
-        if answered == self.answered + 1:
-            self.results.pop(answered, None)
-        elif answered - self.answered > len(self.results):
+        if answered - self.answered > len(self.results):
             self.results = {number: result for number, result in self.results.items() if number > answered}
         else:
             for number in range(self.answered + 1, answered + 1):
@@ -156,35 +155,52 @@ class Sessions:
         return _STAMP.pack(STAMP_SESSION, self.local_clock.now()) + enveloped
 
     def apply(self, index: int, enveloped: bytes) -> Applied:
-        """Apply the entry at `index` of the log."""
-        name, number, answered = ENVELOPE.unpack_from(enveloped)
-        session = self._sessions.get(name)
-        if session is None:
+        """Apply the entry at `index` of the log, which is one envelope."""
+        return self.apply_batch(index, (enveloped,))[0]
+
+    def apply_batch(self, index: int, envelopes: Sequence[bytes]) -> list[Applied]:
+        """Apply the envelopes in the entry at `index` of the log. Every write passes here, so this avoids calls."""
+        outcomes: list[Applied] = []
+        apply, checksums = self.clock.apply, self.results.fresh
+        checksum = checksums.get(index)
+        session = session_name = None
+        for enveloped in envelopes:
+            name, number, answered = ENVELOPE.unpack_from(enveloped)
             if name == STAMP_SESSION and (inner := self._take_stamp(enveloped)):
-                return self.apply(index, inner)
-            return self._begin(index) if name == 0 else Applied(Verdict.EXPIRED)
-        self._sessions.move_to_end(name)
-        if answered > session.answered:
-            session.forget(answered)
-        known = session.results.get(number)
-        if known is not None:
-            return known
-        if number <= session.answered:
-            # This is a delayed copy: the client has the result, or has given up.
-            return Applied(Verdict.EXPIRED)
-        if len(session.results) >= MAX_UNANSWERED:
-            return Applied(Verdict.TOO_MANY)
-        checksums = self.results.fresh
-        if index % DIGEST_INTERVAL == 0 and self._is_ordered and index not in checksums:
-            self.results.note_digest(self.machine, index)
-        result = _attempt(self.clock.apply, enveloped[ENVELOPE_BYTES:])
-        if result.verdict is _APPLIED:
-            checksums[index] = zlib.crc32(result.result, checksums.get(index, 0))
-        else:
-            kind, _ = split_failure(_deterministic(result).result)
-            checksums[index] = zlib.crc32(kind, checksums.get(index, 0) + result.verdict)
-        session.results[number] = result
-        return result
+                enveloped = inner
+                name, number, answered = ENVELOPE.unpack_from(enveloped)
+            if session is None or name != session_name:
+                session, session_name = self._sessions.get(name), name
+                if session is None:
+                    outcomes.append(self._begin(index) if name == 0 else _EXPIRED)
+                    continue
+                self._sessions.move_to_end(name)
+            if answered == session.answered + 1:
+                session.results.pop(answered, None)
+                session.answered = answered
+            elif answered > session.answered:
+                session.forget(answered)
+            results = session.results
+            if number in results:
+                outcome = results[number]
+            elif number <= session.answered:
+                # This is a delayed copy: the client has the result, or has given up.
+                outcome = _EXPIRED
+            elif len(results) >= MAX_UNANSWERED:
+                outcome = Applied(Verdict.TOO_MANY)
+            else:
+                if checksum is None and self._is_ordered:
+                    self.results.note_digest(self.machine, index)
+                outcome = results[number] = _attempt(apply, enveloped[ENVELOPE_BYTES:])
+                if outcome.verdict is _APPLIED:
+                    checksum = crc32(outcome.result, checksum or 0)
+                else:
+                    kind, _ = split_failure(_deterministic(outcome).result)
+                    checksum = crc32(kind, (checksum or 0) + outcome.verdict)
+            outcomes.append(outcome)
+        if checksum is not None:
+            checksums[index] = checksum
+        return outcomes
 
     def _take_stamp(self, stamped: bytes) -> bytes:
         """Advance the agreed time by a stamp, and return the envelope after it. Return b"" if there is none."""

@@ -31,6 +31,7 @@ from .tls import Tls, names_in
 
 VERSION = 3
 OLD_VERSION = 2
+HANDSHAKE_CLOSED = "has closed the connection during the handshake"
 HANDSHAKE_SECONDS = 5.0
 HANDSHAKE_BYTES = 4096
 KEEPALIVE_SECONDS = 1.0
@@ -317,7 +318,7 @@ async def _dial(connection: Kind, version: int, address: tuple[str, int], contex
             cause = (
                 "the cluster uses TLS, pass a certificate" if context is None else "this recurs, check the certificate"
             )
-            raise ConnectionError(f"{connection.dest} has closed the connection during the handshake; if {cause}")
+            raise ConnectionError(f"{connection.dest} {HANDSHAKE_CLOSED}; if {cause}")
         raise connection.failure
     return connection
 

@@ -7,6 +7,7 @@ import random
 import ssl
 import zlib
 from collections.abc import Callable
+from contextlib import suppress
 from typing import Generic, TypeVar
 
 from ..errors import ServiceError, reason_of
@@ -15,6 +16,8 @@ from .connection import LARGE_FRAME_BYTES
 from .handshake import OLD_VERSION, Dialled, Superseded, dial, parse_address
 
 MAX_UNSENT_BYTES = 64 * 2**20
+SAMPLE_BYTES = 512
+"""A repeated frame is recognised by its length and this much of each end. A mistake only drops a message."""
 FIRST_DELAY_SECONDS = 0.05
 LAST_DELAY_SECONDS = 2.0
 
@@ -42,6 +45,7 @@ class Link(Generic[Kind]):
         self._log = log
         # The large frames in flight: where each ends in the connection's byte stream, by its checksum.
         self._in_flight: dict[int, int] = {}
+        self._is_up = asyncio.Event()
         self._task = asyncio.create_task(self._keep_connected())
 
     def send(self, parts: tuple[bytes, ...]) -> bool:
@@ -54,12 +58,16 @@ class Link(Generic[Kind]):
             return True
         # A core retransmits by its timer, however slow the link is. TCP will deliver the first copy.
         self._in_flight = {one: end for one, end in self._in_flight.items() if end > connection.acknowledged_bytes}
-        checksum = zlib.crc32(parts[-1])
+        checksum = zlib.crc32(parts[-1][:SAMPLE_BYTES] + parts[-1][-SAMPLE_BYTES:], len(parts[-1]))
         if checksum in self._in_flight:
             return False
         connection.send(*parts)
         self._in_flight[checksum] = connection.sent_bytes
         return True
+
+    def hurry(self) -> None:
+        """End the backoff, because the member has shown that it runs. It may call an election if it hears nothing."""
+        self._is_up.set()
 
     async def close(self) -> None:
         """End the connection, and stop dialling."""
@@ -71,6 +79,7 @@ class Link(Generic[Kind]):
     async def _keep_connected(self) -> None:
         delay = FIRST_DELAY_SECONDS
         while True:
+            self._is_up.clear()
             try:
                 connection = await dial(self._make, parse_address(self.address), self._context)
             except (OSError, ServiceError, ValueError) as error:
@@ -87,6 +96,9 @@ class Link(Generic[Kind]):
                 self.ready.set()
                 await connection.over
                 self.ready.clear()
+                self._is_up.clear()
                 self.connection, self.reason = None, reason_of(connection.failure)
-            await asyncio.sleep(delay * random.uniform(0.5, 1))
+            with suppress(TimeoutError):
+                async with asyncio.timeout(delay * random.uniform(0.5, 1)):
+                    await self._is_up.wait()
             delay = min(2 * delay, LAST_DELAY_SECONDS)

@@ -121,6 +121,8 @@ class Incoming(Accepted):
         if self.role != "member":
             super().report_received(report)
         self._owner.gatekeeper.report_received(self.sender, report)
+        if self._awaits_report and self.sender in self._owner.links:
+            self._owner.links[self.sender].hurry()
         self._awaits_report = False
 
     def message_received(self, frame: bytes) -> None:

@@ -1,10 +1,11 @@
 """Keeps large saved states in files. The protocol's core gets a short reference as its snapshot.
 
     reference   8 magic bytes  SHA-256 of the file: 32 bytes  size of the file: u64
-    file        length of the wrapper: u64  the wrapper  the state machine's state
+    file        length of the wrapper: u64  the wrapper  the state machine's state  the journal  its length: u64
 
 The wrapper is what a member saves, such as its client sessions, with an empty value in place of the state machine's
-state. So that state is never copied, and is in memory only while it is being written or loaded.
+state. So that state is never copied, and is in memory only while it is being written or loaded. The journal is
+empty unless the state was saved in the background; see `members.saver`.
 """
 
 from __future__ import annotations
@@ -14,13 +15,15 @@ import hashlib
 import os
 import re
 import struct
-from collections.abc import Callable, Collection, Iterable
+from collections.abc import Callable, Collection, Generator, Iterable, Iterator
+from contextlib import closing, contextmanager
+from itertools import chain
 from pathlib import Path
 
 from ..errors import StorageDamaged, StorageFailed, reason_of
 from ..storage.files import DRAFT_SUFFIX, sync, use_draft, write_all
 
-MAGIC = b"\xc1CMTSTA1"
+MAGIC = b"\xc1CMTSTA2"
 """The start of a reference. No MessagePack value begins with its first byte."""
 LARGE_STATE_BYTES = 2**22
 SYNC_BYTES = 2**23
@@ -55,38 +58,81 @@ def _reference_to(parts: Iterable[bytes]) -> bytes:
     return _REFERENCE.pack(MAGIC, digest.digest(), size)
 
 
-class Draft:
-    """The file for `reference` while it is written to `path`. Its methods may run in a thread, and raise OSError."""
+def _path_of(folder: Path, reference: bytes) -> Path:
+    return folder / f"{_PREFIX}{_REFERENCE.unpack(reference)[1].hex()}"
 
-    def __init__(self, path: Path, reference: bytes) -> None:
-        self._path = path
+
+@contextmanager
+def _writing_to(folder: Path) -> Generator[None]:
+    try:
+        yield
+    except OSError as error:
+        raise StorageFailed(f"{folder}: {reason_of(error)}; start again from what is stored") from error
+
+
+class Draft:
+    """A state file while it is written in `folder`. Its methods may run in a thread, and raise OSError.
+
+    If its `reference` is given, the data is known to match that, and is not hashed again.
+    """
+
+    def __init__(self, folder: Path, reference: bytes | None = None) -> None:
         self._reference = reference
         self._digest = hashlib.sha256()
-        # A member may write a file while it fetches the same one, so each draft has a name of its own.
-        self._draft = path.with_name(f"{path.name}-{os.urandom(4).hex()}{DRAFT_SUFFIX}")
-        self._descriptor = os.open(self._draft, os.O_WRONLY | os.O_CREAT | os.O_EXCL, 0o600)
+        self._size = self._synced_size = 0
+        self._path = folder / f"{_PREFIX}{os.urandom(8).hex()}{DRAFT_SUFFIX}"
+        self._descriptor = os.open(self._path, os.O_WRONLY | os.O_CREAT | os.O_EXCL, 0o600)
 
-    def append(self, data: bytes, *, is_verified: bool = False) -> None:
-        """Write `data` durably. Unless it `is_verified`, it counts for `is_intact`."""
+    def append(self, data: bytes) -> None:
+        """Write `data`."""
         for start in range(0, len(data), SYNC_BYTES):
-            write_all(self._descriptor, memoryview(data)[start : start + SYNC_BYTES])
-            sync(self._descriptor)
-        if not is_verified:
+            step = memoryview(data)[start : start + SYNC_BYTES]
+            write_all(self._descriptor, step)
+            self._size += len(step)
+            if self._size - self._synced_size >= SYNC_BYTES:
+                sync(self._descriptor)
+                self._synced_size = self._size
+        if self._reference is None:
             self._digest.update(data)
 
     @property
-    def is_intact(self) -> bool:
-        """True if the appended data has the digest in the reference."""
-        return self._digest.digest() == _REFERENCE.unpack(self._reference)[1]
+    def reference(self) -> bytes:
+        """The reference to the appended data."""
+        return self._reference or _REFERENCE.pack(MAGIC, self._digest.digest(), self._size)
 
     def finish(self) -> None:
         """Give the file its name, durably."""
-        use_draft(self._path, self._draft)
+        sync(self._descriptor)
+        use_draft(_path_of(self._path.parent, self.reference), self._path)
 
     def close(self) -> None:
         """Release the file, and delete it unless it is finished."""
         os.close(self._descriptor)
-        self._draft.unlink(missing_ok=True)
+        self._path.unlink(missing_ok=True)
+
+
+class _BackgroundWrite:
+    """Appends `parts` to `draft` in a thread, until `done`."""
+
+    def __init__(self, draft: Draft, parts: Iterator[bytes]) -> None:
+        self.draft = draft
+        self._is_cancelled = False
+        self.done = asyncio.get_running_loop().run_in_executor(None, self._write, parts)
+
+    def _write(self, parts: Iterator[bytes]) -> None:
+        for part in parts:
+            if self._is_cancelled:
+                return
+            self.draft.append(part)
+
+    def cancel(self) -> None:
+        """Stop after the current part, and delete the draft."""
+        self._is_cancelled = True
+        self.done.add_done_callback(self._discard)
+
+    def _discard(self, done: asyncio.Future[None]) -> None:
+        done.exception()  # The state is no longer needed. A lasting fault recurs with the next one.
+        self.draft.close()
 
 
 class StateFiles:
@@ -102,75 +148,138 @@ class StateFiles:
         self.before_pause: Callable[[int], None] = lambda _size: None
         self.latest_bytes = 0
         """The size of the file behind the last saved or loaded state, or 0 if it has none."""
+        self.takes_parts = False
+        """True while the state is being saved for a background write."""
         self._threshold = threshold
-        self._is_saving = False
+        # During a save: the size from which the machine's state is detached, and its parts if it is.
+        self._detaches_from: int | None = None
+        self._parts: Iterator[bytes] | None = None
         self._machine_state: bytes | None = None
-        self._unwritten: dict[bytes, tuple[bytes, bytes]] = {}
+        self._unwritten: dict[bytes, list[bytes]] = {}
+        self._background: _BackgroundWrite | None = None
 
-    # Saving and loading ----------------------------------------------------------------------------------------------
+    # Saving ----------------------------------------------------------------------------------------------------------
 
-    def save(self, save: Callable[[], bytes]) -> bytes:
-        """Return the result of `save`, or a reference to it. A reference must not be stored before `write` returns."""
+    def save(self, save: Callable[[], bytes], threshold: int | None = None) -> bytes:
+        """Return the result of `save`, or a reference to it. A reference must not be stored before `write` returns.
+
+        `threshold` lowers the size from which the state goes to a file.
+        """
         # A replay may pass several checkpoints in one round. Only one state stays in memory.
         self._write_all()
-        self._is_saving = self.folder is not None and self.is_allowed()
-        try:
-            wrapper, state = save(), self._machine_state
-        finally:
-            self._is_saving, self._machine_state = False, None
-        if state is None:
-            self.latest_bytes = 0
-            return wrapper
-        parts = _LENGTH.pack(len(wrapper)) + wrapper, state
+        found = self._split(save, min(self._threshold, threshold or self._threshold), takes_parts=False)
+        if isinstance(found, bytes):
+            return found
+        parts = [*found, _LENGTH.pack(0)]
         reference = _reference_to(parts)
         self._unwritten[reference], self.latest_bytes = parts, size_of(reference)
         return reference
 
-    def detach(self, state: bytes) -> bytes:
-        """Return what goes into the wrapper for the state machine's `state`."""
-        if not self._is_saving or (len(state) < self._threshold and not state.startswith(MAGIC)):
-            return state
-        self._machine_state = state
-        return b""
+    def begin_save(self, save: Callable[[], bytes]) -> bytes | None:
+        """Return the result of `save`, or None if it is large and a thread writes it. Raises StorageFailed."""
+        found = self._split(save, self._threshold, takes_parts=True)
+        if isinstance(found, bytes):
+            return found
+        assert self.folder is not None and self._background is None
+        with _writing_to(self.folder):
+            self._background = _BackgroundWrite(Draft(self.folder), found)
+        return None
 
-    def load(self, state: bytes, load: Callable[[bytes], None]) -> None:
-        """Call `load` with what `save` was given. Raises StorageDamaged if the file is missing or damaged."""
+    @property
+    def is_writing(self) -> bool:
+        """True while the thread of `begin_save` runs."""
+        return self._background is not None and not self._background.done.done()
+
+    def finish_save(self, journal: bytes) -> bytes:
+        """Add `journal` to the file of `begin_save`, and return its reference. Raises the thread's error."""
+        background, self._background = self._background, None
+        assert self.folder is not None and background is not None
+        with _writing_to(self.folder), closing(background.draft) as draft:
+            background.done.result()
+            draft.append(journal + _LENGTH.pack(len(journal)))
+            draft.finish()
+        self.latest_bytes = size_of(draft.reference)
+        return draft.reference
+
+    def cancel_save(self) -> asyncio.Future[None] | None:
+        """Abandon the file of `begin_save`, if there is one, and return a future for the end of its thread."""
+        background, self._background = self._background, None
+        if background is None:
+            return None
+        background.cancel()
+        return background.done
+
+    def _split(self, save: Callable[[], bytes], threshold: int, *, takes_parts: bool) -> bytes | Iterator[bytes]:
+        """Return the result of `save`, or the parts of its file up to the journal."""
+        if self.folder is not None and self.is_allowed():
+            self._detaches_from, self.takes_parts = threshold, takes_parts
+        try:
+            wrapper, parts = save(), self._parts
+        finally:
+            self._detaches_from, self.takes_parts, self._parts = None, False, None
+        if parts is None:
+            self.latest_bytes = 0
+            return wrapper
+        return chain([_LENGTH.pack(len(wrapper)) + wrapper], parts)
+
+    def detach(self, parts: Iterator[bytes]) -> bytes:
+        """Return what goes into the wrapper for the state machine's state, which consists of `parts`."""
+        first: list[bytes] = []
+        size = 0
+        for part in parts:
+            first.append(part)
+            size += len(part)
+            if self._detaches_from is not None and (size >= self._detaches_from or first[0].startswith(MAGIC)):
+                self._parts = chain(first, parts)
+                return b""
+        return b"".join(first)
+
+    # Loading ---------------------------------------------------------------------------------------------------------
+
+    def load(self, state: bytes, load: Callable[[bytes], None]) -> bytes:
+        """Call `load` with what `save` was given, and return the journal.
+
+        Raises StorageDamaged if the file is missing or damaged.
+        """
         self.latest_bytes = 0
         if not is_reference(state) or self.folder is None:
             load(state)
-            return
+            return b""
         self.latest_bytes = size_of(state)
         self.before_pause(self.latest_bytes)
         self._write_all()
-        wrapper, self._machine_state = self._read(state)
+        wrapper, self._machine_state, journal = self._read(state)
         try:
             load(wrapper)
         finally:
             self._machine_state = None
+        return journal
 
     def attach(self) -> bytes | None:
         """Return the state machine's state during a `load` from a file, or else None."""
         return self._machine_state
 
-    def _read(self, reference: bytes) -> tuple[bytes, bytes]:
-        path = self.path_of(reference)
+    def _read(self, reference: bytes) -> tuple[bytes, bytes, bytes]:
+        path, size = self.path_of(reference), size_of(reference)
         try:
             with path.open("rb") as file:
+                tail = os.pread(file.fileno(), _LENGTH.size, max(0, size - _LENGTH.size))
                 head = file.read(_LENGTH.size)
-                wrapper = file.read(min(int.from_bytes(head, "little"), size_of(reference)))
-                state = file.read(size_of(reference) - len(wrapper))
+                wrapper = file.read(min(int.from_bytes(head, "little"), size))
+                state = file.read(max(0, size - file.tell() - int.from_bytes(tail, "little") - len(tail)))
+                rest = file.read()
         except OSError as error:
             raise StorageDamaged(path, 0, reason_of(error)) from error
-        if _reference_to((head, wrapper, state)) != reference:
+        if _reference_to((head, wrapper, state, rest)) != reference:
             raise StorageDamaged(path, 0, "the state fails its checksum")
-        return wrapper, state
+        return wrapper, state, rest[: -_LENGTH.size]
 
     # Files -----------------------------------------------------------------------------------------------------------
 
     def path_of(self, reference: bytes) -> Path:
         """Return the path of the file that `reference` names."""
         assert self.folder is not None
-        return self.folder / f"{_PREFIX}{_REFERENCE.unpack(reference)[1].hex()}"
+        return _path_of(self.folder, reference)
 
     @property
     def unwritten(self) -> Collection[bytes]:
@@ -184,17 +293,11 @@ class StateFiles:
 
     def _write_all(self) -> None:
         for reference, parts in list(self._unwritten.items()):
-            path = self.path_of(reference)
-            try:
-                draft = Draft(path, reference)
-                try:
-                    for part in parts:
-                        draft.append(part, is_verified=True)
-                    draft.finish()
-                finally:
-                    draft.close()
-            except OSError as error:
-                raise StorageFailed(f"{path}: {reason_of(error)}; start again from what is stored") from error
+            assert self.folder is not None
+            with _writing_to(self.folder), closing(Draft(self.folder, reference)) as draft:
+                for part in parts:
+                    draft.append(part)
+                draft.finish()
             self._unwritten.pop(reference, None)
 
     def unused(self, used: Iterable[bytes]) -> list[Path]:

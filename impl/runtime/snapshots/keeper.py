@@ -97,8 +97,10 @@ class StateKeeper:
                 self._transport.log.warning("cannot delete a file", extra={"path": path, "reason": reason_of(error)})
 
     async def close(self) -> None:
-        """End all transfers."""
+        """End all transfers, and a save in progress."""
         await self._transfers.close()
+        if (writing := self._member.states.cancel_save()) is not None:
+            await asyncio.wait([writing])
 
     def _is_connected(self, peer: str) -> bool:
         return any(one.role == "member" and one.sender == peer for one in self._transport.incoming)

@@ -135,7 +135,7 @@ class Transfers:
     async def _download(self, sender: str, download: _Download) -> None:
         """Write the file. Raises ValueError if `sender` does not supply it, and OSError if the disk fails."""
         size, buffer = size_of(download.reference), bytearray()
-        draft = Draft(self._files.path_of(download.reference), download.reference)
+        draft = Draft(self._files.path_of(download.reference).parent)
         try:
             while download.offset < size:
                 part = await self._next_part(sender, download)
@@ -146,7 +146,7 @@ class Transfers:
                 if len(buffer) >= SYNC_BYTES or download.offset == size:
                     await _in_thread(draft.append, bytes(buffer))
                     buffer.clear()
-            if not draft.is_intact:
+            if draft.reference != download.reference:
                 raise ValueError("it fails its checksum")
             draft.finish()
         finally:

@@ -158,11 +158,6 @@ class Roster:
             self._notebook.write_note(UPGRADED, b"every member has run wire protocol 3\n")
         self.is_upgraded = True
 
-    def note_machine(self, name: str) -> None:
-        """Record the class of the state machine, once it has loaded the folder's data."""
-        if self._notebook is not None and machine_of(self._notebook) != name:
-            self._notebook.write_note(MACHINE, name.encode() + b"\n")
-
     def forbid_start(self, reason: str, note: str = STOPPED) -> None:
         """Refuse every later start with `reason`, so that a supervisor's restart does not hide it."""
         if self._notebook is not None:
@@ -189,6 +184,12 @@ def machine_of(notebook: Notebook | None) -> str:
     """Return the class of the state machine that last ran on a folder, or "" if the folder does not record it."""
     note = None if notebook is None else notebook.read_note(MACHINE)
     return (note or b"").decode(errors="replace").strip()
+
+
+def note_machine(notebook: Notebook | None, name: str) -> None:
+    """Record the class of the state machine, once it has loaded the folder's data."""
+    if notebook is not None and machine_of(notebook) != name:
+        notebook.write_note(MACHINE, name.encode() + b"\n")
 
 
 def require_machine(notebook: Notebook | None, name: str, advice: str) -> None:

@@ -38,7 +38,6 @@ from comitia.impl.runtime.members.operations import (
     service_config,
     signed_reading,
 )
-from comitia.impl.runtime.service import Service
 from comitia.impl.signing import Authentication, Scheme, SymmetricKeyring
 
 from .deployment import deployed
@@ -183,15 +182,6 @@ def test_leases_and_history_survive_a_snapshot(monkeypatch):
         assert store.apply(encode(coordination.Advance()), Context(3, 105)) == encode(2)
         assert store.read(encode(coordination.Changes("", 0))) == encode(None)
     assert first.save() == second.save()
-
-
-def test_saved_state_has_sorted_sets_and_omits_nothing():
-    diary = Diary(set("zyxabc"))
-    service = Service(diary)
-    assert service.save() == encode({"tags": sorted("zyxabc")})
-    vars(diary)["extra"] = 1
-    with pytest.raises(TypeError, match="extra needs an annotation"):
-        service.save()
 
 
 def test_one_wrong_clock_is_outvoted():

@@ -1,0 +1,63 @@
+"""Keeps a state machine off the folder of another. Its first checkpoint would replace the other's data for good.
+
+A folder records the class that last ran on it. Programs with their own `apply` have always been free to rename their
+class, so another name alone does not refuse them. They must be able to load the checkpoint, or else to apply the first
+command of the log.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from functools import wraps
+from typing import Any
+
+from .errors import ServiceError
+from .keyvalue import STORE_CLASS
+from .machine import CheckedMachine
+from .service import methods_of
+from .storage.interface import Notebook, Recovered
+from .storage.roster import machine_of, note_machine, require_machine
+
+_ADVICE = "start the member with the service's own program"
+
+
+def check_owner(notebook: Notebook | None, kind: type, recovered: Recovered) -> bool:
+    """Return True if the folder belongs to the class `kind` once that has loaded it, and False if it needs `probate`.
+
+    Raises ServiceError if the folder is another's.
+    """
+    owner = machine_of(notebook)
+    if not owner or any(base.__name__ == owner for base in kind.__mro__):
+        return True
+    if STORE_CLASS in (owner, kind.__name__) or methods_of(kind):
+        require_machine(notebook, kind.__name__, _ADVICE)
+    return recovered.checkpoint is not None or not recovered.records
+
+
+def probate(
+    notebook: Notebook | None, kind: type, machine: CheckedMachine, stop: Callable[[ServiceError], None]
+) -> None:
+    """Give the folder to the class `kind` if the first command that `machine` applies succeeds, or else call `stop`."""
+    apply, is_first = machine.apply, True
+
+    def judge(has_succeeded: bool) -> None:
+        try:
+            if has_succeeded:
+                note_machine(notebook, kind.__name__)
+            require_machine(notebook, kind.__name__, _ADVICE)
+        except ServiceError as error:
+            stop(error)
+
+    @wraps(apply)
+    def apply_and_judge(command: bytes, **context: Any) -> bytes:
+        nonlocal is_first
+        if not is_first:
+            return apply(command, **context)
+        is_first, result = False, None
+        try:
+            result = apply(command, **context)
+            return result
+        finally:
+            judge(isinstance(result, bytes))
+
+    machine.apply = apply_and_judge
