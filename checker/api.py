@@ -367,7 +367,7 @@ def _run(problem: Problem, target: Target, request: Request, observer: Observer 
     if request.engine == SYMBOLIC:
         from .proofs.bounded import check_bounded
 
-        result = check_bounded(problem, request.limits, observer, target.settings.properties)
+        result = check_bounded(problem, request.limits, observer)
         return replace(result, warnings=(*problem.warnings, *result.warnings))
     simulation = request.simulation or _catalog_simulation(target)
     engine = make_engine(request.engine, request.workers)

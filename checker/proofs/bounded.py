@@ -2,7 +2,8 @@
 
 Next is unrolled one step at a time. At each depth the solver is asked for an evaluation error and for a violation, so a
 counterexample is a shortest one. The checks are those of the explicit search (`interpreted.search`): invariants and
-action properties apply outside the constraints too, and a deadlock is a state without any successor.
+action properties apply outside the constraints too, and a deadlock is a state without any successor. A temporal
+property is violated by a path that ends in a loop; see `lassos`.
 """
 
 from __future__ import annotations
@@ -10,51 +11,44 @@ from __future__ import annotations
 import time
 from collections.abc import Callable, Sequence
 
-from ...model.diagnostics import EvaluationError, SpecError, UnsupportedError, UnsupportedModelError
+from ...model.diagnostics import EvaluationError, SpecError, UnsupportedError
 from ...model.problem import NamedExpr, Possible, Problem
 from ...model.semantics import ir
 from ...model.structs import replace
 from ..engine import Interrupted, Limits, Observer, Options, Simulation
 from ..explain.evaluator import Scope
+from ..explain.temporal import Behaviour
 from ..interpreted.failures import false_assumption
-from ..interpreted.program import Program
+from ..interpreted.program import NO_VALUES, Program, Values
+from ..liveness.formula import Atom, Formula
 from ..result import CheckResult, Counterexample, Stats, Step, Verdict, Violation
 from ..runs.errors import PROPERTY_EXIT_CODE, verdict_of
 from ..runs.run import Run, check_with
+from ..runs.temporal import TEMPORAL_EXIT_CODE
 from ..symbolic.circuit import YES, Assignment, Lit
 from ..symbolic.finite import Bounds, Encoder, Fault, State, Transition
 from ..symbolic.finite.shrinking import small_assignment
 from ..symbolic.replay import Replay, confirm, failure_of
 from ..symbolic.solver import QuantifiedSolver, Solver, SolverOptions
 from .generators import expand_generators
+from .lassos import Lasso, violations_of
 
 NAME = "symbolic"
+LAST_STATE, LAST_STEP = (-1,), (-2, -1)
 DEADLOCK_RESOURCES = 20_000_000
 """The solver's limit for a deadlock query with a quantifier, which it may be unable to decide."""
 Evaluation = Callable[[Program, Sequence[State]], None]
 """Repeats an evaluation in the interpreter, given the states of a behaviour."""
 
 
-def check_bounded(
-    problem: Problem, limits: Limits, observer: Observer | None, required: Sequence[str] = ()
-) -> CheckResult:
-    """Check all behaviours of at most `limits.max_depth` states. Errors in the specification are in the result.
-
-    Temporal properties are skipped, and listed among the bounds. Raise SpecError if one of them is in `required`.
-    """
-    for one in problem.temporal_properties:
-        if one.name in required:
-            expected = "a property of the form P, []P or [][A]_v"
-            raise UnsupportedModelError(f"the symbolic engine cannot check `{one.name}`", one.span, expected=expected)
-    skipped = dict.fromkeys(
-        one.name for one in (*problem.temporal_properties, *problem.possible, *problem.postconditions)
-    )
+def check_bounded(problem: Problem, limits: Limits, observer: Observer | None) -> CheckResult:
+    """Check all behaviours of at most `limits.max_depth` states. Errors in the specification are in the result."""
+    skipped = dict.fromkeys(one.name for one in (*problem.possible, *problem.postconditions))
     bounds = [f"{name} is not checked, because it needs an explicit engine" for name in skipped]
-    safety = replace(
+    supported = replace(
         problem,
         constraints=[one for one in problem.constraints if not isinstance(one, Possible)],
         action_constraints=[one for one in problem.action_constraints if not isinstance(one, Possible)],
-        temporal_properties=[],
         possible=[],
         postconditions=[],
         symmetry=None,
@@ -63,7 +57,7 @@ def check_bounded(
     stats = Stats(queries=0)
     try:
         result = check_with(
-            lambda run: _Search(run, stats, bounds, observer), safety, limits, None, Options(vacuity=False)
+            lambda run: _Search(run, stats, bounds, observer), supported, limits, None, Options(vacuity=False)
         )
     except Interrupted as interrupt:
         raise Interrupted(replace(interrupt.result, stats=stats, bounds=tuple(bounds))) from interrupt
@@ -93,6 +87,9 @@ class _Search:
         """The choice of an initial state, and the steps that follow it."""
         self._assumed: list[Lit] = []
         """The literals that make the path a behaviour within the constraints."""
+        self._violations: list[Formula] = []
+        """The negation of each temporal property, with the fairness conditions."""
+        self._atoms: dict[tuple[Atom, tuple[int, ...], Lit], Lit] = {}
         self._checks_deadlock = run.problem.check_deadlock
 
     def prepare(self) -> None:
@@ -106,6 +103,7 @@ class _Search:
 
     def check(self, limits: Limits) -> CheckResult:
         assert limits.max_depth is not None
+        self._violations = violations_of(self._program)
         try:
             while len(self._path) < limits.max_depth:
                 if not (self._extend() and self._examine()):
@@ -144,9 +142,8 @@ class _Search:
         self._solver.add(lit)
         self._assumed.append(lit)
 
-    def _states(self, count: int) -> list[State]:
-        """Return the last `count` states of the path."""
-        return [step.state or () for step in self._path[-count:]]
+    def _states(self) -> list[State]:
+        return [step.state or () for step in self._path]
 
     # --- one depth ----------------------------------------------------------------------------------------------------
 
@@ -155,7 +152,7 @@ class _Search:
         init, relation = self._problem.init, self._problem.next
         assert init is not None and relation is not None
         last_free = self._encoder.circuit.size
-        step = self._encoder.successor(relation, *self._states(1)) if self._path else self._encoder.initial(init)
+        step = self._encoder.successor(relation, self._states()[-1]) if self._path else self._encoder.initial(init)
 
         def enumerate_states(checked: Program, states: Sequence[State]) -> None:
             if states:
@@ -177,9 +174,9 @@ class _Search:
         problem, circuit, is_initial = self._problem, self._encoder.circuit, len(self._path) == 1
         inside = YES
         for constraint in problem.constraints:
-            inside = circuit.both(inside, self._truth(constraint, False, inside))
+            inside = circuit.both(inside, self._truth(constraint.expr, LAST_STATE, inside))
         for constraint in () if is_initial else problem.action_constraints:
-            inside = circuit.both(inside, self._truth(constraint, True, inside))
+            inside = circuit.both(inside, self._truth(constraint.expr, LAST_STEP, inside))
         self._require(problem.invariants, Verdict.INVARIANT)
         if is_initial:
             self._require(problem.initial_properties, Verdict.PROPERTY)
@@ -188,18 +185,27 @@ class _Search:
         if inside != YES and not self._is_possible(inside):
             return False
         self._assume(inside)
+        if self._violations:
+            self._check_lassos()
         self._stats.depth = len(self._path)
         if self._observer is not None:
             self._observer.progress(self._stats)
         return True
 
-    def _truth(self, predicate: NamedExpr, is_action: bool, reached: Lit = YES, exit_code: int | None = None) -> Lit:
-        """Encode a predicate on the last state or step, after ruling out an error wherever it is `reached`."""
-        count = 2 if is_action else 1
-        formula = self._encoder.formula(predicate.expr, *self._states(count))
+    def _truth(
+        self,
+        expr: ir.Expr,
+        positions: Sequence[int],
+        reached: Lit = YES,
+        exit_code: int | None = None,
+        values: Values = NO_VALUES,
+    ) -> Lit:
+        """Encode a formula on one or two states of the path, after ruling out an error wherever it is `reached`."""
+        state, *successor = (self._states()[index] for index in positions)
+        formula = self._encoder.formula(expr, state, successor[0] if successor else None, values)
 
         def evaluate(checked: Program, states: Sequence[State]) -> None:
-            checked.compile_test(predicate.expr, action=is_action)(*states[-count:])
+            checked.compile_test(expr, action=bool(successor), values=values)(*(states[index] for index in positions))
 
         self._rule_out(formula.fault, evaluate, reached, exit_code)
         return formula.holds
@@ -207,20 +213,21 @@ class _Search:
     def _require(self, predicates: Sequence[NamedExpr], verdict: Verdict) -> None:
         is_action = verdict is Verdict.ACTION
         for predicate in predicates:
-            holds = self._truth(predicate, is_action, YES, PROPERTY_EXIT_CODE if len(self._path) > 1 else None)
+            exit_code = PROPERTY_EXIT_CODE if len(self._path) > 1 else None
+            holds = self._truth(predicate.expr, LAST_STEP if is_action else LAST_STATE, YES, exit_code)
             if self._is_possible(-holds):
-                states = tuple(value for state in self._states(len(self._path)) for value in state)
+                states = tuple(value for state in self._states() for value in state)
                 steps = self._replayed(small_assignment(self._encoder.space, self._solver, [-holds], states))
                 scope = Scope.at(steps[:-1], _values(steps[-1])) if is_action else Scope.at(steps)
                 confirm(Replay(self._program, {}).truth(predicate.expr, scope) is False, "the violation")
-                raise self._violation(verdict, predicate.name, steps)
+                raise self._violation(verdict, predicate.name, Counterexample(tuple(steps)))
             self._solver.add(holds)  # this is implied, and helps the solver at the next depth
 
     def _check_deadlock(self, relation: ir.Expr, step: Transition, last_free: int) -> None:
         """Look for a last state that has no `step`. The unknowns that choose the step are those above `last_free`."""
         enabled = ir.Enabled(relation.span, relation)
         if step.is_enumerable:
-            solver, is_stuck = self._solver, self._is_possible(-self._truth(NamedExpr("Next", enabled), False))
+            solver, is_stuck = self._solver, self._is_possible(-self._truth(enabled, LAST_STATE))
         else:
             solver = QuantifiedSolver(self._encoder.circuit, SolverOptions(resources=DEADLOCK_RESOURCES))
             solver.add(*self._assumed)
@@ -233,7 +240,30 @@ class _Search:
             steps = self._replayed(solver.assignment())
             if step.is_enumerable:
                 confirm(Replay(self._program, {}).truth(enabled, Scope.at(steps)) is False, "the deadlock")
-            raise self._violation(Verdict.DEADLOCK, None, steps)
+            raise self._violation(Verdict.DEADLOCK, None, Counterexample(tuple(steps)))
+
+    def _check_lassos(self) -> None:
+        """Look for a fair behaviour that follows the path, then loops, and violates a temporal property."""
+        lasso = Lasso(self._encoder, self._states(), self._atom)
+        for claim, violation in zip(self._problem.temporal_properties, self._violations, strict=True):
+            if not self._is_possible(self._encoder.circuit.both(lasso.is_closed, lasso.truths(violation)[0])):
+                continue
+            assignment = self._solver.assignment()
+            steps, loop = self._replayed(assignment), lasso.start(assignment)
+            states = list(map(_values, steps))
+            behaviour, start = Behaviour(Replay(self._program, {}), states, loop), Scope(states[0])
+            confirm(states[loop] == states[-1] and not behaviour.truth(claim.expr, start, 0), "the violation")
+            confirm(all(behaviour.truth(one, start, 0) is not False for one in self._problem.fairness), "the fairness")
+            *before, last = steps
+            closed = Counterexample(tuple(before), loop, last.action, last.span, last.arguments)
+            found = closed if loop < len(before) else Counterexample(tuple(steps), loop)
+            raise self._violation(Verdict.PROPERTY, claim.name, found)
+
+    def _atom(self, expr: ir.Expr, atom: Atom, positions: Sequence[int], reached: Lit) -> Lit:
+        key = (atom, tuple(positions), reached)
+        if key not in self._atoms:
+            self._atoms[key] = self._truth(expr, positions, reached, TEMPORAL_EXIT_CODE, atom.values)
+        return self._atoms[key]
 
     # --- counterexamples ----------------------------------------------------------------------------------------------
 
@@ -249,11 +279,9 @@ class _Search:
         self._stats.depth = len(steps)
         return steps
 
-    def _violation(self, verdict: Verdict, name: str | None, steps: Sequence[Step]) -> _Ended:
-        found = Violation(verdict, name, Counterexample(tuple(steps)))
-        return _Ended(
-            replace(self._result(verdict), violated=name, counterexample=found.counterexample, violations=(found,))
-        )
+    def _violation(self, verdict: Verdict, name: str | None, counterexample: Counterexample) -> _Ended:
+        found = Violation(verdict, name, counterexample)
+        return _Ended(replace(self._result(verdict), violated=name, counterexample=counterexample, violations=(found,)))
 
     def _rule_out(
         self, fault: Fault, evaluate: Evaluation | None, reached: Lit = YES, exit_code: int | None = None

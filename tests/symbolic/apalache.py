@@ -18,6 +18,7 @@ import comitia
 from .campaigns import AGREES, REFUSED, UNDECIDED, WRONG, Outcome, parser_of, run_cases
 
 COMMAND = re.compile(r"^\$ [^\n]*?apalache-mc check ([^\n|]*)[^\n]*\n(.*?)(?=^\$ |^```)", re.DOTALL | re.MULTILINE)
+BEHAVIOUR = re.compile(r"\b(INIT|NEXT)\s+(\w+)")
 DEFAULT_LENGTH = 10
 NO_ERROR, VIOLATION, REJECTION = "no error", "violation", "rejection"
 
@@ -43,6 +44,20 @@ def configuration(folder: Path, flags: dict[str, str]) -> str:
     return text
 
 
+def without_stuttering(module: Path, config: Path) -> Path:
+    """Add WF(Next) to a model with INIT and NEXT, because Apalache's behaviours do not stutter. Return the new root."""
+    text = config.read_text(encoding="utf-8")
+    names = dict(re.findall(BEHAVIOUR, text))
+    if not names:
+        return module
+    variables = f"<<{', '.join(comitia.load(module, config=config).variables)}>>"
+    spec = f"FairSpec == {names['INIT']} /\\ [][{names['NEXT']}]_{variables} /\\ WF_{variables}({names['NEXT']})"
+    root = config.with_name("Fair.tla")
+    root.write_text(f"---- MODULE Fair ----\nEXTENDS {module.stem}\n{spec}\n====\n", encoding="utf-8")
+    config.write_text(BEHAVIOUR.sub("", text) + "\nSPECIFICATION FairSpec", encoding="utf-8")
+    return root
+
+
 def check(folder: Path, command: str) -> comitia.Result:
     """Run a command. Apalache reports a deadlock only if no behaviour reaches the length, so do the same."""
     flags = dict(re.findall(r"--([\w-]+)=(\S+)", command))
@@ -51,9 +66,9 @@ def check(folder: Path, command: str) -> comitia.Result:
     with tempfile.TemporaryDirectory() as scratch:
         config = Path(scratch) / "Model.cfg"
         config.write_text(configuration(folder, flags), encoding="utf-8")
-        run = partial(
-            comitia.check, module, config=config, engine="symbolic", max_depth=depth, cinit=flags.get("cinit")
-        )
+        root = without_stuttering(module, config) if "PROPERT" in config.read_text(encoding="utf-8") else module
+        options = {"config": config, "library": [module.parent], "cinit": flags.get("cinit")}
+        run = partial(comitia.check, root, engine="symbolic", max_depth=depth, **options)
         result = run(deadlock=False)
         is_short = result.verdict in ("pass", "incomplete") and result.depth < depth
         return run() if is_short and "no-deadlock" not in flags else result
@@ -67,9 +82,9 @@ def outcome(folder: Path, command: str, expected: str | None) -> Outcome:
     headline = result.report.partition("\n")[0]
     if result.error is not None or result.verdict == "assumption":
         return AGREES if expected == REJECTION else REFUSED, result.error or headline
-    found = NO_ERROR if result.verdict in ("pass", "incomplete") else VIOLATION
-    if found == NO_ERROR and "is not checked" in result.report:
-        return REFUSED, "a temporal property"
+    # A model without an initial state is a deadlock for Apalache. Like TLC, Comitia passes it, with a warning.
+    is_empty = any("nothing was checked" in warning for warning in result.warnings)
+    found = NO_ERROR if result.verdict in ("pass", "incomplete") and not is_empty else VIOLATION
     if any("gave up" in warning for warning in result.warnings):
         return UNDECIDED, headline
     if expected in (None, REJECTION):

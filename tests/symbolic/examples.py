@@ -11,6 +11,9 @@ import comitia
 from ..differential.examples import VERDICTS, Example, examples
 from .campaigns import AGREES, REFUSED, UNDECIDED, WRONG, Outcome, parser_of, run_cases
 
+MANIFEST_STEPS = 5
+"""The manifests hold for this many steps. A deeper violation is compared with the explicit search instead."""
+
 
 def outcome(example: Example, steps: int) -> Outcome:
     """Check one model. Deadlocks are ignored, because Apalache reports one only if every behaviour ends."""
@@ -24,6 +27,10 @@ def outcome(example: Example, steps: int) -> Outcome:
         return REFUSED, result.error
     if result.verdict == "incomplete" and result.depth <= steps and result.warnings:
         return UNDECIDED, result.report
+    if example.result == "success" and len(result.trace) > MANIFEST_STEPS + 1:
+        explicit = comitia.check(example.module, config=example.config, max_depth=steps + 1, deadlock=False)
+        is_same = (explicit.violated, len(explicit.trace)) == (result.violated, len(result.trace))
+        return "deeper violation" if is_same else WRONG, result.report.partition("\n")[0]
     verdict = "pass" if result.verdict == "incomplete" else result.verdict
     return AGREES if verdict in VERDICTS[example.result] else WRONG, result.report.partition("\n")[0]
 

@@ -18,9 +18,8 @@ import comitia
 from ..differential.generator.specs import Spec, generate
 from .campaigns import AGREES, REFUSED, UNDECIDED, WRONG, Outcome, parser_of, run_cases
 
-FOCUSES = ("invariant", "invariant", "action", "counts")
+FOCUSES = ("invariant", "invariant", "action", "counts", "liveness")
 DEPTH = 4
-MAX_STATES = 2_000
 NO_ORACLE = "no oracle"
 """The class of a case that the interpreter cannot answer."""
 UNSUPPORTED = (150, 151)
@@ -63,7 +62,7 @@ def _compare_searches(module: Path, invariants: list[str]) -> Outcome:
         return NO_ORACLE, explicit.report
     symbolic = run(engine="symbolic")
     if symbolic.exit_code in UNSUPPORTED:
-        return REFUSED, str(symbolic.error).partition("\n")[0].partition("error: ")[2]
+        return _refusal(symbolic)
     if explicit.verdict in ("pass", "incomplete"):
         is_same = symbolic.verdict == "incomplete" or symbolic.verdict == explicit.verdict
     else:
@@ -74,18 +73,40 @@ def _compare_searches(module: Path, invariants: list[str]) -> Outcome:
     return WRONG, f"{invariants}\nexplicit: {explicit.report}\nsymbolic: {symbolic.report}"
 
 
+def _compare_liveness(module: Path) -> Outcome:
+    """Require that a violation is real, and that one is found if the explicit search has a short one."""
+    explicit = comitia.check(module, engine="interpreted")
+    if explicit.verdict not in ("pass", "property"):
+        return NO_ORACLE, explicit.verdict
+    symbolic = comitia.check(module, engine="symbolic", max_depth=DEPTH)
+    if symbolic.exit_code in UNSUPPORTED:
+        return _refusal(symbolic)
+    is_short = explicit.loop is not None and len(explicit.trace) < DEPTH
+    if symbolic.verdict == explicit.verdict or (symbolic.verdict == "incomplete" and not is_short):
+        return AGREES, symbolic.verdict
+    return WRONG, f"explicit: {explicit.report}\nsymbolic: {symbolic.report}"
+
+
+def _refusal(result: comitia.Result) -> Outcome:
+    return REFUSED, str(result.error).partition("\n")[0].partition("error: ")[2]
+
+
 def bounded_outcome(seed: int) -> Outcome:
     """Compare the spec's own checks and, if they pass, a search for a random state."""
+    spec = generate(seed, FOCUSES[seed % len(FOCUSES)])
     with tempfile.TemporaryDirectory() as folder:
-        module = _written(generate(seed, FOCUSES[seed % len(FOCUSES)]), folder)
+        module = _written(spec, folder)
         try:
-            found = _compare_searches(module, [])
-            if found not in ((AGREES, "pass"), (AGREES, "incomplete")):
-                return found
-            target = _target(comitia.load(module), Random(seed))
-            return _compare_searches(module, [f"~({target})"]) if target else found
+            found = _compare_liveness(module) if spec.focus == "liveness" else _compare_searches(module, [])
         except comitia.SpecError as error:
-            return found if "found" in locals() else (NO_ORACLE, str(error))
+            return NO_ORACLE, str(error)
+        if spec.focus == "liveness" or found not in ((AGREES, "pass"), (AGREES, "incomplete")):
+            return found
+        try:
+            target = _target(comitia.load(module), Random(seed))
+        except comitia.SpecError:  # the walk went one step further than the search, and met an evaluation error
+            return found
+        return _compare_searches(module, [f"~({target})"]) if target else found
 
 
 def _lemmas(spec: Spec, module: Path, random: Random) -> dict[str, str]:

@@ -111,11 +111,24 @@ def test_a_counterexample_that_the_interpreter_rejects_is_not_reported(write, mo
     assert result.exit_code == 255 and "does not confirm" in result.stderr
 
 
-def test_temporal_properties_are_never_skipped_silently(write):
-    module = write(COUNTER + "Grows == <>(x > 3)", "PROPERTY Grows CONSTRAINT Small")
-    result = check(module, 9)
-    assert result.verdict == "incomplete" and "Grows is not checked" in result.report
-    assert run(module, "--max-depth", "2", "--property", "Grows").exit_code == 151
+@pytest.mark.parametrize(
+    ("fairness", "states", "loop"),
+    [("TRUE", [0], 0), ("WF_x(Next)", [0, 1], 0), ("WF_x(Flip) /\\ SF_x(Leave)", [], None)],
+)
+def test_a_temporal_property_is_violated_by_a_fair_loop(write, fairness, states, loop):
+    module = write(
+        "VARIABLE x\nFlip == x < 2 /\\ x' = 1 - x\nLeave == x = 1 /\\ x' = 2\nNext == Flip \\/ Leave\n"
+        f"Spec == x = 0 /\\ [][Next]_x /\\ {fairness}"
+    )
+    module.with_suffix(".cfg").write_text("SPECIFICATION Spec CHECK_DEADLOCK FALSE", encoding="utf-8")
+    result = check(module, 6, properties=["<>(x = 2)"])
+    assert ([step["x"] for step in result.trace], result.loop) == (states, loop)
+    assert result.exit_code == (13 if states else 3)
+
+
+def test_a_postcondition_is_not_skipped_silently(write):
+    result = check(write(COUNTER + "Done == FALSE", "POSTCONDITION Done CONSTRAINT Small"), 9)
+    assert result.verdict == "incomplete" and "Done is not checked" in result.report
 
 
 @pytest.mark.parametrize("option", ["--workers=1", "--continue", "--coverage", "--simulate", "--max-states=5", None])
