@@ -171,7 +171,8 @@ class Calls:
             return self._body(callee, names, bindings, scope)
         if not isinstance(callee, ir.Definition):
             return callee
-        if self.is_native(callee):
+        is_constant = not any(isinstance(one, Symbolic | Closure | Outcome) for one in bindings)
+        if self.is_native(callee) or (is_constant and native_of(callee) is not None):
             return self.builtin(key_of(callee), native_of(callee), bindings, scope)
         if callee.is_recursive:
             values = [self._evaluated(one, callee, scope) for one in bindings]

@@ -16,7 +16,7 @@ from ...interpreted import runtime
 from ..circuit import NO, YES, Lit
 from . import integers
 from .space import Space
-from .values import Choice, Guarded, LazySet, Mixed, Set, Symbolic, Table, alternatives, kind_of, make_set
+from .values import Choice, Guarded, LazySet, Mixed, Symbolic, Table, alternatives, kind_of, make_set
 
 Classes = dict[object, Lit]
 """For each class of mutually comparable values, the condition that some value belongs to it.
@@ -47,15 +47,20 @@ def _united(space: Space, items: Iterable[Guarded]) -> Classes:
 
 
 def element_classes(space: Space, values: Value) -> Classes:
-    if type(values) is not Set:
-        return _united(space, ((YES, element) for element in values))
+    values = space.as_set(values)
     if values.element_classes is None:
-        values.element_classes = _united(space, space.elements(values))
+        values.element_classes = _united(space, [*values.constants(), *values.listed])
     return values.element_classes
 
 
 def _differ(space: Space, a: Classes, b: Classes) -> Lit:
     return space.circuit.any(space.circuit.both(g, h) for x, g in a.items() for y, h in b.items() if x != y)
+
+
+def require_comparable(space: Space, values: Value) -> None:
+    """Fail if a set whose elements are to be sorted or counted has elements of different kinds."""
+    if not isinstance(values, LazySet) and len(classes := element_classes(space, values)) > 1:
+        space.fail(_differ(space, classes, classes), INCOMPARABLE)
 
 
 def _clash(space: Space, a: Value, b: Value) -> Lit:

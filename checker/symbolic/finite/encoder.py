@@ -142,27 +142,32 @@ class Encoder:
         The state is drawn from conjuncts such as `x \in S`, `x \subseteq S` and `x = e`, which may come in any order.
         `holds` covers only those conjuncts, so the caller must still assume the predicates.
         """
-        predicates = list(predicates)
         conjuncts = [one for expr in predicates for one in conjuncts_of(self.program.problem, expr)]
         self.space.bounds = self._bounds
         try:
-            outcome = self.space.capture(self._drawn, conjuncts, predicates[-1].span)
+            outcome = self.space.capture(self._drawn, conjuncts)
         finally:
             self.space.bounds = replace(self._bounds, max_integer=None)
         guard, state = outcome.value or (NO, None)
         return Transition(state, guard, outcome.fault, False, self.space, {})
 
-    def _drawn(self, conjuncts: list[ir.Expr], span: Span) -> Way | None:
+    def _drawn(self, conjuncts: list[ir.Expr]) -> Way | None:
         way = Way(YES, self._blank)
         while missing := self._missing(way.assigned):
-            found = next(filter(None, (self._draw(one, way.assigned) for one in conjuncts)), None)
+            draws = ((position, self._draw(one, way.assigned)) for position, one in enumerate(conjuncts))
+            position, found = next((draw for draw in draws if draw[1] is not None), (0, None))
             if found is None:
                 raise UnsupportedError(
                     f"the invariant does not say which values {', '.join(missing)} can have",
-                    span,
+                    self.program.problem.module.variables[way.assigned.index(None)].span,
                     hint=rf"add a conjunct such as `{missing[0]} \in S` or `{missing[0]} \subseteq S`, as in a TypeOK; "
                     "S may be built from Nat, Int and Seq",
                 )
+            if found.fault.lit != NO:
+                # The conjunct need not be defined where an earlier one is FALSE.
+                earlier = [self.formula(one, way.assigned) for one in conjuncts[:position]]
+                passes = (self.circuit.either(one.holds, one.fault.lit) for one in earlier)
+                way = Way(self.circuit.all([way.guard, *passes]), way.assigned)
             ways = self.space.under(way.guard, self.space.release, found)
             if not ways:
                 return None

@@ -172,7 +172,9 @@ class Expressions(Calls):
     def set_of(self, bound: ir.Bound, scope: Scope) -> Value:
         values = self.value(bound.set, scope)
         self.space.span = bound.set.span
-        return self.space.narrowed(values, frozenset)
+        values = self.space.narrowed(values, frozenset)
+        comparison.require_comparable(self.space, values)
+        return values
 
     def _ranges(self, bounds: Sequence[ir.Bound], scope: Scope) -> Ranges:
         lists = [(bound, self.space.elements(self.set_of(bound, scope))) for bound in bounds]

@@ -15,7 +15,7 @@ from ....model.values.core import BOOLEANS, FALSE, TRUE, Value
 from ...operators import Key
 from ..circuit import NO, YES, Lit
 from . import functions, integers, sets
-from .comparison import equal, in_order, member, subset
+from .comparison import equal, in_order, member, require_comparable, subset
 from .space import Space
 from .values import Guarded, LazySet, boolean
 
@@ -53,6 +53,12 @@ def _is_finite(space: Space, values: Value) -> Value:
     if isinstance(values, LazySet) and values.size() == math.inf:
         space.refuse("IsFiniteSet of a set that may be infinite")
     return TRUE
+
+
+def _cardinality(space: Space, values: Value) -> Value:
+    values = space.explicit(values)
+    require_comparable(space, values)
+    return integers.cardinality(space, values)
 
 
 def _assert(space: Space, condition: Value, _message: Value) -> Value:
@@ -182,7 +188,7 @@ _MODULES: Final[dict[str | None, dict[str, Operator]]] = {
         "SubSeq": functions.subsequence,
         "SelectSeq": functions.select,
     },
-    "FiniteSets": {"IsFiniteSet": _is_finite, "Cardinality": integers.cardinality},
+    "FiniteSets": {"IsFiniteSet": _is_finite, "Cardinality": _cardinality},
     "Bags": {
         "BagToSet": functions.domain,
         "SetToBag": lambda space, values: space.tabulate(values, lambda _: 1),

@@ -228,13 +228,8 @@ def union(space: Space, parts: Sequence[Guarded]) -> Value:
     if any(isinstance(part, LazySet) for _, part in sets):
         nested = [(g, part.parts if type(part) is Union else [(YES, part)]) for g, part in sets]
         return Union(space, [(space.circuit.both(g, h), inner) for g, inners in nested for h, inner in inners])
-    return space.gather((space.circuit.both(g, h), item) for g, part in sets for h, item in _unordered(part))
-
-
-def _unordered(values: Value) -> list[Guarded]:
-    if type(values) is frozenset:
-        return [(YES, element) for element in display_order(values)]
-    return [*((guard, element) for element, guard in values.bits.items()), *values.listed]
+    tables = [(guard, space.as_set(part)) for guard, part in sets]
+    return space.gather((space.circuit.both(g, h), x) for g, one in tables for h, x in (*one.constants(), *one.listed))
 
 
 class Filter(_Rule):

@@ -10,7 +10,7 @@ from typing import Any
 from ....model.values.core import TRUE, Bool, Value, function
 from ....model.values.order import display_order, ordered
 from ..circuit import NO, YES, Assignment, Lit, Term
-from .faults import Faults, NotEnumerable, Undefined
+from .faults import Faults, NotEnumerable
 from .values import (
     Bounds,
     Choice,
@@ -39,6 +39,8 @@ MAX_CASES = 20_000
 """The most combinations of constants that an operation without a symbolic implementation is tried on."""
 MAX_ELEMENTS = 200_000
 """The most elements of a lazy set that are listed."""
+NO_VALUE = "no branch of the expression has a value"
+"""A safeguard: the faults of the branches come first, and normally cover this case."""
 KIND_NAMES = {int: "an integer", Bool: "TRUE or FALSE", frozenset: "a set", tuple: "a function"}
 
 
@@ -50,6 +52,7 @@ class Space(Faults):
         self.bounds = bounds
         self.bounds_used: dict[str, None] = {}
         """The bounds that have cut off some value, as phrases, in the order of their first use."""
+        self._constant_sets: dict[Value, Set] = {}
 
     def use_bound(self, phrase: str) -> None:
         self.bounds_used[phrase] = None
@@ -106,11 +109,17 @@ class Space(Faults):
         values = self.explicit(values)
         if type(values) is frozenset:
             self.native(lambda: bool(ordered(values)))
-            return [(YES, element) for element in ordered(values)]
+            values = self.as_set(values)
         if values.elements is None:
             constants = display_order(frozenset(values.bits))
             values.elements = [*((values.bits[element], element) for element in constants), *values.listed]
         return values.elements
+
+    def as_set(self, values: Value) -> Set:
+        """Return a frozenset or a `Set` as a `Set`, which has room for cached results."""
+        if type(values) is frozenset and values not in self._constant_sets:
+            self._constant_sets[values] = Set(dict.fromkeys(display_order(values), YES), ())
+        return values if type(values) is Set else self._constant_sets[values]
 
     def distinct(self, values: Value) -> list[Guarded]:
         """List the possible elements of a set, so that no two that are present are equal."""
@@ -144,7 +153,7 @@ class Space(Faults):
         if value.kind is frozenset:
             value = self.explicit(value)
             listed = self._expanded_items(value.listed) if type(value) is Set else None
-            return value if listed is None else self.gather([*((g, k) for k, g in value.bits.items()), *listed])
+            return value if listed is None else self.gather([*value.constants(), *listed])
         table = self.table(value)
         entries = table.entries()
         items = self._expanded_items([(guard, item) for guard, _, item in entries])
@@ -235,17 +244,16 @@ class Space(Faults):
                 groups.setdefault(value, []).append(guard)
         if len(groups) == 1:
             return next(iter(groups))
-        if not groups:
-            raise Undefined
         kinds: dict[type, list[Guarded]] = {}
         for value, guards in groups.items():
             for lit, part in alternatives(value):
-                kinds.setdefault(kind_of(part), []).append((self.circuit.both(self.circuit.any(guards), lit), part))
+                if (guard := self.circuit.both(self.circuit.any(guards), lit)) != NO:
+                    kinds.setdefault(kind_of(part), []).append((guard, part))
+        if not kinds:
+            self.undefined(NO_VALUE, is_limit=True)
         if len(kinds) == 1:
             return self._merge_kind(*kinds.popitem())
-        parts = [(self.circuit.any(guard for guard, _ in items), items) for items in kinds.values()]
-        merged = [(guard, self.merge(items)) for guard, items in parts if guard != NO]
-        return Mixed(merged) if len(merged) > 1 else merged[0][1] if merged else next(iter(groups))
+        return Mixed([(self.circuit.any(guard for guard, _ in items), self.merge(items)) for items in kinds.values()])
 
     def if_else(self, condition: Lit, a: Value, b: Value) -> Value:
         return self.merge(((condition, a), (-condition, b)))
@@ -273,7 +281,7 @@ class Space(Faults):
     def _merge_sets(self, guards: list[Lit], sets: list[Value]) -> Value:
         if any(isinstance(values, LazySet) for values in sets):
             return self.lazy_union(list(zip(guards, sets, strict=True)))
-        tables = [dict.fromkeys(display_order(one), YES) if type(one) is frozenset else one.bits for one in sets]
+        tables = [self.as_set(values).bits for values in sets]
         if all(type(values) is frozenset for values in sets):
             holders: dict[Value, list[Lit]] = {}
             for guard, table in zip(guards, tables, strict=True):
@@ -282,7 +290,7 @@ class Space(Faults):
             return make_set({k: YES if len(g) == len(sets) else self.circuit.any(g) for k, g in holders.items()})
         keys = dict.fromkeys(itertools.chain.from_iterable(tables))
         bits = {key: self.circuit.select(guards, [table.get(key, NO) for table in tables]) for key in keys}
-        lists = [values.listed if type(values) is Set else () for values in sets]
+        lists = [self.as_set(values).listed for values in sets]
         return make_set(bits, self._merge_lists(guards, lists))
 
     def lazy_union(self, parts: Sequence[Guarded]) -> Value:
@@ -319,7 +327,7 @@ class Space(Faults):
         pairs = [(guard, self.under(guard, self.table, one)) for guard, one in zip(guards, functions, strict=True)]
         tables = [(guard, table) for guard, table in pairs if table is not None]
         if not tables:
-            raise Undefined
+            self.undefined(NO_VALUE, is_limit=True)
         guards = [guard for guard, _ in tables]
         fields: dict[Value, Guarded] = {}
         for key in dict.fromkeys(key for _, table in tables for key in table.fields):
@@ -387,7 +395,7 @@ class Space(Faults):
         is_constant = type(values) is frozenset
         listed = NO if is_constant or not values.listed else self._among(element, values.listed)
         bits = values if is_constant else values.bits
-        if width_of(element) > max(1, 4 * len(bits)) and type(element) is not Choice:
+        if width_of(element) > min(MAX_CASES, max(1, 4 * len(bits))) and type(element) is not Choice:
             return circuit.either(listed, self._among(element, self.elements(values)[: len(bits)]))
         if is_constant:
             cases = self.cases(element)

@@ -103,6 +103,9 @@ class Set(Symbolic):
         self.element_classes: dict[object, Lit] | None = None
         """A cache for `comparison.element_classes`."""
 
+    def constants(self) -> list[Guarded]:
+        return [(guard, element) for element, guard in self.bits.items()]
+
 
 class Table(Symbolic):
     """A function, record or sequence: a guarded value for each constant key, and a list of entries with symbolic keys.

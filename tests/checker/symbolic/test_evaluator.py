@@ -1,0 +1,27 @@
+"""The symbolic evaluator agrees with the interpreter, on random expressions and on the steps of the bundled models."""
+
+from collections import Counter
+
+import pytest
+from comitia.checker.catalog import catalog, find_target
+from comitia.checker.loading import load_problem
+
+from ...differential.merged_states import differences
+from ...differential.unknown_values import comparisons
+
+MODELS = {model.module: model.name for model in reversed(catalog()) if model.verdict == "pass"}
+"""The first passing model of each module."""
+
+
+@pytest.mark.slow(quick=2)
+@pytest.mark.parametrize("seed", range(12))
+def test_random_expressions_over_unknown_values(seed, tmp_path):
+    outcomes = list(comparisons(seed, tmp_path))
+    assert [description for outcome, description in outcomes if outcome == "wrong"] == []
+    assert Counter(outcome for outcome, _ in outcomes)["value"] > len(outcomes) / 2
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("name", sorted(MODELS.values()))
+def test_steps_of_the_bundled_models(name):
+    assert differences(load_problem(find_target(name)), seed=1) == []
