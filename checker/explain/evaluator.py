@@ -194,9 +194,15 @@ class Evaluator:
             return Entered(definition, definition.body, scope, ())
         facts = self.program.analysis.facts(self._close(definition.body, scope))
         passed = list(zip(definition.params, call.args, strict=True))
+        # An operator that is passed or written in the body may prime any parameter to which it is applied.
+        operators = [self.facts(arg, scope) for arg in call.args if isinstance(arg, ir.Lambda | ir.OperatorRef)]
+        may_prime_any = any(one.under_prime - one.free for one in (facts, *operators))
         values = [
             None
-            if isinstance(arg, ir.Lambda | ir.OperatorRef) or facts.primes(param) or param in facts.enabled
+            if isinstance(arg, ir.Lambda | ir.OperatorRef)
+            or may_prime_any
+            or facts.primes(param)
+            or param in facts.enabled
             else self.value(arg, scope)
             for param, arg in passed
         ]

@@ -64,11 +64,14 @@ def differences(problem: Problem, seed: int, count: int = 4, length: int = 30) -
 
         found = []
         for selected, (state, successors) in zip(selectors, steps.items(), strict=True):
+            faults = [one.fault for one in transitions if solver.check(selected, one.fault.lit)][-1:]
             wrong = {
-                "a fault in Next": solver.check(selected, circuit.any(one.fault.lit for one in transitions)),
                 "an extra successor": solver.check(selected, reaches(successors, -1)),
                 "a missing successor": not all(solver.check(selected, reaches([one], 1)) for one in successors),
             }
+            if faults and solver.check(selected, faults[0].lit):
+                cause = faults[0].cause(solver.assignment())
+                wrong[f"a fault at {cause.span and cause.span.place}: {cause.message}"] = True
             for invariant in (*problem.invariants, *problem.constraints):
                 holds, fault = encoder.formula(invariant.expr, merged)
                 expected = holds if program.compile_test(invariant.expr)(state) else -holds

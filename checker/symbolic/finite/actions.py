@@ -11,17 +11,18 @@ from collections.abc import Iterable, Sequence
 from typing import Any, NamedTuple
 
 from ....model.semantics import ir
+from ....model.semantics.enabled import with_own_variables
 from ....model.semantics.operators import LANGUAGE_OPERATORS
 from ....model.source import Span
 from ....model.values.core import Value
 from ...interpreted.program import Program
 from ..circuit import NO, YES, Lit
-from . import sets
+from . import comparison, functions, sets
 from .expressions import Expressions, Ranges, patterns_of
 from .faults import NotEnumerable
-from .scopes import Closure, Names, Scope, with_definitions
+from .scopes import Closure, Names, Scope, is_unevaluated, with_definitions
 from .space import Space
-from .values import Guarded, LazySet, State
+from .values import Choice, Guarded, LazySet, State
 
 MAX_LISTED = 8
 r"""An `\E` over a set that depends on the state, or is lazy, is expanded if the set has at most this many elements."""
@@ -55,14 +56,20 @@ class Evaluator(Expressions):
 
     def enabled(self, node: ir.Enabled, scope: Scope) -> Lit:
         self.space.span = node.span
-        if node.own:
-            self.space.refuse("ENABLED in an instantiated module")
+        if node.own and self._needs_own_variables(node, scope):
+            self.space.refuse("ENABLED in a module whose instance substitutes an expression for a variable")
         outer, self._may_pick = self._may_pick, False
         try:
             ways = self.walk(node.action, Scope(scope.names, scope.state, (None,) * len(scope.state)))
         finally:
             self._may_pick = outer
         return self.space.circuit.any(way.guard for way in ways)
+
+    def _needs_own_variables(self, node: ir.Enabled, scope: Scope) -> bool:
+        """Test whether the next values of the model's variables may not stand for those of the instantiated module."""
+        if any(is_unevaluated(scope.names.get(name)) for name in self.facts(node).free):
+            return True
+        return with_own_variables(node.action, node.own, self.program.resolve, lambda own: own) is not node.action
 
     def merged(self, ways: Sequence[Way]) -> Way:
         """Merge ways that assign the same variables into one, in which new unknowns select among them."""
@@ -96,7 +103,9 @@ class Evaluator(Expressions):
             case ir.Let():
                 return self.walk(node.body, with_definitions(node, scope))
             case ir.Call() | ir.LocalRef() if (entered := self._entered(node, scope)) is not None:
-                return self.walk(*entered)
+                return self._unfolded(*entered, scope.names) if self._is_recursive(node) else self.walk(*entered)
+            case ir.FunctionApplication() if self._assigns(node, scope):
+                return self._applied(node, node.function, scope, scope)
             case ir.Builtin():
                 return self._relation_ways(node, scope)
             case ir.Unchanged():
@@ -119,7 +128,8 @@ class Evaluator(Expressions):
     def _assigns(self, node: ir.Expr, scope: Scope) -> bool:
         """Test whether a formula may assign a variable."""
         facts = self.facts(node)
-        if any(type(scope.names.get(name)) is Closure for name in facts.free):
+        arguments: list[Any] = [one for one in map(scope.names.get, facts.free) if is_unevaluated(one)]
+        if any(self._assigns(one.code, scope.with_names(one.names)) for one in arguments):
             return True
         return facts.primed if scope.next is not None else any(scope.state[index] is None for index in facts.reads)
 
@@ -138,6 +148,30 @@ class Evaluator(Expressions):
             return None
         bindings = dict(zip(callee.params, self.arguments(callee, node.args, scope), strict=True))
         return callee.body, scope.with_names({**names, **bindings})
+
+    def _applied(self, node: ir.FunctionApplication, function: ir.Expr, where: Scope, scope: Scope) -> list[Way]:
+        """Walk `f[e]`. As in TLC, if f stands for a function constructor, its body is an action."""
+        if isinstance(function, ir.Let):
+            return self._applied(node, function.body, with_definitions(function, where), scope)
+        if not self._is_recursive(function) and (entered := self._entered(function, where)) is not None:
+            return self._applied(node, *entered, scope)
+        if not isinstance(function, ir.FunctionConstructor):
+            return self._check(node, scope)
+        domain, names_for = self.domain_of(function, where)
+        key = self.value(node.arg, scope)
+        self.space.span = node.span
+        self.space.fail(-comparison.member(self.space, key, domain), functions.OUTSIDE)
+        names = where.names if function.this is None else {**where.names, function.this: Closure(function, where.names)}
+        return self._unfolded(function.body, where.with_names(names_for(key, names)), where.names)
+
+    def _unfolded(self, body: ir.Expr, scope: Scope, outer: Names) -> list[Way]:
+        """Walk a body once for each value of its unknown scalar arguments, so that a recursion reaches its end."""
+        scalars = [
+            name for name, value in scope.names.items() if type(value) is Choice and outer.get(name) is not value
+        ]
+        rows = self.space.combinations(self.space.cases(scope.names[name]) for name in scalars)
+        arms = ((guard, {**scope.names, **dict(zip(scalars, row, strict=True))}) for guard, row in rows)
+        return self._disjunction((guard, body, scope.with_names(names)) for guard, names in arms)
 
     def _under(self, guard: Lit, node: ir.Expr, scope: Scope) -> list[Way]:
         ways = self.space.under(guard, self.walk, node, scope) or ()

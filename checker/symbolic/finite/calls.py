@@ -19,7 +19,7 @@ from ...operators import INLINE, Effect, Key, Row, Trait, is_shipped, key_of, na
 from ..circuit import NO
 from .faults import Outcome
 from .operators import OPERATORS
-from .scopes import Closure, Names, Scope
+from .scopes import Closure, Names, Scope, is_unevaluated
 from .sets import size
 from .space import Space
 from .values import Choice, LazySet, Set, Symbolic, Table, kind_of
@@ -127,7 +127,7 @@ class Calls:
             isinstance(arg, ir.Lambda | ir.OperatorRef)
             or facts.primed
             or any(scope.state[index] is None for index in facts.reads)
-            or any(_is_unevaluated(scope.names.get(name)) for name in facts.free)
+            or any(is_unevaluated(scope.names.get(name)) for name in facts.free)
             or self._may_diverge(arg)
         ):
             return Closure(arg, scope.names)
@@ -284,8 +284,3 @@ def _primes(facts: Facts) -> bool:
 
 def _is_operator(binding: Any) -> bool:
     return type(binding) is Closure and isinstance(binding.code, ir.Lambda | ir.OperatorRef)
-
-
-def _is_unevaluated(binding: Any) -> bool:
-    """Test whether a binding is an argument that was passed unevaluated, and so may stand for anything."""
-    return type(binding) is Closure and not isinstance(binding.code, ir.Definition)

@@ -251,7 +251,8 @@ class Expressions(Calls):
             for guard, names in self.instances(node.bounds, scope)
         )
 
-    def _function(self, node: ir.FunctionConstructor, scope: Scope) -> Value:
+    def domain_of(self, node: ir.FunctionConstructor, scope: Scope) -> tuple[Value, Callable[[Value, Names], Names]]:
+        """Return the domain of a function constructor, and a function that binds its variables to an argument."""
         space = self.space
         sets_ = [(bound, self.set_of(bound, scope)) for bound in node.bounds]
         factors = [(pattern, values) for bound, values in sets_ for pattern in patterns_of(bound)]
@@ -259,12 +260,21 @@ class Expressions(Calls):
         if len(factors) > 1:
             domain = sets.product(space, {index: values for index, (_, values) in enumerate(factors, 1)})
 
-        def rule(key: Value) -> Value:
-            names = scope.names if node.this is None else {**scope.names, node.this: function}
+        def names_for(key: Value, names: Names) -> Names:
             parts = functions.components(space, key, len(factors)) if len(factors) > 1 else [key]
             for (pattern, _), part in zip(factors, parts, strict=True):
                 names = self.bind(pattern, part, names)
-            return self.value(node.body, scope.with_names(names))
+            return names
+
+        return domain, names_for
+
+    def _function(self, node: ir.FunctionConstructor, scope: Scope) -> Value:
+        space = self.space
+        domain, names_for = self.domain_of(node, scope)
+
+        def rule(key: Value) -> Value:
+            names = scope.names if node.this is None else {**scope.names, node.this: function}
+            return self.value(node.body, scope.with_names(names_for(key, names)))
 
         if node.this is not None:
             memo: dict[object, Outcome] = {}

@@ -43,6 +43,11 @@ class Closure:
         self.memo: dict[object, Outcome] = {}
 
 
+def is_unevaluated(binding: Any) -> bool:
+    """Test whether a binding is an argument that was passed unevaluated, and so may stand for anything."""
+    return type(binding) is Closure and not isinstance(binding.code, ir.Definition)
+
+
 def with_definitions(node: ir.Let, scope: Scope) -> Scope:
     names = dict(scope.names)
     names.update({definition: Closure(definition, names) for definition in node.definitions})

@@ -61,6 +61,8 @@ CASES = {
     "an unused argument": ("x = 0", r"x' = First(x, 1 \div x)", r"x \in Nat", PROVED),
     "a primed parameter": ("x = 0", "Bump(x)", r"x \in 0..5", REFUTED),
     "a prime in an operator argument": ("x = 0", "Apply(Bump, x)", r"x \in 0..5", REFUTED),
+    "a recursive action": ("x = 0", "Reset(x)", r"x \in 0..3", PROVED),
+    "a function of actions": ("x = 0", r"[i \in 0..3 |-> x' = i + 1][x]", r"x \in 0..3", REFUTED),
     "a second assignment is a test": ("x = 0", r"x' \in Int /\ x' = x + 2", r"x \in Int /\ x % 2 = 0", PROVED),
     "negated ENABLED": ("x = 0", r"~ENABLED (\E d \in 1..99 : d = x /\ x' = d) /\ x' = 1 - x", r"x \in 0..99", PROVED),
     "recursion on a set": ("x = {}", r"\E d \in 1..6 : x' = x \cup {d}", r"x \subseteq 1..6 /\ Sum(x) < 22", PROVED),
@@ -77,9 +79,10 @@ C(S) == CHOOSE e \in S : TRUE
 First(a, b) == a
 Bump(v) == v' = v + 1
 Apply(F(_), v) == F(v)
-RECURSIVE Sum(_), Down(_)
+RECURSIVE Sum(_), Down(_), Reset(_)
 Sum(S) == IF S = {} THEN 0 ELSE C(S) + Sum(S \ {C(S)})
 Down(n) == IF n = 0 THEN 0 ELSE Down(n - 1)
+Reset(n) == IF n = 0 THEN x' = n ELSE Reset(n - 1)
 """
 
 
