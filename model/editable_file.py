@@ -42,7 +42,7 @@ class EditableFile:
     def replace_lines(self, lines: range, text: str) -> None:
         """Write the file with `text` in place of the lines with these numbers, counted from 1. Raises OSError."""
         ends = list(LINE_END.finditer(self._text))
-        starts = [0, *(end.end() for end in ends)]
+        starts = [int(self._text.startswith("\ufeff")), *(end.end() for end in ends)]
         new = text.replace("\n", ends[0][0] if ends else "\n")
         whole = self._text[: starts[lines.start - 1]] + new + self._text[starts[lines.stop - 1] :]
         with open_output(self.path, is_durable=True) as file:

@@ -90,6 +90,8 @@ def _configure(path: Path, has_default_value: bool, checks_termination: bool) ->
     lines = [f"{line}\n" for (line, present), is_wanted in wanted if is_wanted and not re.search(present, own)]
     if sorted([*lines, *kept]) == sorted(above):
         return
+    for line in sorted({one.strip() for one in above} - {one.strip() for one in (*lines, *kept)}):
+        print(f"Warning: `{line}` is removed from {path}. To keep a statement, write it below `{DELIMITER}`")
     # The last item of `above` may be indentation on the delimiter's own line, which is not replaced.
     whole = [line for line in kept if line.endswith("\n")] if delimiter else [f"{DELIMITER}\n"]
     with naming_errors(path):

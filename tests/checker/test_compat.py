@@ -247,19 +247,26 @@ def test_pluscal_is_translated_and_an_edit_is_noticed(tlc: Run) -> None:
     assert code == 255 and re.search(r"Unrecoverable error:\n -- .+\n    line 6, column 18\.\n", text)
 
 
-@pytest.mark.parametrize("config", [None, "INVARIANT TypeOK\r\n", "\\* mine\n\\* Add statements after this line.\n"])
-def test_the_translator_updates_a_configuration(tlc: Run, config: str | None) -> None:
+@pytest.mark.parametrize(
+    ("config", "encoding"),
+    [
+        (None, "utf-8"),
+        ("INVARIANT TypeOK\r\n", "utf-8-sig"),
+        ("\\* mine\n\\* Add statements after this line.\n", "utf-16"),
+    ],
+)
+def test_the_translator_updates_a_configuration(tlc: Run, config: str | None, encoding: str) -> None:
     Path("A.tla").write_text(
         ALGORITHM.replace("x := x + 1;", "while x < 2 do x := 1 - x end while;").replace(
             "====", "TypeOK == x < 2\n===="
         )
     )
     if config is not None:
-        Path("A.cfg").write_bytes(config.encode())
+        Path("A.cfg").write_bytes(config.encode(encoding))
     for flags_given, code in (("", 0), ("-termination", 13), ("", 0)):
         assert tlc(f"pcal.trans {flags_given} A")[0] == 0
         assert tlc("A")[0] == code
-        assert Path("A.cfg").read_bytes().decode().endswith(config or "")
+        assert Path("A.cfg").read_bytes().decode(encoding).endswith(config or "")
 
 
 def test_the_translator_keeps_the_backup_of_an_edited_translation(tlc: Run) -> None:

@@ -22,6 +22,8 @@ from . import models
 from .official import AGREEMENT, Official, compare
 from .tally import Tally
 
+TLC_SECONDS = 120
+
 
 def check_models(folder, official, tally, max_states):
     if recorded := list(examples(folder)):
@@ -29,7 +31,7 @@ def check_models(folder, official, tally, max_states):
             tally.add(str(example.config), partial(models.compare_with_manifest, example, max_states))
         return
     modules = (config.with_suffix(".tla") for config in sorted(folder.rglob("*.cfg")))
-    with TemporaryDirectory() as scratch, closing(Tlc(Path(scratch))) as tlc:
+    with TemporaryDirectory() as scratch, closing(Tlc(Path(scratch), TLC_SECONDS)) as tlc:
         for module in filter(models.uses_algorithm, modules):
             compare_model = partial(models.compare_with_tlc, module, official, tlc, max_states)
             tally.add(str(module.with_suffix(".cfg")), compare_model)

@@ -42,13 +42,13 @@ def _without_translation(source):
     return source.text[: markers[0].end()] + source.text[markers[1].start() :] if markers else source.text
 
 
-def _check(sources, module, config, max_states):
+def _check(sources, module, config, max_states, *more):
     """Return the JSON result of `comitia check` on a copy of a model that has no translations."""
     with TemporaryDirectory() as folder:
         for path, source in sources.items():
             Path(folder, path.name).write_text(_without_translation(source), encoding="utf-8")
         options = ["--config", config.absolute(), "--max-states", str(max_states), "--no-vacuity", "--json", "-"]
-        command = [sys.executable, "-m", "comitia", "check", module.name, *options]
+        command = [sys.executable, "-m", "comitia", "check", module.name, *options, *more]
         done = subprocess.run(command, cwd=folder, capture_output=True, text=True, check=False)
     assert "PlusCal algorithm is not checked" not in done.stderr, module
     return json.loads(done.stdout) | {"stderr": done.stderr[-300:]}
@@ -100,7 +100,13 @@ def compare_with_tlc(module, official, tlc, max_states, option=""):
         for path, source in sources.items():
             (folder / path.name).write_text(source.text, encoding="utf-8")
         theirs = tlc.check(folder)
-        if ours["verdict"] != theirs.verdict:  # the shared JVM keeps the registers of TLCSet from earlier runs
+        if (ours["verdict"], theirs.verdict) == ("deadlock", "property"):
+            # If a model has both violations, the one that TLC finds first depends on the clock.
+            ours = _check(written, module, config, max_states, "--no-deadlock")
+        if theirs.verdict not in (
+            ours["verdict"],
+            TIMEOUT,
+        ):  # the shared JVM keeps the registers of TLCSet from earlier runs
             theirs = tlc.check_alone(folder)
     if theirs.verdict == TIMEOUT:
         return "TLC timed out"

@@ -99,7 +99,8 @@ class Tlc:
     A JDK is required, because the Java program that drives TLC is run from its source file.
     """
 
-    def __init__(self, scratch: Path) -> None:
+    def __init__(self, scratch: Path, seconds: float = TLC_SECONDS) -> None:
+        self._seconds = seconds
         installed, java = tlc.installation(), shutil.which("java")
         if installed.is_old or java is None or shutil.which("javac") is None:
             raise InputError("this needs a JDK on the PATH, and a current tla2tools.jar in $TLA2TOOLS_JAR")
@@ -108,7 +109,7 @@ class Tlc:
 
     def check(self, folder: Path) -> Outcome:
         """Check the spec in `folder` with TLC, in the long-lived JVM that all checks share."""
-        answer = self._server.ask(str(folder), TLC_SECONDS)
+        answer = self._server.ask(str(folder), self._seconds)
         return Outcome(TIMEOUT) if answer is None else _tlc_outcome(*answer)
 
     def check_alone(self, folder: Path) -> Outcome:
@@ -116,7 +117,9 @@ class Tlc:
         options = ["-tool", "-workers", "1", "-fp", "0", "-fpmem", "0.01", "-noGenerateSpecTE", "-metadir", "alone"]
         command = [*self._java, "tlc2.TLC", *options, "Main"]
         try:
-            done = subprocess.run(command, cwd=folder, capture_output=True, text=True, timeout=TLC_SECONDS, check=False)
+            done = subprocess.run(
+                command, cwd=folder, capture_output=True, text=True, timeout=self._seconds, check=False
+            )
         except subprocess.TimeoutExpired:
             return Outcome(TIMEOUT)
         return _tlc_outcome(done.stdout + done.stderr, done.returncode)
