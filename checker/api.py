@@ -13,7 +13,7 @@ import itertools
 import os
 import sys
 import time
-from collections.abc import Callable, Iterable, Iterator, Mapping
+from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from contextlib import contextmanager
 from pathlib import Path
 
@@ -24,7 +24,7 @@ from ..model.structs import Struct, replace
 from ..model.values.order import ORDER_LOCK, StringOrder
 from .catalog import CONSTANT, Settings, Target, assignment, find_target
 from .engine import Engine, Limits, Observer, Options, Simulation
-from .plain_result import Proof, Result, Sweep, Validation, plain_result, plain_step
+from .plain_result import InferredProof, Proof, Result, Sweep, Validation, plain_result, plain_step
 from .plain_values import Converter
 from .result import CheckResult
 from .workers import AUTO, processors
@@ -37,7 +37,9 @@ __all__ = [
     "load",
     "make_engine",
     "prove_inductive",
+    "prove_infer",
     "run_check",
+    "run_inference",
     "run_proof",
     "scenarios",
     "simulate",
@@ -52,7 +54,10 @@ if TYPE_CHECKING:
     from .histories.checking import HistoryResult
     from .interactive.model import Model
     from .scenarios.source import Scenarios
+    from .symbolic.finite import Bounds
+    from .symbolic.inference.infer import Inference
     from .symbolic.results import ProofResult
+    from .symbolic.solver import SolverOptions
 
 ENGINES = ("auto", "interpreted", "compiled")
 """The engines that enumerate states."""
@@ -178,12 +183,9 @@ def prove_inductive(
         raise TypeError(f"invariant must be a name or a TLA+ expression, not {invariant!r}")
     _require_list("implies", implies)
     _require_list("assume", assume)
-    numbers = {"max_length": max_length, "max_size": max_size, "max_integer": max_integer, "seed": seed}
-    given = {name: _require_integer(name, value, least=0) for name, value in numbers.items() if value is not None}
-    if stop_after is not None and not stop_after > 0:
-        raise ValueError(f"stop_after must be a positive number of seconds, not {stop_after!r}")
+    given = _proof_limits(stop_after, max_length=max_length, max_size=max_size, max_integer=max_integer, seed=seed)
     invariants = () if invariant is None else (invariant,)
-    request = ProofRequest(invariants, tuple(implies), tuple(assume), stop_after=stop_after, **given)
+    request = ProofRequest(invariants, tuple(implies), tuple(assume), **given)
     found, text = _target(target, config, constants, (), (), library, cinit), io.StringIO()
     with _isolated():
         problems: list[Problem] = []
@@ -202,6 +204,57 @@ def prove_inductive(
         details,
         proof.exit_code,
     )
+
+
+def prove_infer(
+    target: AnyPath,
+    invariant: str,
+    *,
+    atoms: Iterable[str] = (),
+    quantifiers: Iterable[str] = (),
+    config: AnyPath | None = None,
+    constants: Mapping[str, int | bool | str] | None = None,
+    library: Iterable[AnyPath] = (),
+    max_length: int | None = None,
+    max_size: int | None = None,
+    max_integer: int | None = None,
+    seed: int | None = None,
+    stop_after: float | None = None,
+) -> InferredProof:
+    """Find lemmas that make an invariant inductive, as `comitia prove infer` does. docs/proofs.md has the parameters.
+
+    Raise SpecError if the model cannot be loaded or encoded, or if an atom cannot be used.
+    """
+    from .report.inference import inference_object, print_inference
+
+    if not isinstance(invariant, str):
+        raise TypeError(f"invariant must be a name or a TLA+ expression, not {invariant!r}")
+    _require_list("atoms", atoms)
+    _require_list("quantifiers", quantifiers)
+    atoms, quantifiers = tuple(atoms), tuple(quantifiers)
+    if quantifiers and not atoms:
+        raise ValueError("quantifiers have no effect without atoms")
+    given = _proof_limits(stop_after, max_length=max_length, max_size=max_size, max_integer=max_integer, seed=seed)
+    found, text = _target(target, config, constants, (), (), library), io.StringIO()
+    with _isolated():
+        problems: list[Problem] = []
+        result = run_inference(found, ProofRequest((invariant,), **given), quantifiers, atoms, problems.append)
+        print_inference(text, result, found.name)
+        shown = result.violation or result.obstacle
+        steps = shown.counterexample.steps if shown and shown.counterexample else ()
+        trace = tuple(plain_step(step, Converter(problems[0].model_values)) for step in steps)
+        details = inference_object(result, found.name)
+    rests_on = (result.proof.bounds, result.proof.assumptions) if result.proof else ((), ())
+    report, verdict = text.getvalue(), str(result.answer)
+    return InferredProof(verdict, *rests_on, trace, report, result.warnings, details, result.exit_code, result.text)
+
+
+def _proof_limits(stop_after: float | None, **numbers: int | None) -> dict[str, Any]:
+    """Check the limits of a proof, and return them as fields of a `ProofRequest`."""
+    if stop_after is not None and not stop_after > 0:
+        raise ValueError(f"stop_after must be a positive number of seconds, not {stop_after!r}")
+    given = {name: _require_integer(name, value, least=0) for name, value in numbers.items() if value is not None}
+    return {"stop_after": stop_after, **given}
 
 
 def load(
@@ -329,14 +382,10 @@ def run_proof(target: Target, request: ProofRequest, loaded: Callable[[Problem],
     """
     from .proofs.induction import Claim, prove
     from .settings import state_predicates
-    from .symbolic.finite import Bounds
-    from .symbolic.solver import SolverOptions
 
     if not request.invariants:
         request = _bundled_proof(target, request)
-    deadline = None if request.stop_after is None else time.monotonic() + request.stop_after
-    limits = {"sequence_length": request.max_length, "set_size": request.max_size, "max_integer": request.max_integer}
-    bounds = Bounds(**{name: value for name, value in limits.items() if value is not None})
+    bounds, options = _solver_limits(request)
     with ORDER_LOCK:
         settings = replace(target.settings, invariants=request.invariants, properties=(), is_alone=True)
         problem = _load(replace(target, settings=settings), Request())
@@ -347,7 +396,39 @@ def run_proof(target: Target, request: ProofRequest, loaded: Callable[[Problem],
             state_predicates(problem, "--implies", request.implies),
             state_predicates(problem, "--assume", request.assume),
         )
-        return prove(problem, claim, bounds, SolverOptions(request.seed or 0, deadline=deadline))
+        return prove(problem, claim, bounds, options)
+
+
+def run_inference(
+    target: Target,
+    request: ProofRequest,
+    quantifiers: Sequence[str] = (),
+    atoms: Sequence[str] = (),
+    loaded: Callable[[Problem], None] | None = None,
+) -> Inference:
+    """Load a model, pass it to `loaded`, and find lemmas for the request's invariants. See `run_proof`."""
+    from .proofs.inference import infer
+    from .settings import state_predicates
+    from .symbolic.inference.given import read_atoms
+
+    bounds, options = _solver_limits(request)
+    with ORDER_LOCK:
+        problem = _load(replace(target, settings=replace(target.settings, invariants=request.invariants)), Request())
+        if loaded is not None:
+            loaded(problem)
+        invariants = state_predicates(problem, "--invariant", request.invariants)
+        return infer(problem, invariants, read_atoms(problem, quantifiers, atoms), bounds, options)
+
+
+def _solver_limits(request: ProofRequest) -> tuple[Bounds, SolverOptions]:
+    """Return the bounds and the solver's options for a proof that starts now."""
+    from .symbolic.finite import Bounds
+    from .symbolic.solver import SolverOptions
+
+    deadline = None if request.stop_after is None else time.monotonic() + request.stop_after
+    limits = {"sequence_length": request.max_length, "set_size": request.max_size, "max_integer": request.max_integer}
+    bounds = Bounds(**{name: value for name, value in limits.items() if value is not None})
+    return bounds, SolverOptions(request.seed or 0, deadline=deadline)
 
 
 def _bundled_proof(target: Target, request: ProofRequest) -> ProofRequest:

@@ -119,6 +119,13 @@ class Proof(Struct, eq=True):
         return notebook.preformatted(self.report)
 
 
+class InferredProof(Proof, eq=True):
+    """The outcome of `prove_infer`."""
+
+    text: str | None
+    """The lemmas and the inductive invariant, as TLA+ definitions."""
+
+
 class Sweep(list[tuple[dict[str, Any], Result]]):
     """The outcome of `sweep`: each combination of constants, with its result."""
 

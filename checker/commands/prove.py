@@ -1,15 +1,17 @@
-"""`comitia prove inductive`: checks that an invariant is inductive, and prints the table of its obligations."""
+"""`comitia prove inductive`, which checks that an invariant is inductive, and `prove infer`, which finds lemmas."""
 
 from __future__ import annotations
 
 import sys
+from collections.abc import Iterator
+from contextlib import contextmanager
 from pathlib import Path
 from typing import Any
 
 import click
 
 from ...model.diagnostics import SpecError
-from ..api import ProofRequest, run_proof
+from ..api import ProofRequest, run_inference, run_proof
 from ..catalog import Settings, find_target
 from ..engine import Interruption
 from ..report.json_report import error_object
@@ -26,6 +28,46 @@ __all__ = ["prove"]
 def single_option(*names: str, **settings: Any) -> Any:
     """Declare an option that is refused if it is given twice."""
     return click.option(*names, multiple=True, callback=only_once, **settings)
+
+
+def limit_options(command: click.decorators.FC) -> click.decorators.FC:
+    """Add the bounds on states, the seed and the time limit to a command."""
+    size = {"type": click.IntRange(0, 1000), "metavar": "N"}
+    options = (
+        single_option("--max-length", **size, help="Take steps from sequences of at most N elements."),
+        single_option("--max-size", **size, help="Bound subsets of infinite sets by N elements."),
+        single_option("--max-integer", **size, help="Bound Nat and Int by N."),
+        single_option("--seed", type=click.IntRange(0, 2**31 - 1), metavar="N", help="The random seed.  [default: 0]"),
+        single_option(
+            "--stop-after",
+            type=Amount(min=0, min_open=True),
+            metavar="SECONDS",
+            help="Leave the rest undecided after this time.",
+        ),
+    )
+    for option in reversed(options):
+        command = option(command)
+    return command
+
+
+json_option = single_option(
+    "--json", "json_file", metavar="FILE|-", help="Write the result as JSON to FILE. With `-`, print only that."
+)
+
+
+@contextmanager
+def _proving(target: str, config: Path | None, json_file: str | None) -> Iterator[None]:
+    """Check the JSON file, make the block interruptible, and write an error of the model to that file."""
+    if json_file is not None:
+        protect_named_files(target)
+        require_output(json_file, [config] if config else [])
+    try:
+        with STOP_REQUESTS.stopping(Interruption()):
+            yield
+    except SpecError as error:
+        if json_file is not None:
+            write_json(json_file, {"verdict": "error", "error": error_object(error)})
+        raise
 
 
 @prove.command(short_help="Prove that an invariant is inductive.")
@@ -45,24 +87,9 @@ def single_option(*names: str, **settings: Any) -> Any:
 )
 @constant_option
 @cinit_option
-@single_option(
-    "--max-length", type=click.IntRange(0, 1000), metavar="N", help="Take steps from sequences of at most N elements."
-)
-@single_option(
-    "--max-size", type=click.IntRange(0, 1000), metavar="N", help="Bound subsets of infinite sets by N elements."
-)
-@single_option("--max-integer", type=click.IntRange(0, 1000), metavar="N", help="Bound Nat and Int by N.")
-@single_option("--seed", type=click.IntRange(0, 2**31 - 1), metavar="N", help="The seed of the solver.  [default: 0]")
-@single_option(
-    "--stop-after",
-    type=Amount(min=0, min_open=True),
-    metavar="SECONDS",
-    help="Leave the rest undecided after this time.",
-)
+@limit_options
 @click.option("--all", "shows_all", is_flag=True, help="Print every counterexample, not only the first.")
-@single_option(
-    "--json", "json_file", metavar="FILE|-", help="Write the result as JSON to FILE. With `-`, print only that."
-)
+@json_option
 @click.pass_context
 def inductive(
     ctx: click.Context,
@@ -80,17 +107,9 @@ def inductive(
 
     The exit code is 0 if it is proved, 1 if it is refuted, and 3 if it is not decided.
     """
-    if json_file is not None:
-        protect_named_files(target)
-        require_output(json_file, [config] if config else [])
-    try:
-        with STOP_REQUESTS.stopping(Interruption()):
-            found = find_target(target, config, library, Settings(constants, cinit=cinit))
-            proof = run_proof(found, ProofRequest(invariants, **given))
-    except SpecError as error:
-        if json_file is not None:
-            write_json(json_file, {"verdict": "error", "error": error_object(error)})
-        raise
+    with _proving(target, config, json_file):
+        found = find_target(target, config, library, Settings(constants, cinit=cinit))
+        proof = run_proof(found, ProofRequest(invariants, **given))
     for warning in proof.warnings:
         click.echo(f"warning: {warning}", err=True)
     if json_file != STANDARD_OUTPUT:
@@ -98,3 +117,52 @@ def inductive(
     if json_file is not None:
         write_json(json_file, proof_object(proof, found.name))
     ctx.exit(proof.exit_code)
+
+
+@prove.command(short_help="Find lemmas that make an invariant inductive.")
+@target_options
+@click.option(
+    "--invariant", "invariants", multiple=True, required=True, metavar="EXPR", help="Prove EXPR. May be repeated."
+)
+@click.option("--atom", "atoms", multiple=True, metavar="EXPR", help="Let lemmas use EXPR too. May be repeated.")
+@click.option(
+    "--quantifier",
+    "quantifiers",
+    multiple=True,
+    metavar="TEXT",
+    help=r"Bind variables of the atoms, as in `\A i, j \in Server`. May be repeated.",
+)
+@constant_option
+@limit_options
+@json_option
+@click.pass_context
+def infer(
+    ctx: click.Context,
+    target: str,
+    config: Path | None,
+    library: tuple[Path, ...],
+    constants: tuple[str, ...],
+    invariants: tuple[str, ...],
+    atoms: tuple[str, ...],
+    quantifiers: tuple[str, ...],
+    json_file: str | None,
+    **given: Any,
+) -> None:
+    """Find lemmas that make an invariant of TARGET inductive, prove them, and print them as TLA+.
+
+    The exit code is 0 if the invariant is proved, 1 if it is violated, and 3 if no lemmas are found.
+    """
+    from ..report.inference import inference_object, print_inference
+
+    if quantifiers and not atoms:
+        raise click.UsageError("--quantifier has no effect without --atom")
+    with _proving(target, config, json_file):
+        found = find_target(target, config, library, Settings(constants))
+        inference = run_inference(found, ProofRequest(invariants, **given), quantifiers, atoms)
+    for warning in inference.warnings:
+        click.echo(f"warning: {warning}", err=True)
+    if json_file != STANDARD_OUTPUT:
+        print_inference(sys.stdout, inference, found.name)
+    if json_file is not None:
+        write_json(json_file, inference_object(inference, found.name))
+    ctx.exit(inference.exit_code)

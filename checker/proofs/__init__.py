@@ -3,5 +3,6 @@
 bounded: the symbolic engine of `comitia check`.
 lassos: temporal properties in that engine.
 induction: `comitia prove inductive`.
+inference: `comitia prove infer`.
 generators, annotations: Apalache's operator `Gen`, and the type annotations that it needs.
 """

@@ -41,7 +41,9 @@ Evaluation = Callable[[Program, Sequence[State]], None]
 """Repeats an evaluation in the interpreter, given the states of a behaviour."""
 
 
-def check_bounded(problem: Problem, limits: Limits, observer: Observer | None) -> CheckResult:
+def check_bounded(
+    problem: Problem, limits: Limits, observer: Observer | None, options: SolverOptions | None = None
+) -> CheckResult:
     """Check all behaviours of at most `limits.max_depth` states. Errors in the specification are in the result."""
     skipped = dict.fromkeys(one.name for one in (*problem.possible, *problem.postconditions))
     bounds = [f"{name} is not checked, because it needs an explicit engine" for name in skipped]
@@ -57,7 +59,7 @@ def check_bounded(problem: Problem, limits: Limits, observer: Observer | None) -
     stats = Stats(queries=0)
     try:
         result = check_with(
-            lambda run: _Search(run, stats, bounds, observer), supported, limits, None, Options(vacuity=False)
+            lambda run: _Search(run, stats, bounds, observer, options), supported, limits, None, Options(vacuity=False)
         )
     except Interrupted as interrupt:
         raise Interrupted(replace(interrupt.result, stats=stats, bounds=tuple(bounds))) from interrupt
@@ -77,12 +79,14 @@ class _Search:
 
     name = NAME
 
-    def __init__(self, run: Run, stats: Stats, bounds: list[str], observer: Observer | None) -> None:
+    def __init__(
+        self, run: Run, stats: Stats, bounds: list[str], observer: Observer | None, options: SolverOptions | None
+    ) -> None:
         self._program, self._problem = run.program, run.problem
         self._stats, self._bounds, self._observer = stats, bounds, observer
         self._started = time.monotonic()
         self._encoder = Encoder(run.program, Bounds())
-        self._solver = Solver(self._encoder.circuit)
+        self._solver = Solver(self._encoder.circuit, options)
         self._path: list[Transition] = []
         """The choice of an initial state, and the steps that follow it."""
         self._assumed: list[Lit] = []

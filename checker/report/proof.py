@@ -26,6 +26,7 @@ STYLES: dict[Answer, Style] = {
     Answer.UNDECIDED: {"bold": True, "fg": "yellow"},
 }
 INITIAL_COLUMN = "Init"
+ARBITRARY = "a state that satisfies the invariant"
 UNREACHABLE_HINT = "hint: state 1 need not be reachable. If it is not, add a lemma that excludes it"
 
 
@@ -43,11 +44,11 @@ def print_proof(stream: TextIO, proof: ProofResult, model: str, *, shows_all: bo
             printer.print(part)
     first = next((one for one in proof.failures if one.counterexample is not None), None)
     for failure in sorted(proof.failures, key=lambda one: one is first):
-        printer.print(Text(_failure_text(failure, proof.invariant), STYLES.get(failure.answer, VIOLATION_STYLE)))
+        printer.print(Text(failure_text(failure, proof.invariant), STYLES.get(failure.answer, VIOLATION_STYLE)))
         for detail in filter(None, (failure.reason, failure.error)):
             printer.print("\n".join(f"  {line}" for line in str(detail).splitlines()))
         if shows_all or failure is first:
-            start = INITIAL if failure.goal is Goal.INITIATION else "a state that satisfies the invariant"
+            start = INITIAL if failure.goal is Goal.INITIATION else ARBITRARY
             print_counterexample(printer, failure.counterexample, False, width, start)
             print_explanation(printer, failure.explanation, width)
     if first is not None and first.goal is Goal.CONSECUTION:
@@ -73,7 +74,7 @@ def headline(proof: ProofResult) -> str:
     }[answer]
 
 
-def _failure_text(failure: Obligation, invariant: str) -> str:
+def failure_text(failure: Obligation, invariant: str) -> str:
     lemma, action = failure.lemma, failure.action
     subject = " in ".join(filter(None, (lemma, action))) or "Init or the invariant"
     claim, negation = {
@@ -130,20 +131,21 @@ def proof_object(proof: ProofResult, model: str) -> dict[str, object]:
         "bounds": list(proof.bounds),
         "assumptions": list(proof.assumptions),
         "warnings": list(proof.warnings),
-        "obligations": [
-            {
-                "goal": str(one.goal),
-                "lemma": one.lemma,
-                "action": one.action,
-                "answer": str(one.answer),
-                "reason": one.reason,
-                "trace": one.counterexample and to_itf(one.counterexample, model),
-                "explanation": one.explanation and explanation_object(one.explanation),
-                "error": one.error and error_object(one.error),
-            }
-            for one in proof.obligations
-        ],
+        "obligations": [obligation_object(one, model) for one in proof.obligations],
         "queries": proof.queries,
         "seconds": round(proof.seconds, 3),
         "error": None,
+    }
+
+
+def obligation_object(one: Obligation, model: str) -> dict[str, object]:
+    return {
+        "goal": str(one.goal),
+        "lemma": one.lemma,
+        "action": one.action,
+        "answer": str(one.answer),
+        "reason": one.reason,
+        "trace": one.counterexample and to_itf(one.counterexample, model),
+        "explanation": one.explanation and explanation_object(one.explanation),
+        "error": one.error and error_object(one.error),
     }

@@ -1,0 +1,202 @@
+"""Collects the atoms of lemmas: from guards, updates and properties, and from the types of variables."""
+
+from __future__ import annotations
+
+import itertools
+from collections.abc import Iterable, Iterator
+from contextlib import suppress
+
+from ....model.semantics import ir
+from ....model.types import BoolType, IntType, SeqType, SetType, Type, Types
+from ....model.types.types import NAT
+from ....model.values import as_frozenset, is_set
+from ...interpreted.program import Program
+from ..parts import called
+from .printing import WORD, Scope, Text, Unprintable, infix, listed, negation, parameter, quantified
+from .shapes import Shapes
+from .sorts import Sorts
+
+CONNECTIVES = frozenset({r"\lnot", "=>", r"\equiv"})
+NEGATIVE = frozenset({"#", r"\notin"})
+MAX_LENGTH = 160
+"""The most characters of an atom that is not the user's. A longer one would make a lemma unreadable."""
+MAX_CLOSED = 3
+"""The most parameters of an atom from which quantified atoms are derived."""
+
+
+def canonical(atom: Text) -> Text:
+    """Number the parameters of an atom from 0, in order of appearance."""
+    numbered = enumerate(atom.parameters.items())
+    return atom.replaced({old: parameter(number, sort).text for number, (old, sort) in numbered})
+
+
+def _shortest_first(atoms: Iterable[Text]) -> list[Text]:
+    lengths = {canonical(atom): len(atom.replaced(dict.fromkeys(atom.parameters, "x")).text) for atom in atoms}
+    return sorted((atom for atom in lengths if lengths[atom] <= MAX_LENGTH), key=lengths.__getitem__)
+
+
+def _builds_function(node: ir.Node) -> bool:
+    """Test whether `node` has a function constructor. Atoms about single components are easier to read."""
+    return isinstance(node, ir.FunctionConstructor) or any(map(_builds_function, ir.children(node)))
+
+
+def _is_formula(child: ir.Node, parent: ir.Node, is_parent_formula: bool) -> bool:
+    match parent:
+        case ir.Quantifier() | ir.Choose():
+            return child is parent.body
+        case ir.SetFilter():
+            return child is parent.predicate
+        case ir.If():
+            return is_parent_formula or child is parent.condition
+        case ir.Case():
+            return is_parent_formula or any(child is condition for condition, _ in parent.arms)
+        case _:
+            return is_parent_formula and isinstance(parent, ir.Let)
+
+
+class Atoms:
+    def __init__(self, program: Program, types: Types, sorts: Sorts, formulas: Iterable[ir.Expr]) -> None:
+        self._program, self._types, self._sorts, self._printer = program, types, sorts, sorts.printer
+        self._shapes = Shapes(sorts)
+        self._written: list[Text] = []
+        """The state predicates that occur in the formulas."""
+        self._quorums: dict[Text, int] = {}
+        """The sets of sets over which the formulas quantify, each with the sort of the innermost elements."""
+        self._visited: set[tuple[ir.Definition, Text]] = set()
+        for formula in formulas:
+            self._visit(formula, {}, is_formula=True)
+        variables = types.variables.items()
+        self._terms = [one for variable, t in variables for one in self._shapes.components(Text(variable.name), t)]
+        self._tests = [atom for term, t in self._terms for atom in self._shapes.tests(term, t)]
+        self._tests += self._comparisons()
+        self._plain = _shortest_first([*self._relations(), *self._tests, *self._written])
+        self._closed = [one for atom in self._plain for one in self._existential(atom)]
+
+    def basic(self) -> list[Text]:
+        """List the atoms that the specification suggests directly, simplest first."""
+        return [*self._plain, *_shortest_first(one for one in self._closed if one.parameters)]
+
+    def derived(self) -> list[Text]:
+        """List further atoms: statements about all members of some quorum, and about any element of a sort."""
+        of_quorums = (one for atom in _shortest_first(self._tests) for one in self._of_quorums(atom))
+        return _shortest_first([*of_quorums, *self._closed])
+
+    # --- from the text of the specification ---------------------------------------------------------------------------
+
+    def _visit(self, node: ir.Node, scope: Scope, *, is_formula: bool) -> None:
+        """Record the state predicates within `node`, which `is_formula` if it is known to be Boolean."""
+        name = node.operator.name if isinstance(node, ir.Builtin) else None
+        is_connective = isinstance(node, ir.Junction) or name in CONNECTIVES
+        is_formula = is_formula or is_connective or isinstance(node, ir.Quantifier)
+        if is_formula and not is_connective and not _builds_function(node) and (atom := self._text(node, scope)):
+            self._written.append(negation(atom) if name in NEGATIVE else atom)
+        if isinstance(node, ir.Call):
+            self._visit_call(node, scope, is_formula=is_formula)
+        elif isinstance(node, ir.Builtin) and name == "=" and isinstance(node.args[0], ir.Prime):
+            self._visit_update(node.args[0].expr, node.args[1], scope)
+        inner, children = dict(scope), [node.body] if isinstance(node, ir.Let) else ir.children(node)
+        for bound in (child for child in children if isinstance(child, ir.Bound)):
+            inner |= self._parameters(bound, scope)
+        for child in children:
+            self._visit(child, inner, is_formula=is_connective or _is_formula(child, node, is_formula))
+
+    def _text(self, node: ir.Node, scope: Scope) -> Text | None:
+        with suppress(Unprintable):
+            return None if self._program.analysis.facts(node).primed else self._printer.text(node, scope)
+        return None
+
+    def _visit_call(self, call: ir.Call, scope: Scope, *, is_formula: bool) -> None:
+        definition = called(self._program.problem, call)
+        if definition is None or self._program.analysis.is_closed(call):
+            return
+        args = [self._text(arg, scope) for arg in call.args]
+        key = (definition, canonical(listed("", (arg or Text("?") for arg in args), "")))
+        if key not in self._visited or self._program.analysis.is_let_bound(definition):
+            self._visited.add(key)
+            params = {param: arg for param, arg in zip(definition.params, args, strict=True) if arg}
+            self._visit(definition.body, {**scope, **params}, is_formula=is_formula)
+
+    def _visit_update(self, variable: ir.Expr, value: ir.Node, scope: Scope) -> None:
+        """Record the atom that an assignment makes true, if the new value does not depend on the old one."""
+        assignments: list[tuple[ir.Expr, ir.Node]] = [(variable, value)]
+        if isinstance(value, ir.Except):
+            assignments = []
+            for update in value.updates:
+                target = variable
+                for key in update.path:
+                    target = ir.FunctionApplication(update.span, target, key)
+                assignments.append((target, update.value))
+        reads = self._program.analysis.facts(variable).reads
+        for target, new in assignments:
+            left, right = self._text(target, scope), self._text(new, scope)
+            if (
+                left
+                and right
+                and not _builds_function(new)
+                and reads.isdisjoint(self._program.analysis.facts(new).reads)
+            ):
+                self._written.append(infix("=", left, right))
+
+    def _parameters(self, bound: ir.Bound, scope: Scope) -> dict[object, Text]:
+        """Create a parameter for each variable of `bound` whose values lie in a sort. Record a set of quorums."""
+        found: dict[object, Text] = {}
+        exact = None if bound.is_tuple else self._sorts.of_set(bound.set)
+        for local in bound.locals:
+            t = self._types.locals.get(local)
+            if (sort := self._sorts.of_type(t) if exact is None else exact) is not None:
+                found[local] = self._sorts.parameter(sort)
+            members = self._sorts.of_type(t.element) if isinstance(t, SetType) else None
+            if members is not None and not isinstance(bound.set, ir.Builtin) and (text := self._text(bound.set, scope)):
+                self._quorums[canonical(text)] = members
+        return found
+
+    # --- derived atoms ------------------------------------------------------------------------------------------------
+
+    def _relations(self) -> Iterator[Text]:
+        """Yield order and membership between parameters."""
+        for index, sort in enumerate(self._sorts.all):
+            first, second = parameter(0, index), parameter(1, index)
+            if all(type(value) is int for value in sort.values):
+                yield infix("<", first, second)
+            if all(map(is_set, sort.values)):
+                members = self._sorts.covering([one for value in sort.values for one in as_frozenset(value)])
+                if members is not None:
+                    yield infix(r"\in", parameter(0, members), second)
+
+    def _apart(self, text: Text) -> Text:
+        """Return a copy of `text` that shares no parameter with any other."""
+        return text.replaced({old: self._sorts.parameter(sort).text for old, sort in text.parameters.items()})
+
+    def _existential(self, atom: Text) -> Iterator[Text]:
+        """Yield the atom with each non-empty subset of its parameters existentially quantified."""
+        sorts = {name: self._sorts.all[sort] for name, sort in atom.parameters.items()}
+        for count in range(1, len(sorts) + 1) if len(sorts) <= MAX_CLOSED else ():
+            for chosen in itertools.combinations(sorts, count):
+                taken, names = set(WORD.findall(atom.text)), dict[str, str]()
+                for one in chosen:
+                    names[one] = self._printer.unused(sorts[one].noun[0], {*taken, *names.values()})
+                bounds = (infix(r"\in", Text(names[one]), sorts[one].text).text for one in chosen)
+                body = atom.replaced({one: self._sorts.parameter(atom.parameters[one]).text for one in chosen})
+                yield quantified(False, ", ".join(bounds), atom.replaced(names))._replace(body=body)
+
+    def _comparisons(self) -> Iterator[Text]:
+        terms: list[tuple[Text, Type]] = [one for one in self._terms if not isinstance(one[1], BoolType)]
+        terms += [(listed("Len(", [term], ")"), NAT) for term, t in self._terms if isinstance(t, SeqType)]
+        for (first, first_type), (second, second_type) in itertools.combinations_with_replacement(terms, 2):
+            other = self._apart(second)
+            if isinstance(first_type, IntType) and isinstance(second_type, IntType):
+                yield from (infix(symbol, first, other) for symbol in ("=", "<", ">"))
+            elif first_type is second_type:
+                yield infix("=", first, other)
+
+    def _of_quorums(self, atom: Text) -> Iterator[Text]:
+        """Yield the statements that all members of some quorum satisfy the atom, and that none does."""
+        for quorums, members in self._quorums.items():
+            taken = set(WORD.findall(f"{atom.text} {quorums.text}"))
+            quorum = self._printer.unused("Q", taken)
+            member = self._printer.unused(self._sorts.all[members].noun[0], taken)
+            bounds = infix(r"\in", Text(quorum), self._apart(quorums)).text
+            for name in (name for name, sort in atom.parameters.items() if sort == members):
+                test = atom.replaced({name: member})
+                for body in (test, negation(test)):
+                    yield quantified(False, bounds, quantified(True, f"{member} \\in {quorum}", body))

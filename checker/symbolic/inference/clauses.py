@@ -1,0 +1,250 @@
+"""Finds the simplest clause that is false in one state and true in all sampled states.
+
+A *prefix* is a list of universally quantified variables, given by their sorts. Under a prefix, a state and distinct
+values for the variables give a *row*: the truth of each atom for each way to pass it the variables. A clause is false
+on a row if it denies some of the row's entries, and it holds in the sample if every sampled row differs from the row in
+one of these entries. So the clause is a hitting set of the differences. Sampled rows are fetched only when they refute
+a candidate, which keeps the search small however many states there are.
+"""
+
+from __future__ import annotations
+
+import itertools
+import math
+from collections.abc import Callable, Iterable, Iterator
+from functools import reduce
+from operator import and_
+from typing import NamedTuple
+
+import numpy as np
+
+from .vocabulary import Atom, Bits, Codes, Vocabulary, bit_sets
+
+MAX_BINDINGS = 2_048
+"""The most combinations of values for the variables of a prefix."""
+MAX_SAME_SORT = 3
+"""The most variables of one sort in a prefix, unless an atom has more."""
+NEAREST_OF = 16
+"""The number of refuting rows among which the one with the fewest differences is chosen."""
+
+
+class Literal(NamedTuple):
+    atom: Atom
+    variables: tuple[int, ...]
+    """The position in the prefix of the variable for each parameter."""
+    is_negated: bool = False
+
+    def codes(self, bindings: Codes) -> Codes:
+        """Return the code for each column of `bindings`, which has the positions of the variables' values."""
+        codes = self.atom.codes[tuple(bindings[list(self.variables)])] ^ self.is_negated
+        return np.broadcast_to(codes, bindings.shape[1:])
+
+
+class Clause(NamedTuple):
+    sorts: tuple[int, ...]
+    literals: tuple[Literal, ...]
+    unless_equal: tuple[tuple[int, int], ...]
+    """The pairs of variables whose equality is a further disjunct."""
+    instances: tuple[tuple[int, ...], ...]
+    """For each combination of the variables' values, the codes of which at least one is true."""
+
+    @property
+    def cost(self) -> tuple[int, int, int]:
+        length = sum(len(one.atom.text.text) for one in self.literals)
+        return len(self.literals) + len(self.sorts), len(self.unless_equal), length
+
+    def holds(self, truths: Bits) -> bool:
+        """Test whether the clause holds in all states, given as rows of truths."""
+        return bool(truths[:, np.array(self.instances)].any(axis=2).all())
+
+
+def _lowest(bits: int) -> int:
+    return (bits & -bits).bit_length() - 1
+
+
+class _Sample:
+    """The truth of every code in each sampled state."""
+
+    def __init__(self, states: Bits) -> None:
+        self.states = list(states)
+        self.where: list[int] = bit_sets(states.T)
+        """For each code, the bit set of the states in which it is true."""
+
+    def add(self, truths: Bits) -> None:
+        bit = 1 << len(self.states)
+        self.states.append(truths)
+        for code in np.flatnonzero(truths).tolist():
+            self.where[code] |= bit
+
+    def satisfies(self, instances: Iterable[Iterable[int]]) -> bool:
+        return not any(reduce(and_, (self.where[code ^ 1] for code in codes)) for codes in instances)
+
+
+class _Prefix:
+    def __init__(self, vocabulary: Vocabulary, sorts: tuple[int, ...], sample: _Sample) -> None:
+        self._sorts, self._sample = sorts, sample
+        sizes = [len(vocabulary.sorts.all[sort].values) for sort in sorts]
+        self._bindings = np.indices(sizes).reshape(len(sizes), math.prod(sizes))
+        self._pairs = [(a, b) for a, b in itertools.combinations(range(len(sorts)), 2) if sorts[a] == sorts[b]]
+        distinct = self._bindings
+        for first, second in self._pairs:
+            distinct = distinct[:, distinct[first] != distinct[second]]
+        columns: dict[bytes, tuple[Literal, Codes]] = {}
+        for atom in vocabulary.atoms:
+            choices = ([at for at, sort in enumerate(sorts) if sort == wanted] for wanted in atom.sorts)
+            for variables in sorted(itertools.product(*choices), key=lambda one: -len(set(one))):
+                codes = (literal := Literal(atom, variables)).codes(distinct)
+                if (key := codes ^ (codes[0] & 1)).any():
+                    columns.setdefault(key.tobytes(), (literal, codes))
+        self._literals = [literal for literal, _ in columns.values()]
+        self._codes = np.array([codes for _, codes in columns.values()], np.intp).reshape(-1, distinct.shape[1])
+        # Variables of one sort are interchangeable, so a state's rows for ascending values lead to all its clauses.
+        ascending = np.ones(distinct.shape[1], np.bool_)
+        for first, second in self._pairs:
+            ascending &= distinct[first] < distinct[second]
+        self._targets = self._codes[:, ascending].T
+        self._rows: list[int] = []
+        self._matrix = np.zeros((0, len(columns)), np.bool_)
+        self._exhausted: dict[int, int] = {}
+        """For a row, the size up to which it is known to have no clause."""
+
+    def clauses(self, truths: Bits, size: int, spend: Callable[[int], None]) -> Iterator[Clause]:
+        """Yield a clause of at most `size` literals for each row of a state that has one."""
+        rows = truths[self._targets]
+        for mask, row in dict(zip(bit_sets(rows), rows, strict=True)).items():
+            if self._exhausted.get(mask, 0) < size:
+                search = _HittingSet(self, row, mask)
+                found = search.extend((), (1 << len(row)) - 1, -1, size)
+                spend(search.steps)
+                if found is None:
+                    self._exhausted[mask] = size
+                else:
+                    yield self._clause(row, sorted(found))
+
+    def _clause(self, row: Bits, columns: list[int]) -> Clause:
+        """Build the clause that denies some entries of a row, and let it cover equal variables where it can."""
+        literals = tuple(self._literals[column]._replace(is_negated=bool(row[column])) for column in columns)
+        codes = np.array([literal.codes(self._bindings) for literal in literals])
+
+        def instances(unless_equal: list[tuple[int, int]]) -> tuple[tuple[int, ...], ...]:
+            applies = codes.all(axis=0)  # the code 0 is TRUE
+            for first, second in unless_equal:
+                applies &= self._bindings[first] != self._bindings[second]
+            return tuple(sorted({tuple(sorted(one)) for one in codes[:, applies].T.tolist()}))
+
+        pairs = self._pairs
+        for pair in self._pairs:
+            if self._sample.satisfies(instances(fewer := [one for one in pairs if one != pair])):
+                pairs = fewer
+        return Clause(self._sorts, literals, tuple(pairs), instances(pairs))
+
+    def known_rows(self, row: Bits) -> tuple[list[int], Bits]:
+        """Return the fetched rows as bit sets and as a matrix of agreements with `row`, the most similar first."""
+        agreements = self._matrix == row
+        order = np.argsort(-agreements.sum(axis=1), kind="stable")
+        return [self._rows[at] for at in order.tolist()], agreements[order]
+
+    def fetch(self, row: Bits, columns: list[int]) -> tuple[int, Bits] | None:
+        """Find a sampled row that agrees with `row` in the given columns, and remember it."""
+        where = self._sample.where.__getitem__
+        refuting: list[Bits] = []
+        for binding, codes in enumerate((self._codes[columns] ^ ~row[columns, None]).T.tolist()):
+            if states := reduce(and_, map(where, codes)):
+                ends = {_lowest(states), states.bit_length() - 1}
+                refuting += [self._sample.states[state][self._codes[:, binding]] for state in sorted(ends)]
+                if len(refuting) >= NEAREST_OF:
+                    break
+        if not refuting:
+            return None
+        nearest = refuting[(np.array(refuting) == row).sum(axis=1).argmax()][None]
+        self._matrix = np.concatenate([self._matrix, nearest])
+        self._rows += bit_sets(nearest)
+        return self._rows[-1], nearest[0] == row
+
+
+class _HittingSet:
+    """A depth-first search for columns such that every sampled row differs from one row in at least one of them."""
+
+    def __init__(self, prefix: _Prefix, row: Bits, mask: int) -> None:
+        self._prefix, self._row, self._mask = prefix, row, mask
+        self._rows, agreements = prefix.known_rows(row)
+        self._agreeing = bit_sets(agreements.T)
+        """For each column, the bit set of the rows that agree with the row there."""
+        self.steps = len(row) + len(self._rows)
+
+    def extend(self, chosen: tuple[int, ...], allowed: int, missed: int, size: int) -> tuple[int, ...] | None:
+        """Add at most `size` of the `allowed` columns to `chosen`. `missed` holds rows that `chosen` does not hit."""
+        if chosen and not missed:
+            missed = self._missed(chosen)
+            if not missed:
+                return chosen
+        candidates = allowed & self._differences(missed) if self._rows else allowed
+        while candidates and size:
+            self.steps += 1
+            column = _lowest(candidates)
+            allowed &= ~(1 << column)
+            rest = missed & self._agreeing[column]
+            if size > 1:
+                if (found := self.extend((*chosen, column), allowed, rest, size - 1)) is not None:
+                    return found
+                candidates &= allowed
+            elif rest := rest or self._missed((*chosen, column)):
+                candidates &= self._differences(rest)
+            else:
+                return (*chosen, column)
+        return None
+
+    def _differences(self, rows: int) -> int:
+        return self._rows[_lowest(rows)] ^ self._mask
+
+    def _missed(self, chosen: tuple[int, ...]) -> int:
+        """Return rows that the columns do not hit, fetching one if necessary. Return 0 if they hit the whole sample."""
+        if missed := reduce(and_, map(self._agreeing.__getitem__, chosen)):
+            return missed
+        self.steps += len(self._row)
+        if (found := self._prefix.fetch(self._row, list(chosen))) is None:
+            return 0
+        bit = 1 << len(self._rows)
+        self._rows.append(found[0])
+        for column in np.flatnonzero(found[1]).tolist():
+            self._agreeing[column] |= bit
+        return bit
+
+
+class Clauses:
+    """The clauses over a vocabulary, up to a number of literals and of variables, that hold in a growing sample."""
+
+    def __init__(self, vocabulary: Vocabulary, states: Bits, literals: int, variables: int) -> None:
+        self._vocabulary, self._sample, self._literals = vocabulary, _Sample(states), literals
+        self._sorts = [list(self._prefixes(count)) for count in range(variables + 1)]
+        self._built: dict[tuple[int, ...], _Prefix] = {}
+
+    def _prefixes(self, count: int) -> Iterator[tuple[int, ...]]:
+        atoms = [atom for atom in self._vocabulary.atoms if atom.codes.max() > 1]
+        most = {sort: MAX_SAME_SORT for atom in atoms for sort in atom.sorts}
+        most = {sort: max(limit, *(atom.sorts.count(sort) for atom in atoms)) for sort, limit in most.items()}
+        sizes = {sort: len(self._vocabulary.sorts.all[sort].values) for sort in most}
+        for sorts in itertools.combinations_with_replacement(sorted(most), count):
+            bindings = math.prod(sizes[sort] for sort in sorts)
+            if bindings <= MAX_BINDINGS and all(sorts.count(sort) <= min(most[sort], sizes[sort]) for sort in sorts):
+                yield sorts
+
+    def add(self, truths: Bits) -> None:
+        self._sample.add(truths)
+
+    def excluding(self, truths: Bits, spend: Callable[[int], None]) -> list[Clause]:
+        """List clauses that are false in a state, with the fewest literals plus variables, the shortest first.
+
+        `spend` is told the number of steps taken, and may raise an exception to end the search.
+        """
+        for size, count in sorted(itertools.product(range(1, self._literals + 1), range(len(self._sorts))), key=sum):
+            prefixes = map(self._prefix, self._sorts[count])
+            found = {clause: None for prefix in prefixes for clause in prefix.clauses(truths, size, spend)}
+            if found:
+                return sorted(found, key=lambda clause: clause.cost)
+        return []
+
+    def _prefix(self, sorts: tuple[int, ...]) -> _Prefix:
+        if sorts not in self._built:
+            self._built[sorts] = _Prefix(self._vocabulary, sorts, self._sample)
+        return self._built[sorts]

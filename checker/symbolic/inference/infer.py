@@ -1,0 +1,285 @@
+"""Runs the search for lemmas in rounds of growing size, and verifies the text that it prints."""
+
+from __future__ import annotations
+
+import dataclasses
+import time
+from collections.abc import Iterator, Sequence
+from contextlib import suppress
+from dataclasses import dataclass
+from typing import NamedTuple
+
+from ....model.diagnostics import InputError, SemanticError, SpecError, UnsupportedError
+from ....model.problem import NamedExpr, Problem
+from ....model.semantics import ir
+from ....model.source import Source
+from ....model.structs import replace
+from ....model.types import find_any, infer_types
+from ...interpreted.failures import false_assumption
+from ...interpreted.program import Program, State
+from ...result import Counterexample, Step, Verdict, Violation
+from ..finite import Bounds, Encoder, prepared
+from ..induction import prove_inductive
+from ..parts import conjuncts_of, lemmas_of
+from ..replay import Replay, failure_of
+from ..results import Answer, Goal, Obligation, ProofResult
+from ..solver import Solver, SolverOptions
+from .atoms import Atoms
+from .clauses import Clause
+from .given import GivenAtom, atom_texts
+from .lemmas import conjunction, definition, lemma_lines, read_definitions
+from .printing import WORD, Printer, Text, Unprintable
+from .samples import Sampler, Violated
+from .search import Exhausted, Search
+from .shapes import Shapes
+from .sorts import Sorts
+from .vocabulary import Unusable
+
+SOURCE_NAME = "<inferred>"
+UNCONFIRMED = "the final check does not confirm the lemmas"
+
+
+class Round(NamedTuple):
+    """The clauses that one round tries, and the number of reachable states that it samples first."""
+
+    literals: int
+    variables: int
+    has_derived_atoms: bool
+    states: int
+
+
+ROUNDS = (
+    Round(2, 3, False, 400),
+    Round(3, 4, False, 800),
+    Round(3, 2, True, 1_200),
+    Round(3, 4, True, 2_000),
+    Round(4, 5, True, 4_000),
+)
+EFFORT = 50_000_000
+"""The default limit on the steps of a search. Unlike a time limit, it gives the same result on every machine."""
+
+
+@dataclass(frozen=True)
+class Inference:
+    """The outcome of a search for lemmas."""
+
+    answer: Answer
+    """PROVED only if `proof` says so, and REFUTED only with a `violation`."""
+    invariant: str
+    goals: tuple[NamedExpr, ...] = ()
+    """The conjuncts of the invariant, after those of the type invariant that was added to it."""
+    text: str | None = None
+    """TLA+ definitions for the end of the root module. The last one is the inductive invariant."""
+    lemmas: int = 0
+    proof: ProofResult | None = None
+    """The independent check of `text`."""
+    violation: Violation | None = None
+    """A behaviour that violates the invariant."""
+    reason: str | None = None
+    """Why the search ended without lemmas."""
+    obstacle: Obligation | None = None
+    """The counterexample to induction at which the search ended."""
+    warnings: tuple[str, ...] = ()
+    atoms: int = 0
+    states: int = 0
+    counterexamples: int = 0
+    seconds: float = 0.0
+
+    @property
+    def exit_code(self) -> int:
+        """0 if proved, 3 if undecided, and otherwise 1."""
+        return {Answer.PROVED: 0, Answer.UNDECIDED: 3}.get(self.answer, 1)
+
+
+def infer_lemmas(
+    problem: Problem,
+    invariants: Sequence[NamedExpr],
+    *,
+    atoms: Sequence[GivenAtom] = (),
+    bounds: Bounds | None = None,
+    options: SolverOptions | None = None,
+    effort: int = EFFORT,
+) -> Inference:
+    """Find lemmas that make the conjunction of `invariants` inductive. The name of each must be its TLA+ text.
+
+    Raise SpecError for a construct that cannot be encoded, an unusable atom, or an error in a reachable state.
+    """
+    if problem.init is None or problem.next is None:
+        raise InputError("the model has no behaviour", hint="name a SPECIFICATION, or INIT and NEXT")
+    started, options = time.monotonic(), options or SolverOptions()
+    with prepared(problem) as program:
+        result = _Inferrer(program, invariants, options).run(atoms, bounds, effort)
+    if result.text is not None:
+        *_, inductive = read_definitions(problem, Source(SOURCE_NAME, result.text))
+        proof = prove_inductive(problem, inductive, implies=invariants, bounds=bounds, options=options)
+        answer = proof.answer if proof.answer in (Answer.PROVED, Answer.VACUOUS) else Answer.UNDECIDED
+        reason = {Answer.PROVED: None, Answer.VACUOUS: "the proof would be vacuous"}.get(answer, UNCONFIRMED)
+        result = dataclasses.replace(result, answer=answer, proof=proof, reason=reason)
+    return dataclasses.replace(result, seconds=time.monotonic() - started)
+
+
+class _Inferrer:
+    def __init__(self, program: Program, invariants: Sequence[NamedExpr], options: SolverOptions) -> None:
+        self._program, self._problem, self._options = program, program.problem, options
+        problem = program.problem
+        assert problem.init is not None and problem.next is not None
+        self._init, self._next = problem.init, problem.next
+        self._invariants = [*self._type_invariant(invariants), *invariants]
+        properties = [*self._invariants, *problem.invariants]
+        written = [one.expr for one in (*properties, *problem.action_properties)]
+        self._formulas = [self._next, *conjuncts_of(problem, self._init), *written]
+        # A constraint would narrow the types to what a search explores, but a step can lead beyond that.
+        unconstrained = replace(problem, invariants=properties, constraints=[], action_constraints=[])
+        self._types = infer_types(unconstrained, program.constant_value)
+        self._printer = Printer(problem)
+        self._sorts = Sorts(program, self._printer, self._formulas)
+        self._definitions: list[str] = []
+        if conjuncts := list(self._inferred_types()):
+            self._definitions.append(definition(self._printer.unused("InferredTypes"), conjunction(conjuncts)))
+            self._invariants[:0] = read_definitions(problem, Source(SOURCE_NAME, self._definitions[0]))
+        self._goals = [lemma for one in self._invariants for lemma in lemmas_of(problem, one)]
+        self._result = Inference(Answer.UNDECIDED, " /\\ ".join(one.name for one in invariants), tuple(self._goals))
+        self._require_printable()
+        self._sampler = Sampler(program, self._goals, options.seed)
+
+    def _require_printable(self) -> None:
+        """Refuse an invariant that could not be pasted into the module, which has fewer names than the command line."""
+        try:
+            list(read_definitions(self._problem, Source(SOURCE_NAME, self._text([]))))
+        except SemanticError as error:
+            error.hint = "the invariant must be valid in the module: extend the module, or declare the constant"
+            raise
+
+    # --- types --------------------------------------------------------------------------------------------------------
+
+    def _untyped(self, invariants: Sequence[NamedExpr]) -> list[ir.Variable]:
+        r"""List the variables for which no invariant has a conjunct `x \in S`, `x \subseteq S` or `x = e`."""
+        typed = {
+            one.args[0].variable
+            for invariant in invariants
+            for one in conjuncts_of(self._problem, invariant.expr)
+            if isinstance(one, ir.Builtin) and one.operator.name in (r"\in", r"\subseteq", "=")
+            if isinstance(one.args[0], ir.VariableRef)
+            if one.args[0].variable.index not in self._program.analysis.facts(one.args[1]).reads
+            if one.operator.name != "=" or not self._program.analysis.facts(one.args[1]).reads
+        }
+        return [variable for variable in self._problem.module.variables if variable not in typed]
+
+    def _type_invariant(self, invariants: Sequence[NamedExpr]) -> list[NamedExpr]:
+        """Return the module's TypeOK, if there is one and it gives a type that the invariants do not."""
+        found = self._problem.module.definitions.get("TypeOK")
+        if found is None or found.params or self._problem.levels.definition_level(found) is not ir.Level.STATE:
+            return []
+        named = NamedExpr(found.name, ir.Call(found.span or self._init.span, found), found.span)
+        return [named] if self._untyped([named, *invariants]) != self._untyped(invariants) else []
+
+    def _inferred_types(self) -> Iterator[str]:
+        for variable in self._untyped(self._invariants):
+            t = self._types.variables[variable]
+            try:
+                text = Shapes(self._sorts).membership(Text(variable.name), t).text
+                list(read_definitions(self._problem, Source(SOURCE_NAME, f"Type == {text}")))
+            except (Unprintable, SpecError) as error:
+                unknown = find_any(t)
+                raise UnsupportedError(
+                    f"cannot write down the type of {variable.name}" + (f": {unknown.reason.text}" if unknown else ""),
+                    variable.span,
+                    hint=rf"define TypeOK with a conjunct `{variable.name} \in S`, or give that as one more invariant",
+                ) from error
+            yield text
+
+    # --- the search ---------------------------------------------------------------------------------------------------
+
+    def run(self, given: Sequence[GivenAtom], bounds: Bounds | None, effort: int) -> Inference:
+        encoder = Encoder(self._program, bounds)
+        search, changes = None, dict[str, object]()
+        try:
+            if false_assumption(self._program) is not None:
+                return dataclasses.replace(self._result, text=self._text([]))  # the verification reports it
+            self._sampler.start()
+            search = Search(encoder, self._goals, self._sampler, self._sorts, self._options, effort)
+            self._add_given(search, given)
+            lemmas = self._lemmas(search)
+            changes = {"text": self._text(lemmas), "lemmas": len(lemmas)}
+        except Violated as violated:
+            changes = {"answer": Answer.REFUTED, "violation": self._violation(violated)}
+        except Exhausted as exhausted:
+            changes = {"reason": str(exhausted), "obstacle": search and self._obstacle(search)}
+        if search is not None:
+            changes |= {"atoms": len(search.vocabulary.atoms), "counterexamples": search.counterexamples}
+        return dataclasses.replace(self._result, states=len(self._sampler.states), **changes)
+
+    def _add_given(self, search: Search, given: Sequence[GivenAtom]) -> None:
+        for atom in given:
+            try:
+                for text in atom_texts(self._program, self._sorts, atom):
+                    search.vocabulary.add(text)
+            except Unusable as unusable:
+                raise UnsupportedError(f"cannot use this atom: {unusable}", atom.expr.span) from unusable
+
+    def _lemmas(self, search: Search) -> list[Clause]:
+        """Run the rounds until one succeeds. Raise Exhausted or Violated."""
+        search.start()
+        least = max((len(atom.sorts) for atom in search.vocabulary.atoms), default=0)
+        atoms = Atoms(self._program, self._types, self._sorts, self._formulas)
+        for literals, variables, has_derived_atoms, states in ROUNDS:
+            self._sampler.extend(states, search.spend)
+            self._report_error(search.encoder)
+            for text in atoms.derived() if has_derived_atoms else atoms.basic():
+                search.spend(0)
+                with suppress(Unusable):
+                    search.vocabulary.add(text)
+            if (lemmas := search.strengthen(literals, max(variables, least))) is not None:
+                return lemmas
+        last = ROUNDS[-1]
+        raise Exhausted(f"no lemmas of at most {last.literals} atoms and {last.variables} variables suffice")
+
+    def _report_error(self, encoder: Encoder) -> None:
+        """Raise the error of a sampled state on which the interpreter failed, unless it only met an infinite set."""
+        if not self._sampler.failed:
+            return
+        state = self._sampler.failed[0]
+        if Solver(encoder.circuit, self._options).check(encoder.successor(self._next, state).fault.lit):
+            error = failure_of(self._program, lambda checked: checked.compile_next(self._next)(state, lambda _: None))
+            if error is not None:
+                raise error
+
+    # --- results ------------------------------------------------------------------------------------------------------
+
+    def _text(self, lemmas: Sequence[Clause]) -> str:
+        names: list[str] = []
+        definitions = list(self._definitions)
+        for lemma in sorted(lemmas, key=lambda lemma: lemma.cost):
+            names.append(self._printer.numbered("Lemma", names))
+            definitions.append(definition(names[-1], lemma_lines(lemma, self._sorts)))
+        conjuncts = [one.name if WORD.fullmatch(one.name) else _enclosed(one.name) for one in self._invariants]
+        definitions.append(definition(self._printer.unused("Inductive"), conjunction([*conjuncts, *names])))
+        return "\n\n".join(definitions) + "\n"
+
+    def _violation(self, violated: Violated) -> Violation:
+        first, *rest = violated.path
+        steps = [Replay(self._program, self._sampler.witnesses.get(first, {})).first_step(self._init, first)]
+        for state in rest:
+            steps.append(Replay(self._program, {}).next_step(self._next, steps, state))
+        return Violation(Verdict.INVARIANT, violated.name, Counterexample(tuple(steps)))
+
+    def _obstacle(self, search: Search) -> Obligation | None:
+        if search.obstacle is None:
+            return None
+        claim, assignment = search.obstacle.claim, search.small_obstacle()
+        names = [variable.name for variable in self._problem.module.variables]
+        steps = [Step(dict(zip(names, search.encoder.decode(search.before, assignment), strict=True)))]
+        if claim is None:
+            reason = search.step.fault.cause(assignment)
+            place = f" at {reason.span.place}" if reason.span else ""
+            trace = Counterexample(tuple(steps))
+            return Obligation(Goal.EVALUATION, None, "Next", Answer.ERROR, trace, reason.message + place)
+        after: State = search.encoder.decode(search.after, assignment)
+        steps.append(Replay(self._program, search.step.witnesses(assignment)).next_step(self._next, steps, after))
+        name = " ".join(map(str.strip, lemma_lines(claim, self._sorts))) if isinstance(claim, Clause) else claim.name
+        return Obligation(Goal.CONSECUTION, name, steps[1].action, Answer.REFUTED, Counterexample(tuple(steps)))
+
+
+def _enclosed(text: str) -> str:
+    """Put the user's text in parentheses, keeping its columns aligned and a final comment out of the way."""
+    return f"(\n{text}\n)" if "\n" in text or "\\*" in text else f"({text})"

@@ -1,0 +1,163 @@
+"""Samples reachable states with the interpreter, and checks the invariant in every state that it meets."""
+
+from __future__ import annotations
+
+import random
+from collections import deque
+from collections.abc import Callable, Iterator, Sequence
+
+from ....model.problem import NamedExpr
+from ...interpreted.program import Found, Program, State
+from ...interpreted.runtime import EVALUATION_FAILURES
+from ..replay import Witnesses, failure_of
+
+MAX_BRANCHES = 4_000
+"""The most initial states, and the most successors of one state, that are enumerated."""
+BREADTH_FIRST = 100
+"""The number of states to expand breadth first, so that a violation near the start has a shortest counterexample."""
+WALK_LENGTH = 40
+PATIENCE = 30
+"""Sampling ends after this many walks in a row that find no new state."""
+
+
+class Violated(Exception):
+    """The last state of `path`, which begins in an initial state, violates the invariant `name`."""
+
+    def __init__(self, name: str, path: Sequence[State]) -> None:
+        super().__init__(name)
+        self.name, self.path = name, path
+
+
+class _TooMany(Exception):
+    """Ends an enumeration at MAX_BRANCHES."""
+
+
+class Sampler:
+    """Explores the model by random walks. Constraints are ignored, as a lemma must hold beyond them too."""
+
+    def __init__(self, program: Program, invariants: Sequence[NamedExpr], seed: int) -> None:
+        problem = program.problem
+        assert problem.init is not None and problem.next is not None
+        self._program, self._random = program, random.Random(seed)
+        self._next = program.compile_next(problem.next)
+        self._tests = [(one, program.compile_test(one.expr)) for one in invariants]
+        self._successors: dict[State, dict[int, list[State]]] = {}
+        self._checked: set[State] = set()
+        self.failed: list[State] = []
+        """The states whose successors the interpreter cannot enumerate, be it for an error or an infinite set."""
+        self.initial = [state for state, _ in _enumerated(program.compile_init(problem.init))[0]]
+        self.witnesses: dict[State, Witnesses] = {}
+        """For each initial state that the solver has found, the witnesses with which to replay it."""
+        self.states: dict[State, None] = {}
+        """The sample, in order of discovery."""
+
+    def start(self) -> None:
+        """Check the initial states and sample the states near them. Raise Violated."""
+        self._check(self.initial)
+        queue = deque(self._random.sample(self.initial, min(len(self.initial), BREADTH_FIRST // 2)))
+        while queue and len(self.states) < BREADTH_FIRST:
+            if (state := queue.popleft()) not in self.states:
+                queue += (one for group in self._visit(state).values() for one in group)
+
+    def add_initial(self, state: State, witnesses: Witnesses) -> None:
+        """Sample from an initial state that the solver has found. Raise Violated."""
+        self.initial.append(state)
+        self.witnesses[state] = witnesses
+        self._check([state])
+        self._walk(state)
+
+    def extend(self, size: int, spend: Callable[[int], None]) -> None:
+        """Walk until the sample has `size` states, or seems to be complete. Raise Violated."""
+        idle = 0
+        while self.initial and len(self.states) < size and idle < PATIENCE:
+            spend(WALK_LENGTH)
+            known = list(self.states)
+            self._walk(self._random.choice(known if known and self._random.random() < 0.3 else self.initial))
+            idle = idle + 1 if len(self.states) == len(known) else 0
+
+    def _walk(self, state: State) -> None:
+        # Each walk has its own weights for the actions. Otherwise the actions that are always enabled, such as timeouts
+        # and requests, would dominate every walk.
+        weights: dict[int, float] = {}
+        for _ in range(WALK_LENGTH):
+            if not (groups := self._visit(state)):
+                return
+            chances = [weights.setdefault(action, self._random.random() ** 3 + 0.01) for action in groups]
+            state = self._random.choice(self._random.choices(list(groups.values()), chances)[0])
+
+    def _visit(self, state: State) -> dict[int, list[State]]:
+        """Add a state to the sample, and return its successors by action."""
+        self.states[state] = None
+        if state not in self._successors:
+            steps, has_failed = _enumerated(lambda found: self._next(state, found))
+            self.failed += [state] * has_failed
+            groups = self._successors[state] = {}
+            for successor, action in steps:
+                if successor != state:
+                    groups.setdefault(action, []).append(successor)
+            self._check([successor for successor, _ in steps])
+        return self._successors[state]
+
+    def _check(self, states: Sequence[State]) -> None:
+        for state in states:
+            if state not in self._checked:
+                self._checked.add(state)
+                if (name := self._violated(state)) is not None:
+                    raise Violated(name, self._path_to(state))
+
+    def _violated(self, state: State) -> str | None:
+        for invariant, test in self._tests:
+            try:
+                if not test(state):
+                    return invariant.name
+            except EVALUATION_FAILURES as failure:
+                error = failure_of(self._program, lambda checked, e=invariant.expr: checked.compile_test(e)(state))
+                raise error or failure from None
+        return None
+
+    def _path_to(self, goal: State) -> list[State]:
+        """Return a shortest path to a state, along the steps that have been seen."""
+        parents: dict[State, State | None] = dict.fromkeys(self.initial)
+        queue = deque(parents)
+        while goal not in parents:
+            state = queue.popleft()
+            for successor in (one for group in self._successors.get(state, {}).values() for one in group):
+                if successor not in parents:
+                    parents[successor] = state
+                    queue.append(successor)
+        path = [goal]
+        while (parent := parents[path[-1]]) is not None:
+            path.append(parent)
+        return path[::-1]
+
+    def run_from(self, state: State, length: int) -> Iterator[State]:
+        """Yield a random behaviour from a state that need not be reachable, for as long as the invariant holds."""
+        for _ in range(length):
+            try:
+                if not all(test(state) for _, test in self._tests):
+                    return
+            except EVALUATION_FAILURES:
+                return
+            yield state
+            steps, _ = _enumerated(lambda found, state=state: self._next(state, found))
+            if not (successors := [successor for successor, _ in steps if successor != state]):
+                return
+            state = self._random.choice(successors)
+
+
+def _enumerated(generate: Callable[[Found], None]) -> tuple[list[tuple[State, int]], bool]:
+    """Collect the states that `generate` finds, each with its action. The flag is True if the interpreter failed."""
+    steps: list[tuple[State, int]] = []
+
+    def found(step: tuple[State, int]) -> None:
+        steps.append(step)
+        if len(steps) >= MAX_BRANCHES:
+            raise _TooMany
+
+    try:
+        generate(found)
+    except _TooMany:
+        return steps, False
+    except EVALUATION_FAILURES:
+        return steps, True
+    return steps, False

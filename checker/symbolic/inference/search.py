@@ -1,0 +1,229 @@
+"""Strengthens an invariant with lemmas until the solver finds no counterexample to induction.
+
+Each conjunct of the invariant, and each lemma that a proof uses, must be preserved by every step. A counterexample is
+answered with a new candidate lemma that excludes its first state. If there is none, that state satisfies every
+inductive invariant that the clauses can express, and so does its successor. The successor then joins the sample, which
+refutes the candidate. If it violates the invariant itself, these clauses do not suffice.
+"""
+
+from __future__ import annotations
+
+import time
+from collections.abc import Callable, Sequence
+from typing import NamedTuple
+
+from ....model.problem import NamedExpr
+from ...interpreted.program import State
+from ..circuit import Assignment, Lit
+from ..finite import Encoder, Transition
+from ..finite.shrinking import RESOURCES, small_assignment
+from ..solver import Solver, SolverOptions
+from .clauses import Clause, Clauses
+from .samples import Sampler
+from .sorts import Sorts
+from .vocabulary import Vocabulary
+
+QUERY_STEPS = 2_000
+"""The number of search steps for which one query to the solver counts."""
+RUN_LENGTH = 8
+"""The length of the behaviour that is sampled from a state that no clause excludes."""
+
+Claim = NamedExpr | Clause | None
+"""A conjunct of the invariant, a lemma, or None for the claim that Next can be evaluated."""
+
+
+class Exhausted(Exception):
+    """The search has reached a limit. The argument says which."""
+
+
+class Obstacle(NamedTuple):
+    """A counterexample to induction for a claim."""
+
+    claim: Claim
+    assignment: Assignment
+
+
+class Search:
+    def __init__(
+        self,
+        encoder: Encoder,
+        goals: Sequence[NamedExpr],
+        sampler: Sampler,
+        sorts: Sorts,
+        options: SolverOptions,
+        steps: int,
+    ) -> None:
+        program, problem = encoder.program, encoder.program.problem
+        assert problem.init is not None and problem.next is not None
+        self.encoder, self._circuit, self._deadline, self._steps = encoder, encoder.circuit, options.deadline, steps
+        self.sampler = sampler
+        self._init = encoder.initial(problem.init)
+        layout = encoder.satisfying([goal.expr for goal in goals])
+        if layout.state is None:
+            raise Exhausted("no state satisfies the invariant")
+        self.before = layout.state
+        self.step: Transition = encoder.successor(problem.next, self.before)
+        self.after: State = self.before if self.step.state is None else self.step.state
+        self._solver, self._initial_solver = Solver(self._circuit, options), Solver(self._circuit, options)
+        self._solver.add(layout.holds, *(self._holds(goal, self.before) for goal in goals))
+        self._initial_solver.add(self._init.holds, -self._init.fault.lit)
+        self._is_step = self._circuit.both(self.step.holds, -self.step.fault.lit)
+        self._goals = {goal: self._holds(goal, self.after) for goal in goals}
+        self.vocabulary = Vocabulary(program, sorts, encoder, self.before, self._solver)
+        self._lemmas: dict[Clause, Lit] = {}
+        """The candidates, each with its literal in the first state of a step."""
+        self._preserved: dict[Clause, Lit] = {}
+        self._supports: dict[Claim, list[Clause]] = {}
+        """For each claim that has been shown to be preserved, the candidates that its proof assumes."""
+        self.obstacle: Obstacle | None = None
+        """The latest counterexample to induction."""
+        self.counterexamples = 0
+
+    def _holds(self, goal: NamedExpr, state: State) -> Lit:
+        formula = self.encoder.formula(goal.expr, state)
+        return self._circuit.both(formula.holds, -formula.fault.lit)
+
+    def _literal(self, clause: Clause, state: State) -> Lit:
+        circuit, literal = self._circuit, self.vocabulary.literal
+        return circuit.all(circuit.any(literal(code, state) for code in codes) for codes in clause.instances)
+
+    def spend(self, steps: int) -> None:
+        self._steps -= steps
+        if self._steps < 0:
+            raise Exhausted("the search reached its limit of effort")
+        if self._deadline is not None and time.monotonic() > self._deadline:
+            raise Exhausted("the search reached its time limit")
+
+    def _check(self, solver: Solver, *lits: Lit) -> bool:
+        answer = solver.check(*lits)
+        self.spend(QUERY_STEPS)
+        if answer is None:
+            raise Exhausted("the solver could not decide a query")
+        return answer
+
+    def sample_initial(self, condition: Callable[[State], Lit]) -> bool:
+        """Sample from an initial state that satisfies a condition, if there is one. Raise Violated."""
+        if self._init.state is None or not self._check(self._initial_solver, condition(self._init.state)):
+            return False
+        assignment = self._initial_solver.assignment()
+        self.sampler.add_initial(self.encoder.decode(self._init.state, assignment), self._init.witnesses(assignment))
+        return True
+
+    def start(self) -> None:
+        """Check the invariant in all initial states. Raise Violated."""
+        self.sample_initial(lambda state: -self._circuit.all(self._holds(goal, state) for goal in self._goals))
+        if not self.sampler.states:
+            self.sample_initial(lambda _: self._init.holds)
+
+    def small_obstacle(self) -> Assignment:
+        """Return the latest counterexample to induction, made smaller if no candidate has excluded it since."""
+        assert self.obstacle is not None
+        claim, assignment = self.obstacle
+        required = [*self._failure(claim), *self._lemmas.values()]
+        if not self._solver.check(*required, resources=RESOURCES):
+            return assignment
+        return small_assignment(self.encoder.space, self._solver, required, (*self.before, *self.after))
+
+    # --- one round of strengthening -----------------------------------------------------------------------------------
+
+    def strengthen(self, literals: int, variables: int) -> list[Clause] | None:
+        """Return lemmas of at most the given size that make the invariant inductive, or None if there are none."""
+        truths = self.vocabulary.truths(list(self.sampler.states))
+        clauses = Clauses(self.vocabulary, truths, literals, variables)
+        self._discard([lemma for lemma in self._lemmas if not lemma.holds(truths)])
+        while (claims := [claim for claim in self._needed() if claim not in self._supports][:1]) != []:
+            if not self._prove(claims[0], clauses):
+                return None
+        return self._pruned([claim for claim in self._needed() if isinstance(claim, Clause)])
+
+    def _needed(self) -> list[Claim]:
+        """List the claims on which the proof of the invariant rests so far, breadth first."""
+        claims: list[Claim] = [None, *self._goals]
+        for claim in claims:
+            claims += [lemma for lemma in self._supports.get(claim, ()) if lemma not in claims]
+        return claims
+
+    def _failure(self, claim: Claim) -> list[Lit]:
+        """Return the literals that say that a step breaks a claim. A lemma may assume the invariant after the step."""
+        if claim is None:
+            return [self.step.fault.lit]
+        if isinstance(claim, NamedExpr):
+            return [self._is_step, -self._goals[claim]]
+        if claim not in self._preserved:
+            self._preserved[claim] = self._literal(claim, self.after)
+        return [self._is_step, *self._goals.values(), -self._preserved[claim]]
+
+    def _prove(self, claim: Claim, clauses: Clauses) -> bool:
+        """Prove a claim, or answer one counterexample to it. Return False if the clauses cannot prove the invariant."""
+        failure = self._failure(claim)
+        if not self._check(self._solver, *failure, *self._lemmas.values()):
+            self._supports[claim] = self._support(claim, failure)
+            return True
+        self.counterexamples += 1
+        self.obstacle = Obstacle(claim, assignment := self._solver.assignment())
+        before = self.encoder.decode(self.before, assignment)
+        if found := clauses.excluding(self.vocabulary.truths([before])[0], self.spend):
+            self._adopt(found[0], clauses)
+        elif isinstance(claim, Clause):
+            after = self.encoder.decode(self.after, assignment)
+            self._add_samples([before, *self.sampler.run_from(after, RUN_LENGTH)], clauses)
+            self._discard([claim])
+        else:
+            return False
+        return True
+
+    def _adopt(self, clause: Clause, clauses: Clauses) -> None:
+        """Make a clause a candidate if it holds in all initial states, and otherwise sample one in which it fails."""
+        known = len(self.sampler.states)
+        if self.sample_initial(lambda state: -self._literal(clause, state)):
+            self._add_samples(list(self.sampler.states)[known:], clauses)
+        else:
+            self._lemmas[clause] = self._literal(clause, self.before)
+
+    def _add_samples(self, states: Sequence[State], clauses: Clauses) -> None:
+        truths = self.vocabulary.truths(states)
+        for row in truths:
+            clauses.add(row)
+        self._discard([lemma for lemma in self._lemmas if not lemma.holds(truths)])
+
+    def _discard(self, lemmas: Sequence[Clause]) -> None:
+        for lemma in lemmas:
+            self._lemmas.pop(lemma, None)
+            self._supports = {claim: used for claim, used in self._supports.items() if lemma not in (claim, *used)}
+
+    def _support(self, claim: Claim, failure: Sequence[Lit]) -> list[Clause]:
+        """After an unsatisfiable query, find a minimal set of candidates that rules out the failure.
+
+        Candidates that the proof needs anyway are free. Of the others, the most complex are dropped first.
+        """
+        core, needed = set(self._solver.core()), set(self._needed())
+        free = [lit for lemma, lit in self._lemmas.items() if lemma in needed]
+        new = sorted((lemma for lemma in self._lemmas if lemma not in needed), key=lambda lemma: lemma.cost)
+        new = [lemma for lemma in new if self._lemmas[lemma] in core]
+        for lemma in new[::-1]:
+            rest = [other for other in new if other is not lemma]
+            if lemma in new and not self._check(self._solver, *failure, *free, *map(self._lemmas.__getitem__, rest)):
+                core = set(self._solver.core())
+                new = [other for other in rest if self._lemmas[other] in core]
+        return [lemma for lemma, lit in self._lemmas.items() if lit in core and lemma != claim]
+
+    def _pruned(self, lemmas: list[Clause]) -> list[Clause]:
+        """Drop lemmas, the most complex first, together with those that need them, as long as the rest suffice."""
+        for lemma in sorted(lemmas, key=lambda lemma: lemma.cost, reverse=True):
+            if lemma in lemmas and (rest := self._inductive([one for one in lemmas if one is not lemma])) is not None:
+                lemmas = rest
+        return lemmas
+
+    def _inductive(self, lemmas: list[Clause]) -> list[Clause] | None:
+        """Return the largest subset of `lemmas` that makes the invariant inductive, if there is one."""
+        while True:
+            failures = {claim: self._circuit.all(self._failure(claim)) for claim in (None, *self._goals, *lemmas)}
+            if not self._check(
+                self._solver, self._circuit.any(failures.values()), *map(self._lemmas.__getitem__, lemmas)
+            ):
+                return lemmas
+            assignment = self._solver.assignment()
+            broken = [claim for claim, lit in failures.items() if assignment.holds(lit)]
+            if not all(isinstance(claim, Clause) for claim in broken):
+                return None
+            lemmas = [lemma for lemma in lemmas if lemma not in broken]

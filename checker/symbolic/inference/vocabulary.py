@@ -1,0 +1,187 @@
+"""Evaluates atoms for all values of their parameters: in plain states as bits, and in symbolic states as literals.
+
+An atom with a value for each parameter is a *fact*. Facts that have the same literal in the circuit are one fact. A
+*code* is twice the number of a fact, plus one for its negation. Fact 0 is TRUE.
+"""
+
+from __future__ import annotations
+
+import itertools
+import math
+from collections.abc import Callable, Sequence
+from dataclasses import dataclass, field
+from functools import reduce
+from operator import and_
+from typing import NamedTuple
+
+import numpy as np
+from numpy.typing import NDArray
+
+from ....model.diagnostics import SpecError
+from ....model.semantics import ir
+from ....model.source import Source
+from ....model.syntax.parser import parse_expression
+from ....model.values import Value
+from ...interpreted.program import Program, State
+from ...interpreted.runtime import EVALUATION_FAILURES
+from ..circuit import NO, YES, Lit
+from ..finite import Encoder
+from ..solver import Solver
+from .printing import Text
+from .sorts import Sorts
+
+MAX_FACTS = 1_024
+"""The most combinations of values for the parameters of one atom."""
+Codes = NDArray[np.intp]
+Bits = NDArray[np.bool_]
+
+
+class Unusable(Exception):
+    """An atom cannot take part in lemmas. The argument is the reason."""
+
+
+@dataclass(eq=False)
+class Atom:
+    text: Text
+    sorts: tuple[int, ...]
+    expr: ir.Expr
+    params: tuple[ir.Local, ...]
+    codes: Codes
+    """The code for each combination of the parameters' values, with one axis for each parameter."""
+
+
+class _Fact(NamedTuple):
+    atom: Atom
+    values: tuple[Value, ...]
+    lit: Lit
+
+
+@dataclass
+class _Interpreted:
+    """The facts of one atom that the interpreter evaluates, and their truth by the values of the variables read."""
+
+    test: Callable[..., bool]
+    reads: tuple[int, ...]
+    facts: list[_Fact] = field(default_factory=list)
+    cache: dict[State, list[bool]] = field(default_factory=dict)
+
+    def truths(self, state: State) -> list[bool]:
+        key = tuple([state[index] for index in self.reads])
+        if key not in self.cache:
+            self.cache[key] = [self._holds(state, fact.values) for fact in self.facts]
+        return self.cache[key]
+
+    def _holds(self, state: State, values: tuple[Value, ...]) -> bool:
+        try:
+            return bool(self.test(state, *values))
+        except EVALUATION_FAILURES:
+            # A sampled state can lie outside the bounds within which errors have been ruled out. A wrong guess here
+            # costs at most a lemma.
+            return False
+
+
+def bit_sets(matrix: Bits) -> list[int]:
+    """Return each row of a matrix as a bit set."""
+    packed = np.packbits(matrix, axis=1, bitorder="little")
+    data, width = packed.tobytes(), packed.shape[1]
+    return [int.from_bytes(data[row * width : (row + 1) * width], "little") for row in range(len(matrix))]
+
+
+class Vocabulary:
+    """The usable atoms. `solver` must assert that the symbolic `state` satisfies the invariant."""
+
+    def __init__(self, program: Program, sorts: Sorts, encoder: Encoder, state: State, solver: Solver) -> None:
+        self._program, self._encoder, self._state, self._solver = program, encoder, state, solver
+        self.sorts = sorts
+        self.atoms: list[Atom] = []
+        self._seen: set[str] = set()
+        self._codes: dict[Lit, int] = {YES: 0, NO: 1}
+        self._facts: list[_Fact] = []
+        self._literals: dict[int, dict[int, Lit]] = {id(state): {}}
+        self._plan: tuple[list[_Interpreted], list[int]] | None = None
+
+    def add(self, text: Text) -> None:
+        """Add an atom, unless it is known. Raise Unusable."""
+        if text.text in self._seen:
+            return
+        self._seen.add(text.text)
+        sorts = tuple(text.parameters.values())
+        domains = [self.sorts.all[sort].values for sort in sorts]
+        if math.prod(map(len, domains)) > MAX_FACTS:
+            raise Unusable(f"its variables have more than {MAX_FACTS} combinations of values")
+        arguments = list(itertools.product(*domains))
+        try:
+            expr, params = self._parsed(text)
+            lits = self._encoded(expr, [dict(zip(params, one, strict=True)) for one in arguments])
+        except SpecError as error:
+            raise Unusable(error.message) from error
+        atom = Atom(text, sorts, expr, params, np.zeros([len(one) for one in domains], np.intp))
+        for position, (lit, values) in enumerate(zip(lits, arguments, strict=True)):
+            if lit not in self._codes:
+                self._facts.append(_Fact(atom, values, lit))
+                self._codes[lit], self._codes[-lit] = 2 * len(self._facts), 2 * len(self._facts) + 1
+                self._literals[id(self._state)][len(self._facts)] = lit
+            atom.codes.flat[position] = self._codes[lit]
+        self.atoms.append(atom)
+        self._plan = None
+
+    def _parsed(self, text: Text) -> tuple[ir.Expr, tuple[ir.Local, ...]]:
+        """Resolve the text of an atom, so that the search uses the meaning that the printed lemma will have."""
+        names = {one: self.sorts.printer.unused(f"parameter_{number}_") for number, one in enumerate(text.parameters)}
+        params = {name: ir.Local(name) for name in names.values()}
+        tree = parse_expression(Source("<atom>", text.replaced(names).text))
+        return self._program.problem.module.define("atom", tree, params).body, tuple(params.values())
+
+    def _encoded(self, expr: ir.Expr, bindings: Sequence[dict[ir.Local, Value]]) -> list[Lit]:
+        if self._program.analysis.facts(expr).impure:
+            raise Unusable("it has a side effect, or depends on more than the state")
+        formulas = [self._encoder.formula(expr, self._state, values=values) for values in bindings]
+        if self._solver.check(self._encoder.circuit.any(one.fault.lit for one in formulas)) is not False:
+            raise Unusable("it cannot be evaluated in every state that satisfies the invariant")
+        return [one.holds for one in formulas]
+
+    def literal(self, code: int, state: State) -> Lit:
+        """Return the literal for a code in a symbolic state, which must stay alive as long as the vocabulary."""
+        known, number = self._literals.setdefault(id(state), {}), code // 2
+        if number and number not in known:
+            atom, values, _ = self._facts[number - 1]
+            bound = dict(zip(atom.params, values, strict=True))
+            known[number] = self._encoder.formula(atom.expr, state, values=bound).holds
+        return known.get(number, YES) * (-1 if code % 2 else 1)
+
+    def _planned(self) -> tuple[list[_Interpreted], list[int]]:
+        """Return the facts that need the interpreter, and the gates that compute the others from them."""
+        circuit, by_node = self._encoder.circuit, {abs(fact.lit): fact for fact in self._facts}
+        interpreted: dict[Atom, _Interpreted] = {}
+        computed: dict[int, bool] = {}
+        for node in circuit.cone(by_node, lambda node: False):
+            if node in circuit.gates and all(abs(lit) in computed for lit in circuit.gates[node]):
+                computed[node] = True
+            elif (fact := by_node.get(node)) is not None:
+                computed[node], atom = False, fact.atom
+                if atom not in interpreted:
+                    test = self._program.compile_test(atom.expr, parameters=atom.params)
+                    interpreted[atom] = _Interpreted(test, tuple(self._program.analysis.facts(atom.expr).reads))
+                interpreted[atom].facts.append(fact)
+        return list(interpreted.values()), circuit.cone(by_node, lambda node: not computed[node])
+
+    def truths(self, states: Sequence[State]) -> Bits:
+        """Return a row for each plain state, with the truth of every code.
+
+        Most facts are gates over simpler facts, and are evaluated for all states at once, as bit sets.
+        """
+        self._plan = interpreted, gates = self._plan or self._planned()
+        everywhere = (1 << len(states)) - 1
+        where = {YES: everywhere}
+        for group in interpreted:
+            matrix = np.array([group.truths(state) for state in states], np.bool_).reshape(-1, len(group.facts))
+            for fact, bits in zip(group.facts, bit_sets(matrix.T), strict=True):
+                where[fact.lit], where[-fact.lit] = bits, everywhere ^ bits
+        operands = self._encoder.circuit.gates
+        for node in gates:
+            where[node] = bits = reduce(and_, map(where.__getitem__, operands[node]))
+            where[-node] = everywhere ^ bits
+        width = len(states) // 8 + 1
+        data = b"".join([where[lit].to_bytes(width, "little") for lit in (YES, *(fact.lit for fact in self._facts))])
+        facts = np.unpackbits(np.frombuffer(data, np.uint8).reshape(-1, width), 1, len(states), "little").T == 1
+        return np.stack([facts, ~facts], axis=2).reshape(len(states), 2 * facts.shape[1])

@@ -1,0 +1,73 @@
+"""Runs lemma inference on the benchmarks of endive (github.com/will62794/endive), with and without endive's atoms.
+
+    python -m tests.symbolic.endive PATH/TO/endive/benchmarks [--without-atoms] [--seed N] [--show] [NAME ...]
+
+The benchmarks are the modules that have a proof `NAME_IndProofs.tla`. Each runs with the constants and the invariant of
+its `NAME.config.json`. A replacement of Nat by a finite set is left out: endive needs it to enumerate states, but no
+type invariant is inductive with it, so the integers stay unbounded here. Times are CPU seconds, and include loading the
+model and checking the printed invariant.
+"""
+
+from __future__ import annotations
+
+import argparse
+import json
+import sys
+import tempfile
+import time
+from pathlib import Path
+
+import comitia
+
+
+def run(folder: Path, name: str, *, with_atoms: bool, seed: int, stop_after: float):
+    job = json.loads((folder / f"{name}.config.json").read_text())
+    lines = job["constants"].splitlines() if isinstance(job["constants"], str) else job["constants"]
+    given = {"quantifiers": [job["quant_inv"]], "atoms": job["preds"]} if with_atoms else {}
+    with tempfile.TemporaryDirectory() as scratch:
+        config = Path(scratch, f"{name}.cfg")
+        config.write_text(
+            "\n".join(["INIT Init", "NEXT Next", *(one for one in lines if not one.startswith("Nat <-"))])
+        )
+        module = folder / f"{name}.tla"
+        return comitia.prove_infer(module, job["safety"], config=config, seed=seed, stop_after=stop_after, **given)
+
+
+def main() -> int:
+    parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
+    parser.add_argument("folder", type=Path)
+    parser.add_argument("names", nargs="*", help="the benchmarks to run; all by default")
+    parser.add_argument("--without-atoms", action="store_true", help="give no atoms and no quantifiers")
+    parser.add_argument("--seed", type=int, default=0)
+    parser.add_argument("--stop-after", type=float, default=120, help="the time limit of each benchmark, in seconds")
+    parser.add_argument("--show", action="store_true", help="print the report of each benchmark")
+    args = parser.parse_intermixed_args()
+    names = args.names or sorted(
+        path.name.removesuffix("_IndProofs.tla") for path in args.folder.glob("*_IndProofs.tla")
+    )
+    if not names:
+        parser.error(f"{args.folder} has no benchmarks")
+    proved, total = 0, 0.0
+    for name in names:
+        started = time.process_time()
+        try:
+            result = run(
+                args.folder, name, with_atoms=not args.without_atoms, seed=args.seed, stop_after=args.stop_after
+            )
+            verdict, report = result.verdict, result.report
+            figures = ", ".join(
+                f"{result.details[key]} {key}" for key in ("lemmas", "atoms", "states", "counterexamples")
+            )
+        except comitia.SpecError as error:
+            verdict, report, figures = "refused", str(error), error.message
+        seconds = time.process_time() - started
+        proved, total = proved + (verdict == "proved"), total + seconds
+        print(f"{name:30} {verdict:9} {seconds:6.1f} s  {figures}", flush=True)
+        if args.show:
+            print(report)
+    print(f"{proved} of {len(names)} proved in {total:.1f} CPU seconds")
+    return 0 if proved == len(names) else 1
+
+
+if __name__ == "__main__":
+    sys.exit(main())
