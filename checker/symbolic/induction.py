@@ -68,7 +68,7 @@ def prove_inductive(
             proof.encoder.bounds_used,
             (*model_assumptions(problem), *(f"the first state of each step satisfies {one.name}" for one in assume)),
             tuple(proof.warnings),
-            sum(solver.queries for solver in proof.solvers),
+            proof.queries,
             time.monotonic() - started,
         )
 
@@ -85,32 +85,43 @@ def model_assumptions(problem: Problem) -> list[str]:
 class _Path:
     """An unknown behaviour of one or two states, and a solver for questions about it.
 
-    `start` is the predicate that the first state satisfies. `given` lists the literals that describe the behaviour.
+    `start` is the predicate that the first state satisfies.
     """
 
-    def __init__(self, proof: _Proof, solver: Solver, start: ir.Expr, first: Transition) -> None:
+    def __init__(self, proof: _Proof, start: ir.Expr, first: Transition) -> None:
         self.proof = proof
-        self.solver = solver
         self.start = start
         self.transitions = [first]
         self.action: NamedExpr | None = None
-        self.given = [first.holds]
+        self._solver = Solver(proof.circuit, proof.options)
+        self._facts: list[Lit] = []
 
-    def then(self, action: NamedExpr, step: Transition) -> _Path:
-        longer = _Path(self.proof, self.solver, self.start, self.transitions[0])
-        longer.transitions, longer.action, longer.given = [*self.transitions, step], action, [*self.given, step.holds]
-        return longer
+    def branch(self) -> _Path:
+        """Copy the first state and what is known of it to a new solver, which is faster than one for all actions."""
+        other = _Path(self.proof, self.start, self.transitions[0])
+        other.assume(*self._facts)
+        return other
+
+    def extend(self, action: NamedExpr, step: Transition) -> None:
+        self.transitions.append(step)
+        self.action = action
+        self.assume(step.holds, -step.fault.lit)
+
+    def assume(self, *lits: Lit) -> None:
+        self._facts += lits
+        self._solver.add(*lits)
 
     def check(self, *lits: Lit) -> bool | None:
-        return self.solver.check(*self.given, *lits)
+        self.proof.queries += NO not in lits
+        return self._solver.check(*lits)
 
     def solution(self, *lits: Lit) -> Assignment:
         """Return a solution of the last check, which was for `lits`."""
         self.proof.counterexamples += 1
-        if self.proof.counterexamples > MAX_SHRUNK:
-            return self.solver.assignment()
         values = tuple(value for transition in self.transitions for value in transition.state or ())
-        return small_assignment(self.proof.encoder.space, self.solver, [*self.given, *lits], values)
+        if self.proof.counterexamples > MAX_SHRUNK:
+            return self._solver.assignment()
+        return small_assignment(self.proof.encoder.space, self._solver, lits, values)
 
     def states(self, assignment: Assignment) -> list[State]:
         return [self.proof.encoder.decode(transition.state or (), assignment) for transition in self.transitions]
@@ -131,9 +142,9 @@ class _Proof:
         self.encoder = encoder
         self.circuit = encoder.circuit
         self.lemmas = lemmas
-        self.solvers = [Solver(self.circuit, options) for _ in ("initiation", "consecution")]
+        self.options = options
         self.warnings: list[str] = []
-        self.counterexamples = 0
+        self.queries = self.counterexamples = 0
 
     def obligations(
         self, init: ir.Expr, actions: Sequence[NamedExpr], implies: Sequence[NamedExpr], assume: Sequence[NamedExpr]
@@ -147,18 +158,18 @@ class _Proof:
         first = self.encoder.satisfying([one.expr for one in hypotheses])
         yield from self._initiation(init)
         conjunction = ir.Junction(hypotheses[-1].expr.span, True, tuple(one.expr for one in hypotheses))
-        path = _Path(self, self.solvers[1], conjunction, first)
+        path = _Path(self, conjunction, first)
         if failures := self._assume(path, hypotheses):
             yield from failures
             return
         for action in actions:
-            yield from self._consecution(path, action)
+            yield from self._consecution(path.branch(), action)
         for conclusion in implies:
             yield from self._conclusions(path, Goal.IMPLICATION, [conclusion])
 
     def _initiation(self, init: ir.Expr) -> Iterator[Obligation]:
         initial = self.encoder.initial(init)
-        path = _Path(self, self.solvers[0], init, initial)
+        path = _Path(self, init, initial)
         yield from self._undefined_start(path, "Init", lambda program: program.compile_init(init)(lambda _: None))
         yield from self._unsatisfiable(path, "Init")
         if initial.state is not None:
@@ -171,17 +182,19 @@ class _Proof:
         if state is not None and not failures:
             formulas = [self.encoder.formula(one.expr, state) for one in hypotheses]
             # A state in which a lemma is undefined is not assumed away. It is an error, unless another lemma is FALSE.
-            path.solver.add(*path.given, *(self.circuit.either(one.holds, one.fault.lit) for one in formulas))
+            path.assume(*(self.circuit.either(one.holds, one.fault.lit) for one in formulas))
             for lemma, formula in zip(hypotheses, formulas, strict=True):
                 if not failures and (found := path.check(formula.fault.lit)) is not False:
-                    open_ = Obligation(Goal.EVALUATION, lemma.name, None, Answer.UNDECIDED, reason=GAVE_UP)
-                    failures.append(self._undefined_first(path, open_, lemma, formula.fault) if found else open_)
-            path.solver.add(*(one.holds for one in formulas))
+                    undecided = Obligation(Goal.EVALUATION, lemma.name, None, Answer.UNDECIDED, reason=GAVE_UP)
+                    failures.append(
+                        self._undefined_first(path, undecided, lemma, formula.fault) if found else undecided
+                    )
+            path.assume(*(one.holds for one in formulas))
         return failures or list(self._unsatisfiable(path, "the invariant"))
 
     def _consecution(self, path: _Path, action: NamedExpr) -> Iterator[Obligation]:
         step = self.encoder.successor(action.expr, path.transitions[0].state or ())
-        open_ = Obligation(Goal.EVALUATION, None, action.name, Answer.UNDECIDED, reason=GAVE_UP)
+        undecided = Obligation(Goal.EVALUATION, None, action.name, Answer.UNDECIDED, reason=GAVE_UP)
         if found := path.check(step.fault.lit):
             assignment = path.solution(step.fault.lit)
             (state,) = path.states(assignment)
@@ -190,16 +203,16 @@ class _Proof:
                 program.compile_action(action.expr)(state, lambda _: None)
 
             cause = step.fault.cause(assignment)
-            yield self._failure(open_, cause, path.replayed(assignment), attempt if step.is_enumerable else None)
+            yield self._failure(undecided, cause, path.replayed(assignment), attempt if step.is_enumerable else None)
         elif found is None:
-            yield open_
-        longer = path.then(action, step)
-        longer.given.append(-step.fault.lit)
-        if longer.check() is False:
-            self.warnings.append(f"{action.name} is not enabled in any state that satisfies the invariant")
+            yield undecided
+        path.extend(action, step)
+        if path.check() is False:
+            if not found:
+                self.warnings.append(f"{action.name} is not enabled in any state that satisfies the invariant")
             yield from (Obligation(Goal.CONSECUTION, one.name, action.name, Answer.PROVED) for one in self.lemmas)
         else:
-            yield from self._conclusions(longer, Goal.CONSECUTION, self.lemmas)
+            yield from self._conclusions(path, Goal.CONSECUTION, self.lemmas)
 
     def _conclusions(self, path: _Path, goal: Goal, predicates: Sequence[NamedExpr]) -> Iterator[Obligation]:
         """Check each predicate in the last state of a path. Each need only be defined where the earlier ones hold."""
@@ -221,38 +234,33 @@ class _Proof:
             assignment = path.solution(formula.fault.lit, earlier)
             attempt = _testing(expr, path.states(assignment)[-1])
             return self._failure(proved, formula.fault.cause(assignment), path.replayed(assignment), attempt)
-        return (
-            replace(proved, answer=Answer.UNDECIDED, reason=GAVE_UP) if None in (is_violated, is_undefined) else proved
-        )
+        if None in (is_violated, is_undefined):
+            return replace(proved, answer=Answer.UNDECIDED, reason=GAVE_UP)
+        path.assume(self.circuit.either(formula.holds, formula.fault.lit))  # this often shortens the later queries
+        return proved
 
     # --- vacuity and evaluation errors --------------------------------------------------------------------------------
 
     def _unsatisfiable(self, path: _Path, name: str) -> Iterator[Obligation]:
-        if found := path.check():
-            return
-        within = " within the bounds" if self.encoder.bounds_used else ""
-        reason = (
-            f"{GAVE_UP} on finding a state that satisfies {name}"
-            if found is None
-            else f"no state satisfies {name}{within}"
-        )
-        yield Obligation(
-            Goal.SATISFIABILITY, None, None, Answer.UNDECIDED if found is None else Answer.VACUOUS, reason=reason
-        )
+        if (found := path.check()) is None:
+            reason = f"{GAVE_UP} before it found a state that satisfies {name}"
+            yield Obligation(Goal.SATISFIABILITY, None, None, Answer.UNDECIDED, reason=reason)
+        elif not found:
+            reason = f"no state satisfies {name}{' within the bounds' if self.encoder.bounds_used else ''}"
+            yield Obligation(Goal.SATISFIABILITY, None, None, Answer.VACUOUS, reason=reason)
 
     def _undefined_start(
         self, path: _Path, name: str, attempt: Callable[[Program], object] | None
     ) -> Iterator[Obligation]:
-        """Check that the evaluation that yields the first state of a path cannot fail."""
+        """Check that the evaluation that yields the first state of a path cannot fail, and assume its result."""
         start = path.transitions[0]
-        open_ = Obligation(Goal.EVALUATION, None, None, Answer.UNDECIDED, reason=f"{GAVE_UP} on {name}")
-        if found := path.solver.check(start.fault.lit):
-            cause = start.fault.cause(path.solver.assignment())
-            yield self._failure(open_, cause, [], attempt if start.is_enumerable else None)
+        undecided = Obligation(Goal.EVALUATION, None, None, Answer.UNDECIDED, reason=f"{GAVE_UP} on {name}")
+        if found := path.check(start.fault.lit):
+            cause = start.fault.cause(path.solution(start.fault.lit))
+            yield self._failure(undecided, cause, [], attempt if start.is_enumerable else None)
         elif found is None:
-            yield open_
-        if start.fault.lit != NO:
-            path.given.append(-start.fault.lit)
+            yield undecided
+        path.assume(start.holds, -start.fault.lit)
 
     def _undefined_first(self, path: _Path, obligation: Obligation, lemma: NamedExpr, fault: Fault) -> Obligation:
         assignment = path.solution(fault.lit)

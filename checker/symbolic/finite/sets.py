@@ -108,7 +108,8 @@ def _subset_items(space: Space, values: Value) -> list[Guarded]:
         items = space.elements(values)
     else:
         count = space.bounds.set_size
-        space.use_bound(f"at most {count} elements from each infinite or very large set in a subset")
+        where = f" ({space.span.place})" if space.span else ""
+        space.use_bound(f"subsets of an infinite or very large set have a size of at most {count}{where}")
         items = [pick(space, values) for _ in range(count)]
     return [(circuit.both(guard, circuit.unknown()), item) for guard, item in items]
 
@@ -182,7 +183,7 @@ class Interval(_Rule):
         limit = self.space.bounds.max_integer
         if limit is None or self.high is not None:
             return self
-        self.space.use_bound(f"elements of Nat and Int of at most {limit} in absolute value in the first state")
+        self.space.use_bound(f"elements of Nat and Int in the first state lie in -{limit}..{limit}")
         return interval(self.space, -limit if self.low is None else self.low, limit)
 
 
@@ -416,7 +417,7 @@ class Sequences(_Rule):
     def _length(self) -> int:
         if self.longest is not None:
             return self.longest
-        self.space.use_bound(f"elements of Seq(S) of length at most {self.space.bounds.sequence_length}")
+        self.space.use_bound(f"elements of Seq(S) have a length of at most {self.space.bounds.sequence_length}")
         return self.space.bounds.sequence_length
 
     def bounded(self) -> Value:
