@@ -440,7 +440,9 @@ def _bundled_proof(target: Target, request: ProofRequest) -> ProofRequest:
         invariants=(proof.invariant,),
         implies=(*proof.implies, *request.implies),
         assume=(*proof.assume, *request.assume),
-        max_length=proof.sequence_length if request.max_length is None else request.max_length,
+        max_length=proof.max_length if request.max_length is None else request.max_length,
+        max_size=proof.max_size if request.max_size is None else request.max_size,
+        max_integer=proof.max_integer if request.max_integer is None else request.max_integer,
     )
 
 

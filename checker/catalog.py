@@ -142,8 +142,8 @@ class CatalogModel(Struct, eq=True):
 class CatalogProof(Struct, eq=True):
     """A proof bundled with Comitia: `invariant` is inductive, and implies each property in `implies`.
 
-    `name`, `module`, `config`, `constants` and `library` are as in `CatalogModel`. `invariant`, `implies`, `assume`,
-    `any_size` and `sequence_length` are values for the options of `comitia prove inductive`.
+    `name`, `module`, `config`, `constants` and `library` are as in `CatalogModel`. Except for `scope` and `seconds`,
+    the other fields are options of `comitia prove inductive`.
     """
 
     name: str
@@ -157,7 +157,9 @@ class CatalogProof(Struct, eq=True):
     """The approximate CPU time of the proof."""
     assume: tuple[str, ...] = ()
     any_size: bool = False
-    sequence_length: int | None = None
+    max_length: int | None = None
+    max_size: int | None = None
+    max_integer: int | None = None
     constants: dict[str, str] = field(default_factory=dict)
     library: tuple[str, ...] = ()
 

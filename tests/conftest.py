@@ -89,6 +89,9 @@ def pytest_addoption(parser: pytest.Parser) -> None:
         metavar="N",
         help="rewrite N models, which must not change their state counts (default 40)",
     )
+    parser.addoption(
+        "--proof-seconds", type=int, default=15, metavar="N", help="run the bundled proofs that take N seconds or less"
+    )
     parser.addoption("--regenerate", action="store_true", help="rewrite golden files instead of comparing with them")
 
 

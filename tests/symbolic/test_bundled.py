@@ -1,0 +1,80 @@
+"""Tests that each bundled proof succeeds, fails under every seeded bug that concerns it, and is documented."""
+
+from __future__ import annotations
+
+import re
+from pathlib import Path
+
+import comitia
+import pytest
+from comitia.checker.catalog import CatalogModel, CatalogProof, proofs, specs_folder
+from comitia.checker.explanation import DROPPED
+from comitia.checker.seeded_bugs import dropped_guards, seeded_bugs
+
+EXPLICIT_STATES = 1_000
+
+
+def name_of(entry: CatalogProof | CatalogModel) -> str:
+    return entry.name
+
+
+def text_with_extended_modules(module: Path) -> str:
+    """Return the text of a module, followed by those of the modules in its folder that it extends."""
+    text = module.read_text(encoding="utf-8")
+    names = re.findall(r"\w+", "".join(re.findall(r"^EXTENDS (.*)", text, re.MULTILINE)))
+    return text + "".join(map(text_with_extended_modules, filter(Path.exists, map(module.with_stem, names))))
+
+
+def first_proofs() -> list[CatalogProof]:
+    """Return the first proof of each module. The later ones check the same invariant for other constants."""
+    first: dict[str, CatalogProof] = {}
+    for proof in proofs():
+        first.setdefault(proof.module, proof)
+    return list(first.values())
+
+
+def bugs_against(proof: CatalogProof) -> list[CatalogModel]:
+    """Return the seeded bugs that drop guards of the proof's specification, and violate a property that it proves."""
+    text = text_with_extended_modules(specs_folder() / proof.module)
+    bugs = (bug for bug in seeded_bugs(proof.protocol) if bug.violated in proof.implies)
+    return [bug for bug in bugs if all(f'"{guard}"' in text for guard in dropped_guards(bug))]
+
+
+@pytest.mark.slow
+@pytest.mark.sampled(4)
+@pytest.mark.parametrize("proof", proofs(), ids=name_of)
+def test_a_bundled_proof_succeeds(proof: CatalogProof, request: pytest.FixtureRequest) -> None:
+    if proof.seconds > request.config.getoption("--proof-seconds"):
+        pytest.skip(f"needs --proof-seconds {proof.seconds}")
+    result = comitia.prove_inductive(proof.name)
+    assert (result.verdict, result.warnings) == ("proved", ()), result.report
+    assert {one["lemma"] for one in result.details["obligations"] if one["goal"] == "implication"} == {*proof.implies}
+
+
+@pytest.mark.slow
+@pytest.mark.sampled(40)
+@pytest.mark.parametrize(
+    ("proof", "bug"), [(proof, bug) for proof in first_proofs() for bug in bugs_against(proof)], ids=name_of
+)
+def test_a_seeded_bug_breaks_the_proof(proof: CatalogProof, bug: CatalogModel) -> None:
+    config = (specs_folder() / proof.config).read_text(encoding="utf-8")
+    shared = DROPPED if proof.any_size else re.findall(r"(\w+) (?:=|<-) ", config)
+    constants = {name: value for name, value in bug.constants.items() if name in shared}
+    result = comitia.prove_inductive(proof.name, constants=constants)
+    assert result.verdict in (("refuted", "undecided") if proof.any_size else ("refuted",)), result.report
+
+
+@pytest.mark.slow
+@pytest.mark.sampled(3)
+@pytest.mark.parametrize("proof", first_proofs(), ids=name_of)
+def test_the_explicit_engine_finds_no_violation_of_the_lemmas(proof: CatalogProof) -> None:
+    result = comitia.check(proof.name, invariants=[proof.invariant], engine="interpreted", max_states=EXPLICIT_STATES)
+    assert result.verdict in ("pass", "incomplete"), result.report
+
+
+@pytest.mark.parametrize("proof", proofs(), ids=name_of)
+def test_a_proof_is_documented_and_has_seeded_bugs(proof: CatalogProof) -> None:
+    readme = (specs_folder() / proof.protocol / "README.md").read_text(encoding="utf-8")
+    properties = ", ".join(f"`{name}`" for name in proof.implies)
+    assert f"| `{proof.name}` | {properties} | {proof.scope} | {proof.seconds} s |" in readme
+    assert bugs_against(proof)
