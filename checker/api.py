@@ -91,6 +91,8 @@ class ProofRequest(Struct, eq=True):
     max_integer: int | None = None
     seed: int | None = None
     stop_after: float | None = None
+    any_size: bool = False
+    keep: tuple[str, ...] = ()
 
 
 def check(
@@ -172,6 +174,8 @@ def prove_inductive(
     max_integer: int | None = None,
     seed: int | None = None,
     stop_after: float | None = None,
+    any_size: bool = False,
+    keep: Iterable[str] = (),
 ) -> Proof:
     """Prove that an invariant is inductive, as `comitia prove inductive` does. docs/proofs.md has the parameters.
 
@@ -183,9 +187,10 @@ def prove_inductive(
         raise TypeError(f"invariant must be a name or a TLA+ expression, not {invariant!r}")
     _require_list("implies", implies)
     _require_list("assume", assume)
+    _require_list("keep", keep)
     given = _proof_limits(stop_after, max_length=max_length, max_size=max_size, max_integer=max_integer, seed=seed)
     invariants = () if invariant is None else (invariant,)
-    request = ProofRequest(invariants, tuple(implies), tuple(assume), **given)
+    request = ProofRequest(invariants, tuple(implies), tuple(assume), any_size=any_size, keep=tuple(keep), **given)
     found, text = _target(target, config, constants, (), (), library, cinit), io.StringIO()
     with _isolated():
         problems: list[Problem] = []
@@ -380,11 +385,15 @@ def run_proof(target: Target, request: ProofRequest, loaded: Callable[[Problem],
     Raise SpecError if the model cannot be loaded or encoded. The TLA+ values in the result are valid only until the
     next check starts.
     """
-    from .proofs.induction import Claim, prove
+    from .proofs.induction import Claim, prove, prove_any_size
     from .settings import state_predicates
 
     if not request.invariants:
         request = _bundled_proof(target, request)
+    if request.keep and not request.any_size:
+        raise InputError("--keep has no effect without --any-size")
+    if request.any_size and (request.assume or target.settings.cinit):
+        raise InputError("--any-size takes neither --assume nor --cinit", hint="restrict constants with an ASSUME")
     bounds, options = _solver_limits(request)
     with ORDER_LOCK:
         settings = replace(target.settings, invariants=request.invariants, properties=(), is_alone=True)
@@ -396,6 +405,8 @@ def run_proof(target: Target, request: ProofRequest, loaded: Callable[[Problem],
             state_predicates(problem, "--implies", request.implies),
             state_predicates(problem, "--assume", request.assume),
         )
+        if request.any_size:
+            return prove_any_size(problem, claim, request.keep, bounds, options)
         return prove(problem, claim, bounds, options)
 
 
@@ -440,6 +451,7 @@ def _bundled_proof(target: Target, request: ProofRequest) -> ProofRequest:
         invariants=(proof.invariant,),
         implies=(*proof.implies, *request.implies),
         assume=(*proof.assume, *request.assume),
+        any_size=proof.any_size or request.any_size,
         max_length=proof.max_length if request.max_length is None else request.max_length,
         max_size=proof.max_size if request.max_size is None else request.max_size,
         max_integer=proof.max_integer if request.max_integer is None else request.max_integer,

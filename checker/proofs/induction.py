@@ -6,6 +6,7 @@ import dataclasses
 from collections.abc import Sequence
 from dataclasses import dataclass
 
+from ...model.diagnostics import UnsupportedError
 from ...model.problem import NamedExpr, Problem
 from ...model.semantics import ir
 from ...model.structs import replace
@@ -18,6 +19,9 @@ from ..symbolic.parts import lemmas_of
 from ..symbolic.results import Answer, Goal, Obligation, ProofResult
 from ..symbolic.solver import SolverOptions
 from .generators import expand_generators
+
+COUNTEREXAMPLE_RESOURCES = 20_000_000
+"""The solver's limit for each query of the search that follows a failed proof for any size."""
 
 
 @dataclass(frozen=True)
@@ -51,6 +55,32 @@ def prove(problem: Problem, claim: Claim, bounds: Bounds, options: SolverOptions
         proof, bounds=(*proof.bounds, *generated), warnings=(*problem.warnings, *proof.warnings)
     )
     return explained(problem, claim, proof)
+
+
+def prove_any_size(
+    problem: Problem, claim: Claim, keep: Sequence[str], bounds: Bounds, options: SolverOptions
+) -> ProofResult:
+    """Prove a claim for generalised constants. If that fails, look for a counterexample with the model's constants.
+
+    Only such a counterexample refutes the claim. `bounds` applies to this second search alone.
+    """
+    from ..symbolic.anysize.proof import prove_for_any_size
+
+    proof = prove_for_any_size(problem, claim.invariant, implies=claim.implied, keep=keep, options=options)
+    proof = dataclasses.replace(proof, warnings=(*problem.warnings, *proof.warnings))
+    if proof.answer is not Answer.UNDECIDED:
+        return proof
+    try:
+        finite = prove(problem, claim, bounds, dataclasses.replace(options, resources=COUNTEREXAMPLE_RESOURCES))
+    except UnsupportedError as error:
+        outcome = f"no counterexample could be sought for the model's constants: {error.message}"
+    else:
+        if finite.answer in (Answer.REFUTED, Answer.ERROR):
+            return dataclasses.replace(
+                finite, queries=proof.queries + finite.queries, seconds=proof.seconds + finite.seconds
+            )
+        outcome = "no counterexample was found for the model's constants; other sizes may have one"
+    return dataclasses.replace(proof, warnings=(*proof.warnings, outcome))
 
 
 def explained(problem: Problem, claim: Claim, proof: ProofResult) -> ProofResult:

@@ -3,9 +3,10 @@
 from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
+from dataclasses import asdict
 from typing import TextIO
 
-from ..symbolic.results import Answer, Goal, Obligation, ProofResult
+from ..symbolic.results import Answer, Generality, Goal, Obligation, ProofResult
 from .explanation_json import explanation_object
 from .itf import to_itf
 from .json_report import error_object
@@ -38,6 +39,7 @@ def print_proof(stream: TextIO, proof: ProofResult, model: str, *, shows_all: bo
     printer, width = Printer(stream), width_of(stream)
     lines = [Text(f"{model}: {headline(proof)}", STYLES.get(proof.answer, VIOLATION_STYLE))]
     lines += [Text(f"  bound: {bound}") for bound in proof.bounds]
+    lines += [Text(f"  {line}") for line in _scope(proof.generality)] if proof.generality else []
     lines += [Text(f"  assuming: {'; '.join(proof.assumptions)}")] if proof.assumptions else []
     for line in (*lines, Text(""), *_table(proof, width), Text("")):
         for part in wrapped(line, width):
@@ -56,12 +58,24 @@ def print_proof(stream: TextIO, proof: ProofResult, model: str, *, shows_all: bo
     printer.print(f"{len(proof.obligations):,} obligations, {proof.queries:,} solver queries; {proof.seconds:.1f} s")
 
 
+def _scope(generality: Generality) -> Iterator[str]:
+    """Yield the lines that say which constants a proof for any size covers, and what it derives and abstracts."""
+    names: dict[str, list[str]] = {}
+    for name, values in generality.generalised.items():
+        names.setdefault(values, []).append(name)
+    yield from (f"generalised: {', '.join(group)}: {values}" for values, group in names.items())
+    lists = {"kept": generality.kept, "abstracted": generality.abstracted, "derived": generality.derived}
+    yield from (f"{label}: {'; '.join(phrases)}" for label, phrases in lists.items() if phrases)
+
+
 def headline(proof: ProofResult) -> str:
     """Return the verdict as a short phrase."""
     name, answer = proof.invariant, proof.answer
     implied = [one for one in proof.obligations if one.goal is Goal.IMPLICATION]
     if answer is Answer.PROVED:
         implies = f" and implies {', '.join(str(one.lemma) for one in implied)}" if implied else ""
+        if proof.generality and proof.generality.generalised:
+            return f"{name} is inductive{implies}, for any size"
         return f"{name} is inductive{implies}{', within the bounds below' if proof.bounds else ''}"
     refuted = [one for one in proof.obligations if one.answer is Answer.REFUTED]
     if refuted and all(one.goal is Goal.IMPLICATION for one in refuted):
@@ -130,6 +144,7 @@ def proof_object(proof: ProofResult, model: str) -> dict[str, object]:
         "actions": list(proof.actions),
         "bounds": list(proof.bounds),
         "assumptions": list(proof.assumptions),
+        "any_size": proof.generality and asdict(proof.generality),
         "warnings": list(proof.warnings),
         "obligations": [obligation_object(one, model) for one in proof.obligations],
         "queries": proof.queries,

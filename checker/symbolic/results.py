@@ -54,6 +54,20 @@ class Obligation:
 
 
 @dataclass(frozen=True)
+class Generality:
+    """The scope of a proof for any size. The specification's ASSUMEs restrict the generalised constants."""
+
+    generalised: dict[str, str]
+    """For each generalised constant, the values that it may have, such as "any integer"."""
+    kept: list[str]
+    """The lines of the configuration that the proof depends on."""
+    derived: list[str]
+    """The facts about quorums that were proved from their definition and the ASSUMEs."""
+    abstracted: list[str]
+    """The variables and constructs that were treated as unknown values. Their evaluation is not shown to succeed."""
+
+
+@dataclass(frozen=True)
 class ProofResult:
     """The outcome of checking that an invariant is inductive."""
 
@@ -69,6 +83,8 @@ class ProofResult:
     """Signs that the proof says less than it seems to, such as an action that the invariant never enables."""
     queries: int = 0
     seconds: float = 0.0
+    generality: Generality | None = None
+    """None if the proof is for the constants of the model only."""
 
     @property
     def answer(self) -> Answer:

@@ -1,0 +1,184 @@
+r"""Decides which constants are generalised, from the model's values and the specification's assumptions.
+
+- A set of model values becomes any finite, non-empty set. Sets that overlap are subsets of one such set.
+- A constant that is built from their elements becomes any value of that shape, such as any set of subsets.
+- A number that an ASSUME mentions becomes any integer.
+- A constant with an `ASSUME C \in S` or `C \subseteq S` becomes any such value, unless S is merely listed.
+
+All others keep the model's value. The ASSUMEs are the only premises about the generalised constants.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Collection, Iterable, Iterator
+
+from ....model import values as concrete
+from ....model.diagnostics import InputError, did_you_mean
+from ....model.problem import Problem
+from ....model.semantics import ir
+from ....model.semantics.names import referent
+from ..parts import conjuncts_of
+from . import sets
+from .context import unsupported
+from .terms import INT, MODEL_VALUE, TRUE, literal
+from .values import ELEMENT, Set, Unknown, Value, as_set, enumeration, scalars
+
+Name = ir.Constant | ir.Definition
+
+
+def typings(problem: Problem, predicate: ir.Expr) -> Iterator[tuple[ir.Expr, ir.Expr, bool]]:
+    r"""Yield `(x, S, is_subset)` for each conjunct `x \in S` or `x \subseteq S` in which S is constant."""
+    for conjunct in conjuncts_of(problem, predicate):
+        if isinstance(conjunct, ir.Builtin) and conjunct.operator.name in (r"\in", r"\subseteq"):
+            subject, bound = conjunct.args
+            assert isinstance(subject, ir.Expr) and isinstance(bound, ir.Expr)
+            if problem.levels.level_of(bound) is ir.Level.CONSTANT:
+                yield subject, bound, conjunct.operator.name == r"\subseteq"
+
+
+def _model_values(value: object) -> Iterator[concrete.ModelValue]:
+    if isinstance(value, concrete.ModelValue):
+        yield value
+    elif isinstance(value, frozenset):
+        for element in value:
+            yield from _model_values(element)
+
+
+def _is_set_of_model_values(value: object) -> bool:
+    return isinstance(value, frozenset) and bool(value) and all(isinstance(x, concrete.ModelValue) for x in value)
+
+
+def _mentioned(problem: Problem, exprs: Iterable[ir.Node]) -> set[object]:
+    """Return the names that the expressions use, directly or through definitions."""
+    found: set[object] = set()
+    pending = list(exprs)
+    while pending:
+        node = pending.pop()
+        pending += ir.children(node)
+        if (name := referent(node)) is not None and name not in found:
+            found.add(name)
+            if isinstance(target := problem.resolve(name), ir.Definition):
+                pending.append(target.body)
+    return found
+
+
+class Constants:
+    """The meaning of each name that the configuration assigns or replaces.
+
+    `evaluate` gives the model's value of a definition, or None if it has none. `translate` translates a constant
+    expression. The constants that are named in `keep` are not generalised.
+    """
+
+    def __init__(
+        self,
+        problem: Problem,
+        keep: Collection[str],
+        evaluate: Callable[[ir.Definition], object],
+        translate: Callable[[ir.Expr], Value],
+    ) -> None:
+        self._problem, self._keep, self._translate = problem, keep, translate
+        self._given: dict[Name, object] = {}
+        for name in (*problem.constants, *problem.overrides):
+            target = problem.resolve(name)
+            is_evaluated = isinstance(name, ir.Constant) and isinstance(target, ir.Definition) and not target.params
+            value = evaluate(target) if is_evaluated else None  # type: ignore[arg-type]  # see is_evaluated
+            self._given[name] = value if name.name not in keep and _is_set_of_model_values(value) else target
+        for name in keep:
+            if name not in (known := [one.name for one in self._given]):
+                raise InputError(f"the model has no constant `{name}` to keep", hint=did_you_mean(name, known))
+        assumptions = [assumption.expr for assumption in problem.module.assumptions]
+        self._assumed = _mentioned(problem, assumptions)
+        self._types = {
+            referent(subject): (bound, is_subset)
+            for assumption in reversed(assumptions)
+            for subject, bound, is_subset in typings(problem, assumption)
+        }
+        self._sorts = self._find_sorts()
+        self._values: dict[Name, Value | ir.Definition] = {}
+        self.generalised: dict[str, str] = {}
+        """For each generalised constant that has been used, the values that it may have."""
+        self.kept: dict[str, str] = {}
+        """For each other constant that has been used, its line of the configuration."""
+
+    def _find_sorts(self) -> dict[concrete.ModelValue, str]:
+        """Map the elements of each generalised set to the name of the largest set that they belong to."""
+        given = [(name.name, value) for name, value in self._given.items()]
+        kept = {x for name, value in given if name in self._keep for x in _model_values(value)}
+        groups: list[tuple[str, frozenset[concrete.ModelValue]]] = []
+        for name, value in given:
+            if isinstance(value, frozenset) and _is_set_of_model_values(value):
+                for group in [group for group in groups if group[1] & value]:
+                    groups.remove(group)
+                    label = group[0] if value <= group[1] else name if group[1] <= value else f"{group[0]} ∪ {name}"
+                    name, value = label, value | group[1]
+                groups.append((name, value))
+        return {x: name for name, members in groups if not members & kept for x in members}
+
+    def __contains__(self, name: object) -> bool:
+        return name in self._given
+
+    def meaning(self, name: Name) -> Value | ir.Definition:
+        """Return the value of a constant, or the definition that replaces it."""
+        if name not in self._values:
+            given = self._given[name]
+            typed = self._types.pop(name, None)  # removed, in case the type mentions the constant itself
+            general = None if name.name in self._keep else self._generalised(name, given, typed)
+            if general is not None:
+                meaning, self.generalised[name.name] = general
+            elif isinstance(given, ir.Definition):
+                meaning, self.kept[name.name] = given, f"{name.name} <- {given.name}"
+            else:
+                meaning, self.kept[name.name] = self._lifted(name, given), f"{name.name} = {concrete.show(given)}"
+            self._values.setdefault(name, meaning)
+        return self._values[name]
+
+    def _generalised(self, name: Name, given: object, typed: tuple[ir.Expr, bool] | None) -> tuple[Value, str] | None:
+        source = Unknown(f"constant {name.name} {list(self._given).index(name)}")
+        sorts = {self._sorts[x] for x in _model_values(given) if x in self._sorts}
+        if sorts == {name.name}:
+            return scalars(ELEMENT + name.name), "any finite, non-empty set of model values"
+        if sorts:
+            elements, text = self._shape(name, [given])
+            self._note_sorts(sorts)
+            return sets.pick(elements, source), f"any element of {text}"
+        if type(given) is int:
+            return (source.term(INT), "any integer") if name in self._assumed else None
+        if typed is not None and isinstance(given, frozenset | ir.Definition):
+            bound, is_subset = as_set(self._translate(typed[0])), typed[1]
+            if any(branch.variables for branch in bound.branches):
+                text = f"any {'subset' if is_subset else 'element'} of {' '.join(typed[0].span.text.split())}"
+                return sets.pick(sets.powerset(bound) if is_subset else bound, source), text
+        return None
+
+    def _note_sorts(self, sorts: Iterable[str]) -> None:
+        for sort in sorted(sorts):
+            self.generalised.setdefault(sort, "any finite, non-empty set of model values")
+
+    def _shape(self, name: Name, examples: list[object]) -> tuple[Set, str]:
+        """Return the set of all values that have the shape of one of the examples, and its TLA+ text."""
+        parts: dict[str, Set] = {}
+        if nested := [one for one in examples if isinstance(one, frozenset)]:
+            elements, text = self._shape(name, [x for one in nested for x in one])
+            parts[f"SUBSET {text}"] = sets.powerset(elements)
+        for one in examples:
+            if isinstance(one, concrete.ModelValue) and one in self._sorts:
+                parts[self._sorts[one]] = scalars(ELEMENT + self._sorts[one])
+            elif not isinstance(one, frozenset):
+                parts[f"{{{concrete.show(one)}}}"] = enumeration([self._lifted(name, one)])
+        texts = sorted(parts)
+        if len(texts) == 1:
+            return parts[texts[0]], texts[0]
+        branches = tuple(branch for text in texts for branch in parts[text].branches)
+        return Set(branches, TRUE), "(" + r" \cup ".join(texts) + ")"
+
+    def _lifted(self, name: Name, value: object) -> Value:
+        if value is concrete.TRUE or value is concrete.FALSE:
+            return literal(value is concrete.TRUE)
+        if isinstance(value, int | str):
+            return literal(value)
+        if isinstance(value, concrete.ModelValue):
+            return literal(value.name, MODEL_VALUE)
+        if isinstance(value, frozenset):
+            return enumeration(self._lifted(name, element) for element in sorted(value, key=concrete.show))
+        assert name.span is not None
+        raise unsupported(f"the value {concrete.brief(value)} of `{name.name}`", name.span)

@@ -1,0 +1,278 @@
+"""Sizes of sets, and the quorums that they define.
+
+First-order logic cannot count. A comparison such as `2 * Cardinality(S) > Cardinality(Node)` is therefore read as a
+threshold: if it stays true as S grows, it says that S contains a quorum, where a quorum is any set that passes the
+threshold. All that the solver learns about quorums is proved here from the threshold and the specification's
+assumptions, by linear arithmetic over the regions of a Venn diagram (see `symbolic.cardinality`). The size of a set is
+its cardinality or the sum of a weight that is never negative.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterator, Sequence
+from dataclasses import dataclass
+from functools import reduce
+from itertools import combinations_with_replacement, product
+
+from . import terms
+from .sets import is_member, scalar_sort, subset_sort, such_that
+from .terms import BOOL, FALSE, INT, TRUE, Term, and_, arithmetic, eq, exists, forall, implies, le, literal, not_, or_
+from .values import ELEMENT, Branch, Set, contains, equal, for_some, unknown
+
+ZERO, ONE = literal(0), literal(1)
+HOLE = terms.variable(INT, "size")
+MAX_CONSTANT_SUBSETS = 4
+"""The most constant subsets of one sort that are related to quorums. Each one doubles the number of regions."""
+
+
+@dataclass(frozen=True)
+class Size:
+    """The size of a set of model values. `weight` is a term over the variable `_element(sort)`."""
+
+    sort: str
+    weight: Term
+    elements: Set
+    text: str
+
+    @property
+    def member(self) -> Term:
+        """The condition under which `_element(sort)` is in the set."""
+        x = terms.variable(self.sort)  # a fresh variable, because the set's predicate may count another set
+        return terms.substitute(contains(self.elements, x), {x: _element(self.sort)})
+
+
+@dataclass(frozen=True)
+class Threshold:
+    """A condition on the size HOLE of a set, which stays true as the set grows."""
+
+    sort: str
+    weight: Term
+    condition: Term
+
+    def is_quorum(self, subset: Term) -> Term:
+        return terms.symbol(unknown("quorum", self.weight, self.condition).name, BOOL, (subset,))
+
+
+@dataclass(frozen=True)
+class Fact:
+    """A proved statement about sizes or quorums. It is relevant to the queries that mention all of `symbols`."""
+
+    formula: Term
+    symbols: frozenset[str]
+    text: str | None = None
+
+
+def _element(sort: str) -> Term:
+    return terms.variable(sort, "counted")
+
+
+def _total(summands: Sequence[Term]) -> Term:
+    return reduce(lambda a, b: arithmetic("+", a, b), summands) if summands else ZERO
+
+
+def element_sort(elements: Set) -> str | None:
+    """Return the generalised set that contains all the elements, as a sort, or None if there is none."""
+    sort = scalar_sort(elements)
+    return sort if sort is not None and sort.startswith(ELEMENT) else None
+
+
+class Counting:
+    """Translates sizes and their comparisons. `follows` tests whether a formula follows from the assumptions."""
+
+    def __init__(self, follows: Callable[[Term], bool]) -> None:
+        self._follows = follows
+        self._sizes: dict[Term, Size] = {}
+        self._counted: dict[Term, Set] = {}
+        """The set for each term that is a cardinality."""
+        self._thresholds: dict[Threshold, str] = {}
+        self._is_monotone: dict[Threshold, bool] = {}
+        self._is_natural: dict[Term, bool] = {ONE: True}
+
+    def cardinality(self, elements: Set, text: str) -> Term:
+        """Return the cardinality of a finite set. `text` names the set in reports."""
+        sort = element_sort(elements)
+        if sort is not None:
+            size = self._size(Size(sort, ONE, elements, text))
+        else:
+            size = unknown("Cardinality", elements).term(INT) if elements.branches else ZERO
+        self._counted[size] = elements
+        return size
+
+    def sum(self, elements: Set, text: str, x: Term, weight: Term) -> Term:
+        """Return the sum of `weight`, a term over the variable x, for x in a set of model values."""
+        return self._size(Size(x.sort, terms.substitute(weight, {x: _element(x.sort)}), elements, text))
+
+    def _size(self, size: Size) -> Term:
+        if (member := size.member) is FALSE:
+            return ZERO
+        term = unknown("size", Set((Branch((_element(size.sort),), member, size.weight),))).term(INT)
+        self._sizes.setdefault(term, size)
+        return term
+
+    def is_counted(self, *numbers: Term) -> bool:
+        """Test whether one of the numbers depends on the size of a set that is not constant."""
+        return any((one in self._sizes or one in self._counted) and _varies(one) for one in terms.subterms(*numbers))
+
+    def at_most(self, left: Term, right: Term, text: str) -> Term:
+        """Translate `left <= right`. `text` is the source of the comparison."""
+        for size, limit, is_lower in ((right, terms.number(left), True), (left, terms.number(right), False)):
+            if size in self._counted and _varies(size) and limit is not None and limit + (not is_lower) <= 2:
+                enough = _at_least(self._counted[size], limit + (not is_lower))
+                return enough if is_lower else not_(enough)
+        plain = le(left, right)
+        varying = [term for term in terms.subterms(plain) if term in self._sizes and _varies(term)]
+        if len(varying) != 1:
+            return plain
+        size, condition = self._sizes[varying[0]], terms.substitute(plain, {varying[0]: HOLE})
+        if condition.free != (HOLE,) or condition.reads_state or not self._has_natural_weights(size):
+            return plain
+        for sign, label in ((lambda term: term, text), (not_, _negated(text))):
+            if self._grows(threshold := Threshold(size.sort, size.weight, sign(condition))):
+                self._thresholds.setdefault(threshold, label)
+                return sign(_contains_quorum(size, threshold))
+        return plain
+
+    def _has_natural_weights(self, size: Size) -> bool:
+        if size.weight not in self._is_natural:
+            is_constant = not size.weight.reads_state and set(size.weight.free) <= {_element(size.sort)}
+            self._is_natural[size.weight] = is_constant and self._follows(le(ZERO, size.weight))
+        return self._is_natural[size.weight]
+
+    def _grows(self, threshold: Threshold) -> bool:
+        if threshold not in self._is_monotone:
+            more = terms.variable(INT)
+            grown = terms.substitute(threshold.condition, {HOLE: more})
+            claim = implies(and_(le(ZERO, HOLE), le(HOLE, more), threshold.condition), grown)
+            self._is_monotone[threshold] = self._follows(claim)
+        return self._is_monotone[threshold]
+
+    def facts(self) -> list[Fact]:
+        """Prove what can be proved about the sizes and thresholds that have been translated."""
+        facts = [
+            Fact(forall(size.free, le(ZERO, size)), frozenset({size.name}))
+            for size in self._counted
+            if size.is_uninterpreted and (size not in self._sizes or _varies(size))
+        ]
+        for sort in dict.fromkeys(size.sort for size in self._sizes.values()):
+            constant = {
+                term: size
+                for term, size in self._sizes.items()
+                if size.sort == sort and not _varies(term) and self._has_natural_weights(size)
+            }
+            thresholds = {one: text for one, text in self._thresholds.items() if one.sort == sort}
+            facts += _Diagram(sort, constant, thresholds, self._follows).facts()
+        return facts
+
+
+def _negated(text: str) -> str:
+    return text[2:-1] if text.startswith("~(") else f"~({text})"
+
+
+def _varies(size: Term) -> bool:
+    return size.reads_state or bool(size.free)
+
+
+def _at_least(elements: Set, count: int) -> Term:
+    if count <= 0:
+        return TRUE
+    return for_some(elements, lambda x: _at_least(such_that(elements, lambda y: not_(equal(x, y))), count - 1))
+
+
+def _contains_quorum(size: Size, threshold: Threshold) -> Term:
+    x, member, quorum = _element(size.sort), size.member, terms.variable(subset_sort(size.sort))
+    for subset in member.args[:1]:
+        if subset.sort == quorum.sort and member is is_member(subset, x) and x not in subset.free:
+            return threshold.is_quorum(subset)
+    return exists([quorum], and_(threshold.is_quorum(quorum), forall([x], implies(is_member(quorum, x), member))))
+
+
+class _Diagram:
+    """The Venn diagram of two arbitrary subsets, A and B, and of the constant subsets of one sort.
+
+    A region is a tuple of Booleans: membership in A, in B, and in each constant subset.
+    """
+
+    def __init__(
+        self, sort: str, constant: dict[Term, Size], thresholds: dict[Threshold, str], follows: Callable[[Term], bool]
+    ) -> None:
+        self._sort, self._thresholds, self._follows = sort, thresholds, follows
+        self._subsets: dict[Term, str] = {}
+        for size in constant.values():
+            is_new = size.member is not TRUE and not {size.member, not_(size.member)} & self._subsets.keys()
+            if is_new and len(self._subsets) < MAX_CONSTANT_SUBSETS:
+                self._subsets[size.member] = size.text
+        self._columns = {member: i for i, member in enumerate(self._subsets, 2)}
+        self._regions = list(product((True, False), repeat=2 + len(self._subsets)))
+        self._constant = {
+            term: size
+            for term, size in constant.items()
+            if size.member is TRUE or {size.member, not_(size.member)} & self._subsets.keys()
+        }
+        weights = dict.fromkeys([*(size.weight for size in constant.values()), *(one.weight for one in thresholds)])
+        self._laws = and_(
+            *(le(ZERO, self._measure(weight, region)) for weight in weights for region in self._regions),
+            *(eq(term, self._size(size.weight, size.member)) for term, size in self._constant.items()),
+            le(ONE, self._size(ONE, TRUE)),
+        )
+
+    def _measure(self, weight: Term, region: tuple[bool, ...]) -> Term:
+        return terms.symbol(f"region {region} of {self._sort} by {weight.digest.hex()}", INT)
+
+    def _size(self, weight: Term, member: Term, *quorums: int) -> Term:
+        """Measure the part of a constant subset, or of its complement, that is also in A (0) or B (1)."""
+        regions = [region for region in self._regions if all(region[i] for i in quorums)]
+        if member is not TRUE:
+            is_inside = member in self._columns
+            column = self._columns[member if is_inside else not_(member)]
+            regions = [region for region in regions if region[column] == is_inside]
+        return _total([self._measure(weight, region) for region in regions])
+
+    def _passes(self, threshold: Threshold, member: Term, *quorums: int) -> Term:
+        return terms.substitute(threshold.condition, {HOLE: self._size(threshold.weight, member, *quorums)})
+
+    def _parts(self) -> Iterator[tuple[Term, str]]:
+        """Yield the constant subsets and their complements, and last the whole set."""
+        for member, text in self._subsets.items():
+            yield from ((member, f" in {text}"), (not_(member), f" outside {text}"))
+        yield TRUE, ""
+
+    def _where(self, claim: Callable[[Term], Term]) -> list[tuple[Term, str]]:
+        """List the parts of which a claim is proved. The whole set is left out if a smaller part is listed."""
+        proved = [part for part in self._parts() if self._follows(implies(self._laws, claim(part[0])))]
+        return [part for part in proved if part[0] is not TRUE] or proved
+
+    def facts(self) -> Iterator[Fact]:
+        if self._constant:
+            yield from (Fact(self._laws, frozenset({term.name})) for term in self._constant)
+        for threshold in self._thresholds:
+            yield from self._existence(threshold)
+            if not any(self._intersection([threshold, threshold])):
+                yield from self._intersection([threshold])
+        for pair in combinations_with_replacement(self._thresholds, 2):
+            yield from self._intersection(pair)
+
+    def _existence(self, threshold: Threshold) -> Iterator[Fact]:
+        x, quorum = _element(self._sort), terms.variable(subset_sort(self._sort))
+        is_quorum = threshold.is_quorum(quorum)
+        for member, _ in self._where(lambda member: self._passes(threshold, member)):
+            formula = exists([quorum], and_(is_quorum, forall([x], implies(is_member(quorum, x), member))))
+            yield Fact(formula, frozenset({is_quorum.name}))
+
+    def _intersection(self, thresholds: Sequence[Threshold]) -> Iterator[Fact]:
+        """Prove that one quorum has an element, or that two have a common one. A set of positive size is not empty."""
+        places = range(len(thresholds))
+        premise = and_(*(self._passes(threshold, TRUE, i) for i, threshold in enumerate(thresholds)))
+
+        def claim(member: Term) -> Term:
+            return implies(premise, or_(*(le(ONE, self._size(one.weight, member, *places)) for one in thresholds)))
+
+        x, quorums = _element(self._sort), [terms.variable(subset_sort(self._sort)) for _ in places]
+        are_quorums = [threshold.is_quorum(quorum) for threshold, quorum in zip(thresholds, quorums, strict=True)]
+        names = " and ".join(f"`{text}`" for text in dict.fromkeys(self._thresholds[one] for one in thresholds))
+        for member, where in self._where(claim):
+            common = exists([x], and_(member, *(is_member(quorum, x) for quorum in quorums)))
+            yield Fact(
+                forall(quorums, implies(and_(*are_quorums), common)),
+                frozenset(term.name for term in are_quorums),
+                f"any two sets with {names} share an element{where}" if len(thresholds) == 2 else None,
+            )

@@ -1,0 +1,176 @@
+"""The constructors of sets, and unknown elements of sets."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterator, Mapping, Sequence
+from dataclasses import replace
+from itertools import product
+
+from . import terms
+from .terms import BOOL, FALSE, INT, TRUE, Term, and_, le, or_
+from .values import (
+    ELEMENT,
+    Branch,
+    Function,
+    Set,
+    Unknown,
+    Value,
+    apply,
+    as_set,
+    choice,
+    contains,
+    for_all,
+    has_domain,
+    is_a,
+    is_finite,
+    is_subset,
+    matches,
+    record,
+    scalars,
+    substitute,
+    tuple_of,
+    unknown,
+)
+
+
+def interval(low: Term, high: Term) -> Set:
+    return scalars(INT, lambda x: and_(le(low, x), le(x, high)), TRUE)
+
+
+def union(left: Set, right: Set) -> Set:
+    finite = and_(is_finite(left), is_finite(right))
+    return Set(left.branches + right.branches, finite, lambda x: or_(contains(left, x), contains(right, x)))
+
+
+def filtered(base: Set, keep: Callable[[Branch], Term], test: Callable[[Value], Term]) -> Set:
+    """Return the elements of `base` that pass `test`. `keep` is the same test for the element of an opened branch."""
+    branches = (replace(one, guard=and_(one.guard, keep(one))) for one in map(Branch.opened, base.branches))
+    result = Set(tuple(branch for branch in branches if branch.guard is not FALSE), is_finite(base))
+    if all(x.sort == INT or x.sort.startswith(ELEMENT) for branch in base.branches for x in branch.variables):
+        return result
+    return replace(result, test=lambda x: FALSE if (inside := contains(base, x)) is FALSE else and_(inside, test(x)))
+
+
+def such_that(base: Set, test: Callable[[Value], Term]) -> Set:
+    return filtered(base, lambda branch: test(branch.element), test)
+
+
+def flattened(family: Set) -> Set:
+    """Translate `UNION family`."""
+    branches = tuple(
+        Branch((*outer.variables, *inner.variables), and_(outer.guard, inner.guard), inner.element)
+        for outer in map(Branch.opened, family.branches)
+        for inner in map(Branch.opened, as_set(outer.element).branches)
+    )
+    return Set(branches, and_(is_finite(family), for_all(family, lambda member: is_finite(as_set(member)))))
+
+
+def combinations(factors: Sequence[Set]) -> Iterator[tuple[tuple[Term, ...], Term, list[Value]]]:
+    """Yield the variables, the guard and the elements for each way to take one branch of every set."""
+    for row in product(*(factor.branches for factor in factors)):
+        opened = [branch.opened() for branch in row]
+        variables = tuple(x for branch in opened for x in branch.variables)
+        yield variables, and_(*(branch.guard for branch in opened)), [branch.element for branch in opened]
+
+
+def merged(elements: Set) -> Set:
+    r"""Join the branches of a set of scalars of one sort, such as `{0} \cup Ballot`, so that they do not multiply."""
+    sort = scalar_sort(elements)
+    if sort is None or sort == BOOL or len(elements.branches) == 1:
+        return elements
+    return scalars(sort, lambda x: contains(elements, x), is_finite(elements))
+
+
+def scalar_sort(elements: Set) -> str | None:
+    """Return the sort of the elements, if they are all scalars of one sort."""
+    sorts = {one.element.sort if isinstance(one.element, Term) else None for one in elements.branches}
+    return sorts.pop() if len(sorts) == 1 else None
+
+
+def records(fields: Mapping[str | int, Set]) -> Set:
+    """Translate a set of records or a Cartesian product."""
+    rows = combinations([*map(merged, fields.values())])
+    return Set(
+        tuple(Branch(variables, guard, record(zip(fields, row, strict=True))) for variables, guard, row in rows),
+        and_(*map(is_finite, fields.values())),
+        lambda x: matches(x, {key: lambda y, s=elements: contains(s, y) for key, elements in fields.items()}),
+        lambda source: record((key, pick(elements, source.part(repr(key)))) for key, elements in fields.items()),
+    )
+
+
+def subset_sort(*sorts: str) -> str:
+    """Name the sort whose values are the relations over the given sorts."""
+    return f"subset of {sorts[0]}" if len(sorts) == 1 else f"relation {sorts}"
+
+
+def is_member(subset: Term, *row: Term, branch: int = 0) -> Term:
+    """Test membership in a value of a subset sort."""
+    return terms.symbol(f"member {branch}", BOOL, (subset, *row))
+
+
+def powerset(base: Set) -> Set:
+    """Translate `SUBSET base`. A subset is given by one relation over the variables of each branch of `base`."""
+    base = merged(base)
+    signatures = [subset_sort(*(x.sort for x in branch.variables)) for branch in base.branches]
+    subset = terms.variable(signatures[0] if len(signatures) == 1 else f"relations {signatures}")
+    parts = (
+        replace(one, guard=and_(is_member(subset, *one.variables, branch=i), one.guard))
+        for i, one in enumerate(map(Branch.opened, base.branches))
+    )
+
+    def pick_subset(source: Unknown) -> Set:
+        # The guards of `base` are left out to keep the formulas small. The lemma that gives the type restores them.
+        opened = enumerate(map(Branch.opened, base.branches))
+        picked = Set(tuple(replace(b, guard=source.part(f"has {i}", *b.variables).term(BOOL)) for i, b in opened))
+        return replace(picked, finite=or_(is_finite(base), is_finite(picked)))
+
+    return Set(
+        (Branch((subset,), TRUE, Set(tuple(parts), is_finite(base))),),
+        is_finite(base),
+        lambda x: and_(is_a("set", x), is_subset(as_set(x), base)),
+        pick_subset,
+    )
+
+
+def functions(domain: Set, results: Set) -> Set:
+    """Translate `[domain -> results]`."""
+
+    def pick_function(source: Unknown) -> Function:
+        rules = (
+            replace(one, element=tuple_of(one.element, pick(results, source.part(f"rule {i}", *one.variables))))
+            for i, one in enumerate(map(Branch.opened, domain.branches))
+        )
+        return Function(domain, tuple(rules))
+
+    def test(value: Value) -> Term:
+        return and_(has_domain(value, domain), for_all(domain, lambda x: contains(results, apply(value, x))))
+
+    finite = and_(is_finite(domain), is_finite(results))
+    return numbered(unknown("functions", domain, results), finite, test, pick_function)
+
+
+def numbered(
+    source: Unknown, finite: Term, test: Callable[[Value], Term], pick_element: Callable[[Unknown], Value]
+) -> Set:
+    """Return a set of compound values, whose elements are numbered by an uninterpreted sort."""
+    index = terms.variable(f"index of {source.name}")
+    element = pick_element(source.part("element", index))
+    return Set((Branch((index,), test(element), element),), finite, test, pick_element)
+
+
+def pick(elements: Set, source: Unknown) -> Value:
+    """Describe an unknown value that can be any element of a set. It may also be a value outside the set."""
+    return elements.pick(source) if elements.pick else pick_branch(elements, source)[0]
+
+
+def pick_branch(elements: Set, source: Unknown) -> tuple[Value, Term]:
+    """Pick a branch and values for its variables. Return the element, and the guard that puts it in the set."""
+    picked: tuple[Value, Term] | None = None
+    for i, branch in enumerate(reversed(merged(elements).branches)):
+        names = {x: source.part(f"variable {i} {j}").term(x.sort) for j, x in enumerate(branch.variables)}
+        element, guard = substitute(branch.element, names), terms.substitute(branch.guard, names)
+        if picked is not None:
+            is_taken = source.part(f"branch {i}").term(BOOL)
+            element, guard = choice(is_taken, element, picked[0]), terms.ite(is_taken, guard, picked[1])
+        picked = element, guard
+    return picked or (source, FALSE)

@@ -1,0 +1,131 @@
+r"""Translates Init and actions to the ways in which they can give every variable a value.
+
+As in the interpreter, `x' = e` assigns. A successor is therefore described by terms over the current state, and needs
+no type of its own. The variables of `\E` and of `x' \in S` become parameters.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from dataclasses import replace
+
+from ....model.semantics import ir
+from . import sets
+from .context import Context, State, unsupported
+from .terms import FALSE
+from .translate import Translator
+from .values import Branch, Value
+
+
+class Steps:
+    """Splits Init (if `is_initial`) or an action into cases.
+
+    A case is a context. Its `path` is the guard, and the assigned values are in `state` for Init and in `successor` for
+    an action.
+    """
+
+    def __init__(self, translator: Translator, is_initial: bool) -> None:
+        self._translator, self._is_initial = translator, is_initial
+
+    def assigned(self, context: Context) -> State:
+        return context.state if self._is_initial else context.successor
+
+    def complete_cases(self, expr: ir.Expr, context: Context) -> list[Context]:
+        """List the cases. Raise UnsupportedError if one of them leaves a variable without a value."""
+        cases = list(self._cases(expr, context))
+        for variable in self._translator.problem.module.variables:
+            if any(variable not in self.assigned(case) for case in cases):
+                raise unsupported(f"a step that may give `{variable.name}` no value", expr.span)
+        return cases
+
+    def _cases(self, expr: ir.Expr, context: Context) -> Iterator[Context]:
+        self._translator.count_step(expr.span)
+        found = self._split(expr, context) if self._may_assign(expr, context) else None
+        for case in found if found is not None else [context.assuming(self._translator.formula(expr, context))]:
+            if case.path is not FALSE:
+                yield replace(case, names=context.names)
+
+    def _may_assign(self, expr: ir.Expr, context: Context) -> bool:
+        """Test whether `expr` mentions a variable that has no value yet."""
+        if len(self.assigned(context)) == len(self._translator.problem.module.variables):
+            return False
+        if (inlined := self._translator.inlined(expr, context)) is not None:
+            return self._may_assign(*inlined)
+        match expr:
+            case ir.Junction():
+                return any(self._may_assign(item, context) for item in expr.items)
+            case ir.If():
+                return self._may_assign(expr.then, context) or self._may_assign(expr.otherwise, context)
+            case ir.Case():
+                bodies = [*(body for _, body in expr.arms), *([expr.other] if expr.other else [])]
+                return any(self._may_assign(body, context) for body in bodies)
+            case ir.Quantifier():
+                return not expr.is_forall and self._may_assign(expr.body, context)
+            case _:
+                return isinstance(expr, ir.Unchanged) or self._assignment(expr, context) is not None
+
+    def _split(self, expr: ir.Expr, context: Context) -> list[Context] | None:
+        """Return the cases of an expression that may assign."""
+        translator = self._translator
+        if (inlined := translator.inlined(expr, context)) is not None:
+            return list(self._cases(*inlined))
+        match expr:
+            case ir.Junction(is_and=True):
+                cases = [context]
+                for item in expr.items:
+                    cases = [case for before in cases for case in self._cases(item, before)]
+                return cases
+            case ir.Junction():
+                return [case for item in expr.items for case in self._cases(item, context)]
+            case ir.If() | ir.Case():
+                return [case for _, body, inner in translator.arms(expr, context) for case in self._cases(body, inner)]
+            case ir.Quantifier():
+                rows = list(translator.rows(expr.bounds, context))
+                translator.parameters.update(x for row, _ in rows for x in row.variables)
+                return [case for _, inner in rows for case in self._cases(expr.body, inner)]
+            case ir.Unchanged():
+                return self._unchanged(expr.expr, context)
+            case _:
+                return self._assign(expr, context)
+
+    def _unchanged(self, expr: ir.Expr, context: Context) -> list[Context] | None:
+        while (inlined := self._translator.inlined(expr, context)) is not None:
+            expr, context = inlined
+        if isinstance(expr, ir.Tuple):
+            parts = tuple(ir.Unchanged(element.span, element) for element in expr.elements)
+            return list(self._cases(ir.Junction(expr.span, True, parts), context))
+        if isinstance(expr, ir.VariableRef) and expr.variable not in context.successor:
+            return [self._with(context, expr.variable, context.state[expr.variable])]
+        return None
+
+    def _assignment(self, expr: ir.Expr, context: Context) -> tuple[ir.Variable, str, ir.Expr] | None:
+        """Return the variable, the operator and the right side, if `expr` gives a variable its value."""
+        if not (isinstance(expr, ir.Builtin) and expr.operator.name in ("=", r"\in", r"\subseteq")):
+            return None
+        left, right = expr.args
+        assert isinstance(left, ir.Expr) and isinstance(right, ir.Expr)
+        is_target, inner = self._is_initial, context
+        while True:
+            if (inlined := self._translator.inlined(left, inner)) is not None:
+                left, inner = inlined
+            elif isinstance(left, ir.Prime) and not is_target:
+                left, is_target = left.expr, True
+            elif is_target and isinstance(left, ir.VariableRef) and left.variable not in self.assigned(context):
+                return left.variable, expr.operator.name, right
+            else:
+                return None
+
+    def _assign(self, expr: ir.Expr, context: Context) -> list[Context]:
+        assignment = self._assignment(expr, context)
+        assert assignment is not None
+        variable, operator, right = assignment
+        if operator == "=":
+            return [self._with(context, variable, self._translator.value(right, context))]
+        bound = self._translator.set(right, context)
+        branches = [*map(Branch.opened, (bound if operator == r"\in" else sets.powerset(bound)).branches)]
+        self._translator.parameters.update(x for branch in branches for x in branch.variables)
+        return [self._with(context.assuming(branch.guard), variable, branch.element) for branch in branches]
+
+    def _with(self, context: Context, variable: ir.Variable, value: Value) -> Context:
+        assigned = {**self.assigned(context), variable: value}
+        return replace(context, state=assigned) if self._is_initial else replace(context, successor=assigned)

@@ -1,0 +1,315 @@
+"""Terms of many-sorted first-order logic with integers.
+
+Terms are interned, formulas are in negation normal form, and bound variables have canonical names. Formulas that differ
+only in those names are therefore the same object. The constructors fold constants and eliminate a bound variable that
+an equation determines, which turns `∃x. x = t ∧ P(x)` into `P(t)`.
+"""
+
+from __future__ import annotations
+
+import operator
+from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
+from enum import StrEnum
+from functools import cached_property
+from hashlib import blake2b
+from itertools import count
+from weakref import WeakValueDictionary
+
+BOOL, INT, STRING, MODEL_VALUE = "Bool", "Int", "String", "ModelValue"
+"""The fixed sorts. MODEL_VALUE holds the model values that belong to no generalised set, such as `None`."""
+
+
+class Kind(StrEnum):
+    LITERAL = "literal"
+    VARIABLE = "variable"
+    SYMBOL = "symbol"
+    """An application of an uninterpreted function that depends on constants only."""
+    STATE = "state"
+    """An application of an uninterpreted function that depends on the state."""
+    BUILTIN = "builtin"
+    QUANTIFIER = "quantifier"
+
+
+class Term:
+    """An interned term. A quantifier's `args` are its bound variables followed by its body."""
+
+    __slots__ = ("__dict__", "__weakref__", "args", "free", "height", "kind", "name", "negation", "reads_state", "sort")
+
+    def __init__(self, kind: Kind, name: str, sort: str, args: tuple[Term, ...]) -> None:
+        self.kind, self.name, self.sort, self.args = kind, name, sort, args
+        self.negation: Term | None = None
+        self.reads_state: bool = kind is Kind.STATE
+        self.height: int = 0
+        """The nesting depth of quantifiers."""
+        self.free: tuple[Term, ...] = (self,) if kind is Kind.VARIABLE else ()
+        """The free variables, in order of first occurrence."""
+        for arg in args:
+            self.reads_state |= arg.reads_state
+            if arg.height > self.height:
+                self.height = arg.height
+            if arg.free and arg.free != self.free:
+                self.free = unique(self.free + arg.free) if self.free else arg.free
+        if kind is Kind.QUANTIFIER:
+            self.height += 1
+            self.free = tuple(x for x in args[-1].free if x not in args[:-1])
+
+    @cached_property
+    def digest(self) -> bytes:
+        """A cryptographic hash of the term, from which the names of related symbols are derived."""
+        head = repr((self.kind, self.name, self.sort)).encode()
+        return blake2b(head + b"".join(arg.digest for arg in self.args), digest_size=16).digest()
+
+    @property
+    def is_uninterpreted(self) -> bool:
+        return self.kind in (Kind.SYMBOL, Kind.STATE)
+
+    @cached_property
+    def signature(self) -> tuple[object, ...]:
+        """The identity of the outermost function."""
+        return self.kind, self.name, self.sort, *(arg.sort for arg in self.args)
+
+    def is_a(self, name: str) -> bool:
+        """Test whether the outermost operator is the built-in operator or quantifier `name`."""
+        return self.name == name and (self.kind is Kind.BUILTIN or self.kind is Kind.QUANTIFIER)
+
+
+_interned: WeakValueDictionary[tuple[object, ...], Term] = WeakValueDictionary()
+_serial = count()
+
+
+def unique(terms: Iterable[Term]) -> tuple[Term, ...]:
+    return tuple(dict.fromkeys(terms))
+
+
+def _term(kind: Kind, name: str, sort: str, args: Sequence[Term] = ()) -> Term:
+    key = (kind, name, sort, *map(id, args))  # a term keeps its arguments alive, so their identities stay valid
+    if (term := _interned.get(key)) is None:
+        term = _interned[key] = Term(kind, name, sort, tuple(args))
+    return term
+
+
+TRUE, FALSE = _term(Kind.LITERAL, "true", BOOL), _term(Kind.LITERAL, "false", BOOL)
+TRUE.negation, FALSE.negation = FALSE, TRUE
+
+
+def literal(value: bool | int | str, sort: str = STRING) -> Term:
+    """Return a literal. `sort` tells a string from a model value."""
+    if isinstance(value, bool):
+        return TRUE if value else FALSE
+    return _term(Kind.LITERAL, str(value), INT if isinstance(value, int) else sort)
+
+
+def number(term: Term) -> int | None:
+    """Return the value of an integer literal, or None for any other term."""
+    return int(term.name) if term.kind is Kind.LITERAL and term.sort == INT else None
+
+
+def variable(sort: str, name: str | None = None) -> Term:
+    """Return a variable, which is fresh unless it is named."""
+    return _term(Kind.VARIABLE, name or f"fresh {next(_serial)}", sort)
+
+
+def symbol(name: str, sort: str, args: Sequence[Term] = (), reads_state: bool = False) -> Term:
+    """Apply an uninterpreted function. Its name, sort and argument sorts identify it."""
+    return _term(Kind.STATE if reads_state else Kind.SYMBOL, name, sort, args)
+
+
+# --- connectives ------------------------------------------------------------------------------------------------------
+
+
+def operands(name: str, term: Term) -> tuple[Term, ...]:
+    """Return the conjuncts (`name` is "and") or the disjuncts ("or") of a formula."""
+    return term.args if term.is_a(name) else (term,)
+
+
+def _junction(name: str, unit: Term, zero: Term, items: Iterable[Term]) -> Term:
+    found = dict.fromkeys(part for item in items for part in operands(name, item) if part is not unit)
+    if zero in found or any(part.is_a("not") and part.args[0] in found for part in found):
+        return zero
+    return _term(Kind.BUILTIN, name, BOOL, tuple(found)) if len(found) > 1 else next(iter(found), unit)
+
+
+def and_(*items: Term) -> Term:
+    return _junction("and", TRUE, FALSE, items)
+
+
+def or_(*items: Term) -> Term:
+    return _junction("or", FALSE, TRUE, items)
+
+
+def not_(term: Term) -> Term:
+    if term.negation is None:
+        if term.kind is Kind.QUANTIFIER:
+            dual = "exists" if term.name == "forall" else "forall"
+            term.negation = _term(Kind.QUANTIFIER, dual, BOOL, (*term.args[:-1], not_(term.args[-1])))
+        elif term.is_a("and") or term.is_a("or"):
+            term.negation = _term(Kind.BUILTIN, "or" if term.name == "and" else "and", BOOL, [*map(not_, term.args)])
+        else:
+            term.negation = term.args[0] if term.is_a("not") else _term(Kind.BUILTIN, "not", BOOL, (term,))
+    return term.negation
+
+
+def implies(premise: Term, conclusion: Term) -> Term:
+    return or_(not_(premise), conclusion)
+
+
+def ite(condition: Term, then: Term, otherwise: Term) -> Term:
+    if condition is TRUE or then is otherwise:
+        return then
+    if condition is FALSE:
+        return otherwise
+    if then.sort == BOOL:
+        if then is TRUE or otherwise is TRUE:
+            return or_(condition, otherwise) if then is TRUE else implies(condition, then)
+        return or_(and_(condition, then), and_(not_(condition), otherwise))
+    return _term(Kind.BUILTIN, "ite", then.sort, (condition, then, otherwise))
+
+
+def eq(left: Term, right: Term) -> Term:
+    """Equate two terms of one sort."""
+    if left is right:
+        return TRUE
+    if left.sort == BOOL:
+        return ite(left, right, not_(right))
+    if left.kind is right.kind is Kind.LITERAL:
+        return FALSE
+    for one, other in ((left, right), (right, left)):
+        if one.is_a("ite") and other.kind is Kind.LITERAL:
+            return ite(one.args[0], eq(one.args[1], other), eq(one.args[2], other))
+    return _term(Kind.BUILTIN, "=", BOOL, (left, right))
+
+
+ARITHMETIC: dict[str, Callable[[int, int], int]] = {
+    "+": operator.add,
+    "-": operator.sub,
+    "*": operator.mul,
+    "div": operator.floordiv,
+    "mod": operator.mod,
+    "<=": operator.le,
+}
+
+
+def arithmetic(name: str, left: Term, right: Term) -> Term:
+    """Apply an SMT-LIB operator to two integers. `div` and `mod` agree with TLA+ for a positive divisor."""
+    a, b = number(left), number(right)
+    if a is not None and b is not None and (b > 0 or name not in ("div", "mod")):
+        return literal(ARITHMETIC[name](a, b))
+    if name == "<=" and left is right:
+        return TRUE
+    return _term(Kind.BUILTIN, name, BOOL if name == "<=" else INT, (left, right))
+
+
+def le(left: Term, right: Term) -> Term:
+    """Compare two integers. `a + 1 <= b` becomes `a < b`, which spares the solver a term."""
+    if left.is_a("+") and number(left.args[1]) == 1:
+        return not_(arithmetic("<=", right, left.args[0]))
+    return arithmetic("<=", left, right)
+
+
+# --- quantifiers and substitution -------------------------------------------------------------------------------------
+
+
+def solve(variables: Sequence[Term], formula: Term) -> tuple[dict[Term, Term], Term]:
+    """Find the variables that a conjunct `x = t` determines. Return their values, and the formula without them."""
+    values: dict[Term, Term] = {}
+    while found := next(_definitions(variables, formula), None):
+        values = {x: substitute(value, found) for x, value in values.items()} | found
+        formula = substitute(formula, found)
+    return values, formula
+
+
+def _definitions(variables: Sequence[Term], formula: Term) -> Iterator[dict[Term, Term]]:
+    for conjunct in operands("and", formula):
+        if conjunct.is_a("="):
+            for x, value in (conjunct.args, conjunct.args[::-1]):
+                if x in variables and x not in value.free:
+                    yield {x: value}
+
+
+def exists(variables: Sequence[Term], body: Term) -> Term:
+    if not any(x in variables for x in body.free):
+        return body
+    if body.is_a("or"):
+        return or_(*(exists(variables, part) for part in body.args))
+    values, body = solve(variables, body)
+    if values:
+        return exists(variables, body)
+    inside = and_(*(part for part in operands("and", body) if any(x in variables for x in part.free)))
+    if inside is not body:
+        outside = (part for part in body.args if not any(x in variables for x in part.free))
+        return and_(*outside, exists(variables, inside))
+    for part in operands("and", body):
+        if part.is_a("exists"):  # merge, because an outer variable alone gives the solver nothing to match
+            more, inner = opened(part)
+            return exists((*variables, *more), and_(*(inner if p is part else p for p in operands("and", body))))
+    used = [x for x in body.free if x in variables]
+    names = {x: variable(x.sort, f"bound {body.height} {i}") for i, x in enumerate(used)}
+    return _term(Kind.QUANTIFIER, "exists", BOOL, (*names.values(), renamed(body, names)))
+
+
+def forall(variables: Sequence[Term], body: Term) -> Term:
+    return not_(exists(variables, not_(body)))
+
+
+def opened(quantifier: Term) -> tuple[tuple[Term, ...], Term]:
+    """Return fresh variables for those that a quantifier binds, and its body in terms of them."""
+    names = {x: variable(x.sort) for x in quantifier.args[:-1]}
+    return tuple(names.values()), renamed(quantifier.args[-1], names)
+
+
+def renamed(term: Term, names: Mapping[Term, Term]) -> Term:
+    """Replace free variables by terms without quantifiers, whose variables the term does not bind. Simplify nothing."""
+    done = dict(names)
+
+    def visit(term: Term) -> Term:
+        if term not in done:
+            is_affected = not names.keys().isdisjoint(term.free)
+            done[term] = _term(term.kind, term.name, term.sort, [*map(visit, term.args)]) if is_affected else term
+        return done[term]
+
+    return visit(term)
+
+
+_CONSTRUCTORS: dict[str, Callable[..., Term]] = {"and": and_, "or": or_, "not": not_, "ite": ite, "=": eq, "<=": le}
+
+
+def substitute(term: Term, values: Mapping[Term, Term]) -> Term:
+    """Replace variables or other subterms, and simplify the result."""
+    if not values:
+        return term
+    done = dict(values)
+    only_variables = all(x.kind is Kind.VARIABLE for x in values)
+
+    def visit(term: Term) -> Term:
+        if term in done:
+            return done[term]
+        if not term.args or (only_variables and values.keys().isdisjoint(term.free)):
+            return term
+        if term.kind is Kind.QUANTIFIER:
+            variables, body = opened(term)
+            result = (forall if term.name == "forall" else exists)(variables, visit(body))
+        elif term.is_uninterpreted:
+            result = _term(term.kind, term.name, term.sort, [*map(visit, term.args)])
+        elif term.name in _CONSTRUCTORS:
+            result = _CONSTRUCTORS[term.name](*map(visit, term.args))
+        else:
+            result = arithmetic(term.name, *map(visit, term.args))
+        done[term] = result
+        return result
+
+    return visit(term)
+
+
+def subterms(*terms: Term) -> list[Term]:
+    """List the distinct subterms, each after its own subterms."""
+    found: dict[Term, None] = {}
+
+    def visit(term: Term) -> None:
+        if term not in found:
+            for arg in term.args:
+                visit(arg)
+            found[term] = None
+
+    for term in terms:
+        visit(term)
+    return list(found)

@@ -1,0 +1,418 @@
+"""Translates TLA+ expressions to values over first-order terms.
+
+Partial operations, such as a function application, add a `Requirement` to the context. Their translation is exact
+wherever the requirement holds.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Collection, Iterator, Sequence
+from dataclasses import replace
+from functools import reduce
+
+from ....model.problem import Problem
+from ....model.semantics import ir
+from ....model.semantics.names import Name, free_names, referent
+from ....model.semantics.operators import Operator
+from ....model.source import Span
+from ...operators import Effect, effect_of, native_of
+from . import sets, terms, values
+from .constants import Constants
+from .context import Argument, Context, unsupported
+from .counting import Counting, Fact, element_sort
+from .operators import OPERATORS, Call
+from .sequences import length_of_domain
+from .terms import FALSE, INT, TRUE, Term, and_, forall, implies, literal, not_, or_
+from .values import Branch, Set, Unknown, Value, as_set, choice, contains, for_some, truth, tuple_of, unknown
+
+MAX_STEPS = 300_000
+"""The most expressions that one proof may translate. Definitions are inlined, which can take exponential time."""
+
+
+class Translator:
+    """Translates the expressions of one problem. `follows` tests whether a formula follows from the assumptions."""
+
+    def __init__(
+        self,
+        problem: Problem,
+        keep: Collection[str],
+        evaluate: Callable[[ir.Definition], object],
+        follows: Callable[[Term], bool],
+    ) -> None:
+        self.problem = problem
+        self.constants = Constants(problem, keep, evaluate, lambda expr: self.value(expr, Context()))
+        self.counting = Counting(follows)
+        self.parameters: set[Term] = set()
+        """The variables that stand for the parameters of actions. Queries treat them as constants."""
+        self.choices: list[Fact] = []
+        """The properties of the values that CHOOSE gives."""
+        self.abstracted: dict[str, Span] = {}
+        """The constructs that were replaced by unknown values, each with its first place."""
+        self._follows = follows
+        self._steps = 0
+        self._numbers: dict[object, int] = {}
+
+    def formula(self, expr: ir.Expr, context: Context) -> Term:
+        return truth(self.value(expr, context))
+
+    def set(self, expr: ir.Expr, context: Context) -> Set:
+        return as_set(self.value(expr, context))
+
+    def count_step(self, span: Span) -> None:
+        self._steps += 1
+        if self._steps > MAX_STEPS:
+            raise unsupported(f"a specification that expands to more than {MAX_STEPS:,} expressions", span)
+
+    def value(self, expr: ir.Expr, context: Context) -> Value:
+        self.count_step(expr.span)
+        if (inlined := self.inlined(expr, context)) is not None:
+            return self.value(*inlined)
+        match expr:
+            case ir.Literal():
+                return literal(expr.value)
+            case ir.VariableRef():
+                return self._variable(expr, context)
+            case ir.LocalRef() | ir.Call():
+                return self._name(expr, context)
+            case ir.Builtin():
+                return self._builtin(expr, context)
+            case ir.Junction():
+                return self._junction(expr, context)
+            case ir.Quantifier():
+                return self._quantifier(expr, context)
+            case ir.If() | ir.Case():
+                arms = [(condition, self.value(body, inner)) for condition, body, inner in self.arms(expr, context)]
+                last = arms.pop()[1] if arms else self._abstract("CASE", expr, context)
+                return reduce(lambda rest, arm: choice(*arm, rest), reversed(arms), last)
+            case ir.Prime():
+                return self.value(expr.expr, replace(context, state=context.successor, successor={}))
+            case ir.Unchanged():
+                return values.equal(self.value(ir.Prime(expr.span, expr.expr), context), self.value(expr.expr, context))
+            case _:
+                return self._constructor(expr, context)
+
+    def _constructor(self, expr: ir.Expr, context: Context) -> Value:
+        match expr:
+            case ir.Record():
+                return values.record((key, self.value(field, context)) for key, field in expr.fields)
+            case ir.Tuple():
+                return tuple_of(*(self.value(element, context) for element in expr.elements))
+            case ir.RecordSet():
+                return sets.records({key: self.set(field, context) for key, field in expr.fields})
+            case ir.Times():
+                return sets.records({i: self.set(factor, context) for i, factor in enumerate(expr.factors, 1)})
+            case ir.SetEnumeration():
+                return values.enumeration([self.value(element, context) for element in expr.elements])
+            case ir.SetFilter():
+                return self._filtered(self.set(expr.bound.set, context), expr.bound, expr.predicate, context)
+            case ir.SetMap():
+                rows = self.rows(expr.bounds, context)
+                finite = and_(*(values.is_finite(self.set(bound.set, context)) for bound in expr.bounds))
+                return Set(tuple(replace(row, element=self.value(expr.element, inner)) for row, inner in rows), finite)
+            case ir.Choose():
+                return self._choose(expr, context)
+            case ir.FunctionConstructor() if expr.this is None:
+                return self._function(expr, context)
+            case ir.FunctionConstructor():
+                return self._abstract("a recursive function", expr, context)
+            case ir.FunctionApplication():
+                return self._apply(
+                    self.value(expr.function, context), self.value(expr.arg, context), expr.span, context
+                )
+            case ir.Except():
+                function = self.value(expr.function, context)
+                return reduce(lambda old, one: self._updated(old, one.path, one, context), expr.updates, function)
+            case _:
+                return self._abstract(f"`{expr.span.brief(30)}`", expr, context)
+
+    # --- names --------------------------------------------------------------------------------------------------------
+
+    def inlined(self, expr: ir.Expr, context: Context) -> tuple[ir.Expr, Context] | None:
+        """Return the expression that a LET, a parameter or a call stands for, and its context. Otherwise return None.
+
+        A LET binds nothing: the names that its definitions use are still in scope wherever they are called.
+        """
+        if isinstance(expr, ir.Let):
+            return expr.body, context
+        if isinstance(expr, ir.ActionSubscript) and not expr.is_angle:
+            return ir.Junction(expr.span, False, (expr.action, ir.Unchanged(expr.span, expr.subscript))), context
+        if not isinstance(expr, ir.LocalRef | ir.Call):
+            return None
+        args = [Argument(arg, context.names) for arg in getattr(expr, "args", ())]
+        target = self._meaning(referent(expr), context)
+        while isinstance(target, Argument):
+            context = replace(context, names=target.names)
+            if isinstance(target.node, ir.Lambda):
+                return target.node.body, context.binding(dict(zip(target.node.params, args, strict=True)))
+            if not isinstance(target.node, ir.OperatorRef):
+                return target.node, context
+            target = self._meaning(target.node.target, context)
+        if isinstance(target, ir.Definition) and _is_inlined(target):
+            return target.body, context.binding(dict(zip(target.params, args, strict=True)))
+        if isinstance(target, Operator | ir.Definition) and isinstance(referent(expr), ir.Local):
+            params = [ir.Local("argument") for _ in args]
+            refs = tuple(ir.LocalRef(expr.span, param) for param in params)
+            call = (
+                ir.Builtin(expr.span, target, refs)
+                if isinstance(target, Operator)
+                else ir.Call(expr.span, target, refs)
+            )
+            return call, context.binding(dict(zip(params, args, strict=True)))
+        return None
+
+    def _meaning(self, name: object, context: Context) -> object:
+        if name in context.names:
+            return context.names[name]  # type: ignore[index]  # the test above shows that it is a key
+        if isinstance(name, ir.Constant | ir.Definition) and name in self.constants:
+            return self.constants.meaning(name)
+        return name
+
+    def _variable(self, expr: ir.VariableRef, context: Context) -> Value:
+        if expr.variable not in context.state:
+            raise unsupported(f"reading `{expr.variable.name}` before it is given a value", expr.span)
+        return context.state[expr.variable]
+
+    def _name(self, expr: ir.LocalRef | ir.Call, context: Context) -> Value:
+        """Translate a name that cannot be inlined."""
+        target = self._meaning(referent(expr), context)
+        if isinstance(target, Value):
+            return target
+        assert isinstance(target, ir.Definition) and isinstance(expr, ir.Call)
+        if (total := self._sum(target, expr, context)) is not None:
+            return total
+        return self._abstract(f"`{target.name}`", expr, context)
+
+    def _sum(self, definition: ir.Definition, call: ir.Call, context: Context) -> Term | None:
+        """Translate a call of a recursive sum over a set of model values. Return None for any other call."""
+        if (found := _summand(definition)) is None or not isinstance(argument := call.args[0], ir.Expr):
+            return None
+        elements = self.set(argument, context)
+        if (sort := element_sort(elements)) is None:
+            return None if elements.branches else literal(0)
+        x = terms.variable(sort)
+        weight = self.value(found[1], context.binding({found[0]: x}).assuming(contains(elements, x)))
+        if not isinstance(weight, Term) or weight.sort != INT:
+            return None
+        return self.counting.sum(elements, argument.span.brief(), x, weight)
+
+    # --- abstraction --------------------------------------------------------------------------------------------------
+
+    def _abstract(self, construct: str, expr: ir.Expr, context: Context) -> Unknown:
+        """Return an unknown function of everything that `expr` reads."""
+        self.abstracted.setdefault(construct, expr.span)
+        if not isinstance(expr, ir.Call | ir.Builtin):
+            parts, operands = [expr], []
+        else:
+            target = expr.operator if isinstance(expr, ir.Builtin) else expr.target
+            parts = [target, *(arg for arg in expr.args if not isinstance(arg, ir.Expr))]
+            operands = [self.value(arg, context) for arg in expr.args if isinstance(arg, ir.Expr)]
+        inputs = [*parts, *self._inputs(parts, context, expr.span)]
+        label = [self._numbers.setdefault(one, len(self._numbers)) for one in inputs if not isinstance(one, Value)]
+        return unknown(f"abstract {label}", *operands, *(one for one in inputs if isinstance(one, Value)))
+
+    def _inputs(self, parts: Sequence[object], context: Context, span: Span) -> Iterator[object]:
+        """Yield each variable and name that the parts read, followed by its value or its argument's expression."""
+        pending = [(part, context) for part in parts]
+        seen: set[tuple[object, int]] = set()
+        while pending:
+            part, context = pending.pop()
+            if (part, id(context.names)) in seen:
+                continue
+            seen.add((part, id(context.names)))
+            if isinstance(part, ir.Node):
+                if isinstance(part, ir.Prime | ir.Unchanged | ir.ActionSubscript | ir.Enabled | ir.TemporalOperator):
+                    raise unsupported(f"`{part.span.brief(40)}`", part.span)
+                if isinstance(part, ir.VariableRef):
+                    yield from (part.variable, self._variable(part, context))
+                name = part.operator if isinstance(part, ir.Builtin) else referent(part)
+                pending += [(one, context) for one in (*ir.children(part), name) if one is not None]
+                continue
+            target = self._meaning(part, context)
+            if isinstance(target, Operator | ir.Definition) and effect_of(target) is not Effect.NONE:
+                raise unsupported(f"`{target.name}`", span)
+            if isinstance(target, ir.Definition):
+                pending.append((target.body, context))
+            elif isinstance(target, Argument):
+                yield from (part, target.node)
+                pending.append((target.node, replace(context, names=target.names)))
+            elif isinstance(target, Value):
+                yield from (part, target)
+
+    # --- logic --------------------------------------------------------------------------------------------------------
+
+    def _builtin(self, expr: ir.Builtin, context: Context) -> Value:
+        name = expr.operator.name
+        operands = [arg for arg in expr.args if isinstance(arg, ir.Expr)]
+        if name == "=>":
+            premise = self.formula(operands[0], context)
+            return TRUE if premise is FALSE else implies(premise, self.formula(operands[1], context.assuming(premise)))
+        if name not in OPERATORS:
+            return self._abstract(f"`{name}`", expr, context)
+        args = [self.value(operand, context) for operand in operands]
+        return OPERATORS[name](Call(expr, args, context, self.counting, lambda: unknown(name, *args)))
+
+    def _junction(self, expr: ir.Junction, context: Context) -> Term:
+        items: list[Term] = []
+        for item in expr.items:
+            items.append(self.formula(item, context))
+            if items[-1] is literal(not expr.is_and):
+                break
+            context = context.assuming(items[-1] if expr.is_and else not_(items[-1]))
+        return and_(*items) if expr.is_and else or_(*items)
+
+    def arms(self, expr: ir.If | ir.Case, context: Context) -> Iterator[tuple[Term, ir.Expr, Context]]:
+        """Yield the condition, the body and the context of each arm that may be taken. The first true arm is taken."""
+        arms, other = (
+            (expr.arms, expr.other) if isinstance(expr, ir.Case) else ([(expr.condition, expr.then)], expr.otherwise)
+        )
+        for guard, body in arms:
+            if (condition := self.formula(guard, context)) is not FALSE:
+                yield condition, body, context.assuming(condition)
+            if condition is TRUE:
+                return
+            context = context.assuming(not_(condition))
+        if other is None:
+            context.require(FALSE, expr.span, "no arm of the CASE may apply")
+        else:
+            yield TRUE, other, context
+
+    def rows(self, bounds: Sequence[ir.Bound], context: Context) -> Iterator[tuple[Branch, Context]]:
+        """Yield a branch for each way to give values to the bound variables, and the context in which they have them.
+
+        The branch's element is the tuple of those values, or the value itself if there is only one.
+        """
+        slots: list[tuple[ir.Bound, ir.Local | None]] = []
+        factors: list[Set] = []
+        for bound in bounds:
+            more = [(bound, local) for local in ([None] if bound.is_tuple else bound.locals)]
+            slots, factors = slots + more, factors + [self.set(bound.set, context)] * len(more)
+        for variables, guard, elements in sets.combinations(factors):
+            inner = context.assuming(guard)
+            for (bound, local), element in zip(slots, elements, strict=True):
+                inner = self._bind(bound, element, inner) if local is None else inner.binding({local: element})
+            yield Branch(variables, guard, elements[0] if len(elements) == 1 else tuple_of(*elements)), inner
+
+    def _bind(self, bound: ir.Bound, element: Value, context: Context) -> Context:
+        if not bound.is_tuple:
+            return context.binding({bound.locals[0]: element})
+        parts = enumerate(bound.locals, 1)
+        return context.binding({local: self._apply(element, literal(i), bound.span, context) for i, local in parts})
+
+    def _quantifier(self, expr: ir.Quantifier, context: Context) -> Term:
+        rows = [(row, self.formula(expr.body, inner)) for row, inner in self.rows(expr.bounds, context)]
+        if expr.is_forall:
+            return and_(*(forall(row.variables, implies(row.guard, body)) for row, body in rows))
+        return or_(*(terms.exists(row.variables, and_(row.guard, body)) for row, body in rows))
+
+    # --- sets and functions -------------------------------------------------------------------------------------------
+
+    def _filtered(self, base: Set, bound: ir.Bound, predicate: ir.Expr, context: Context) -> Set:
+        # Translating the branches collects the requirements for all elements, so a test of one element adds none.
+        silent = replace(context, requirements=None)
+        return sets.filtered(
+            base,
+            lambda one: self.formula(predicate, self._bind(bound, one.element, context.assuming(one.guard))),
+            lambda element: self.formula(predicate, self._bind(bound, element, silent)),
+        )
+
+    def _choose(self, expr: ir.Choose, context: Context) -> Value:
+        """Translate CHOOSE as an unknown function of the set of candidates, which is one of them if there is one."""
+        base = self.set(expr.bound.set, context)
+        candidates = self._filtered(base, expr.bound, expr.body, context)
+        source = unknown("CHOOSE", candidates)
+        if any(isinstance(branch.element, Unknown) for branch in base.branches):
+            return source
+        element, is_candidate = sets.pick_branch(candidates, source)
+        is_defined = for_some(candidates, lambda _: TRUE)
+        failure = "CHOOSE may find no value"
+        if self._is_extremum(expr, base, replace(context, requirements=None)):
+            is_defined = and_(values.is_finite(base), for_some(base, lambda _: TRUE))
+            failure = "the set may be empty or infinite"
+        context.require(is_defined, expr.span, failure)
+        axiom = implies(is_defined, is_candidate)
+        axiom = forall([x for x in axiom.free if x not in self.parameters], axiom)
+        names = dict.fromkeys(term.name for term in terms.subterms(axiom) if term.name.startswith(source.name))
+        self.choices += [Fact(axiom, frozenset({name})) for name in names]
+        return element
+
+    def _is_extremum(self, expr: ir.Choose, base: Set, context: Context) -> bool:
+        r"""Test for `CHOOSE x \in S : \A y \in S : R(x, y)` with a total, transitive R. A finite S has such an x."""
+        body = expr.body
+        if not (isinstance(body, ir.Quantifier) and body.is_forall and len(body.bounds) == 1):
+            return False
+        inner = body.bounds[0]
+        if len(inner.locals) > 1 or any(local in free_names(inner.set) for local in expr.bound.locals):
+            return False
+        if unknown("", self.set(inner.set, context)) != unknown("", base):
+            return False
+
+        def related(x: Value, y: Value) -> Term:
+            return self.formula(body.body, self._bind(inner, y, self._bind(expr.bound, x, context)))
+
+        claims = (
+            and_(or_(related(x, y), related(y, x)), implies(and_(related(x, y), related(y, z)), related(x, z)))
+            for _, _, (x, y, z) in sets.combinations([base] * 3)
+        )
+        return self._follows(and_(*claims))
+
+    def _function(self, expr: ir.FunctionConstructor, context: Context) -> Value:
+        rows = list(self.rows(expr.bounds, context))
+        if len(expr.bounds) == 1 and len(expr.bounds[0].locals) == 1:
+            domain = self.set(expr.bounds[0].set, context)
+        else:
+            domain = Set(tuple(row.opened() for row, _ in rows))
+        rules = (replace(row, element=tuple_of(row.element, self.value(expr.body, inner))) for row, inner in rows)
+        return values.Function(domain, tuple(rules), length_of_domain(domain))
+
+    def _apply(self, function: Value, argument: Value, span: Span, context: Context) -> Value:
+        if context.requirements is not None:
+            context.require(values.is_applicable(function, argument), span, "the argument may be outside the domain")
+        return values.apply(function, argument)
+
+    def _updated(self, old: Value, path: Sequence[ir.Expr], update: ir.Update, context: Context) -> Value:
+        if not path:
+            return self.value(update.value, context.binding({update.at: old}))
+        key = self.value(path[0], context)
+        inner = context.assuming(values.is_applicable(old, key))
+        return values.updated(old, key, self._updated(values.apply(old, key), path[1:], update, inner))
+
+
+def _is_inlined(definition: ir.Definition) -> bool:
+    """Test whether a call means the definition's body. The body of a native operator may be a mere placeholder."""
+    return not definition.is_recursive and (native_of(definition) is None or isinstance(definition.body, ir.Choose))
+
+
+def _summand(definition: ir.Definition) -> tuple[Name, ir.Expr] | None:
+    r"""Return `i` and `e` if the definition has this form, and None otherwise.
+
+    F(S) == IF S = {} THEN 0 ELSE LET i == CHOOSE x \in S : TRUE IN e + F(S \ {i})
+    """
+    match definition.params, definition.body:
+        case [whole], ir.If(
+            condition=ir.Builtin(operator=Operator(name="="), args=[tested, ir.SetEnumeration(elements=[])]),
+            then=ir.Literal(value=0 as zero),
+            otherwise=ir.Let(
+                definitions=[
+                    ir.Definition(
+                        params=[], body=ir.Choose(bound=ir.Bound(is_tuple=False) as bound, body=ir.Literal(value=True))
+                    ) as one
+                ],
+                body=ir.Builtin(operator=Operator(name="+"), args=summands),
+            ),
+        ) if zero is not False and referent(tested) is whole is referent(bound.set):
+            for term, rest in (summands, summands[::-1]):
+                is_free = isinstance(term, ir.Expr) and not {whole, definition} & set(free_names(term))
+                if is_free and _is_rest(rest, definition, one):
+                    return one, term  # type: ignore[return-value]  # see is_free
+        case _:
+            pass
+    return None
+
+
+def _is_rest(expr: ir.Argument, definition: ir.Definition, element: ir.Definition) -> bool:
+    r"""Test for `F(S \ {i})`, where F is the definition, S is its parameter and i is `element`."""
+    match expr:
+        case ir.Call(args=[ir.Builtin(operator=Operator(name="\\"), args=[whole, ir.SetEnumeration(elements=[one])])]):
+            return (expr.target, referent(whole), referent(one)) == (definition, definition.params[0], element)
+        case _:
+            return False

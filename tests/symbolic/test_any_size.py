@@ -1,0 +1,142 @@
+"""Tests for `comitia prove inductive --any-size`."""
+
+import json
+
+import comitia
+import pytest
+from click.testing import CliRunner
+from comitia.checker.cli import main
+
+from .any_size import generated_outcome
+from .campaigns import AGREES
+
+ELECTION = r"""---- MODULE Election ----
+EXTENDS Integers, FiniteSets, Sequences, TLC
+CONSTANTS Node, Faulty, Slack, None
+VARIABLES vote, leaders
+ASSUME Faulty \subseteq Node
+%s
+Wins(n) == %s
+Voters(n) == Faulty \cup {m \in Node : vote[m] = n}
+Init == vote = [n \in Node |-> None] /\ leaders = {}
+Vote(m, n) == vote[m] = None /\ vote' = [vote EXCEPT ![m] = n] /\ UNCHANGED leaders
+Win(n) == Wins(Voters(n)) /\ leaders' = leaders \cup {n} /\ UNCHANGED vote
+Next == \E m, n \in Node : Vote(m, n) \/ Win(n)
+TypeOK == vote \in [Node -> Node \cup {None}] /\ leaders \subseteq Node
+Earned == \A n \in leaders : Wins(Voters(n))
+OneLeader == Cardinality(leaders) <= 1
+Inv == TypeOK /\ Earned /\ OneLeader
+====
+"""
+NO_FAULTS, FEW_FAULTS = "ASSUME Cardinality(Faulty) = 0", "ASSUME 3 * Cardinality(Faulty) < Cardinality(Node)"
+MAJORITY, TWO_THIRDS = "2 * Cardinality(n) > Cardinality(Node)", "3 * Cardinality(n) > 2 * Cardinality(Node)"
+
+
+@pytest.fixture
+def election(tmp_path):
+    def write(assumption=NO_FAULTS, threshold=MAJORITY):
+        config = "CONSTANTS Node = {a, b, c} Faulty = {} Slack = 0 None = None INIT Init NEXT Next"
+        (tmp_path / "Election.cfg").write_text(config, encoding="utf-8")
+        (tmp_path / "Election.tla").write_text(ELECTION % (assumption, threshold), encoding="utf-8")
+        return tmp_path / "Election.tla"
+
+    return write
+
+
+def run(module, *options):
+    return CliRunner().invoke(main, ["prove", "inductive", str(module), "--invariant", "Inv", *options])
+
+
+@pytest.mark.slow(quick=2)
+@pytest.mark.parametrize(
+    ("assumption", "threshold", "verdict"),
+    [
+        (FEW_FAULTS, TWO_THIRDS, "proved"),
+        (NO_FAULTS, "2 * Cardinality(n) >= Cardinality(Node)", "undecided"),  # true of the model's 3 nodes
+        (NO_FAULTS, r"Cardinality(n) >= Cardinality(Node) \div 2 + 1", "proved"),
+        (NO_FAULTS, "Cardinality(n) = Cardinality(Node)", "proved"),
+        (NO_FAULTS, MAJORITY + " - Slack", "proved"),
+        (NO_FAULTS + r" /\ Slack \in Nat", MAJORITY + " - Slack", "undecided"),
+        ("", TWO_THIRDS, "undecided"),
+        (FEW_FAULTS, MAJORITY, "undecided"),
+        (NO_FAULTS, "Cardinality(n) >= 1", "refuted"),
+        ("ASSUME Cardinality(Node) = 4", MAJORITY, "vacuous"),
+    ],
+)
+def test_quorum_intersection_is_proved_from_the_threshold(election, assumption, threshold, verdict):
+    assert comitia.prove_inductive(election(assumption, threshold), "Inv", any_size=True).verdict == verdict
+
+
+def test_the_verdict_says_what_it_covers(election):
+    result = run(election(FEW_FAULTS, TWO_THIRDS + " + Slack"), "--any-size", "--json", "-")
+    report = json.loads(result.stdout)
+    assert (result.exit_code, report["assumptions"]) == (0, [r"Faulty \subseteq Node", FEW_FAULTS[7:]])
+    assert report["any_size"] == {
+        "generalised": {"Node": "any finite, non-empty set of model values", "Faulty": "any subset of Node"},
+        "kept": ["None = None", "Slack = 0"],
+        "derived": [f"any two sets with `{TWO_THIRDS} + Slack` share an element outside Faulty"],
+        "abstracted": [],
+    }
+
+
+def test_an_open_obligation_is_named_and_a_kept_constant_closes_it(election):
+    module = election("")
+    result = run(module, "--any-size")
+    assert result.exit_code == 3 and "unknown whether Win preserves OneLeader" in result.stdout
+    assert run(module, "--any-size", "--keep", "Faulty").exit_code == 0
+
+
+@pytest.mark.parametrize(
+    ("options", "message"),
+    [
+        (["--keep", "Node"], "without --any-size"),
+        (["--any-size", "--keep", "Nodes"], "no constant `Nodes`"),
+        (["--any-size", "--assume", "TRUE"], "neither --assume"),
+        (["--any-size", "--implies", "ENABLED Next"], "not supported"),
+        (["--any-size", "--implies", "RandomElement(Node) = RandomElement(Node)"], "`RandomElement` is not supported"),
+    ],
+)
+def test_a_request_that_cannot_be_met_is_refused(election, options, message):
+    result = run(election(), *options)
+    assert result.exit_code not in (0, 1, 3) and message in result.output
+
+
+VALID = [
+    r"\A S \in SUBSET Node : S # {} => (CHOOSE n \in S : TRUE) \in S",
+    r"\A S \in SUBSET (1..Slack + 9) : \A k \in S : k <= CHOOSE m \in S : \A l \in S : l <= m",
+    r"\A n \in Node : [vote EXCEPT ![None] = n] = vote",
+    r"\A n \in Node : Tail(Append(<<n>>, None)) \o <<n>> = <<None, n>>",
+    r"\A s \in Seq(Node), n \in Node : SubSeq(Append(s, n), 1, Len(s)) = s",
+    r"[i \in 1..2 |-> i] = <<1, 2>> /\ [k \in {\"a\"} |-> 1] = [a |-> 1]".replace('\\"', '"'),
+    r"\A k \in Int : k < 0 => k \div 2 < 0 /\ k % 2 >= 0",
+    r"\A f \in [Node -> Node] : UNION {{f[n]} : n \in Node} \subseteq DOMAIN f",
+    r"LET RECURSIVE F(_) F(k) == IF k = 0 THEN leaders ELSE F(k - 1) IN F(3) = F(3)",
+]
+INVALID = [
+    r"Cardinality(Node) <= 3",
+    r"\E m, n \in Node : m # n",
+    r"\A m, n \in Node : Cardinality({m, n}) >= 2",
+    r"\A S, T \in SUBSET Node : S # {} /\ S \subseteq T => (CHOOSE n \in S : TRUE) = (CHOOSE n \in T : TRUE)",
+    r"(CHOOSE m \in Nat : \A l \in Nat : l <= m) >= 0",
+    r"(CHOOSE n \in leaders : TRUE) \in Node",
+    r"[n \in leaders |-> 0] = [n \in Node |-> 0]",
+    r"\A n \in Node : [m \in leaders |-> 0][n] = 0",
+    r"\A s \in Seq(Node) : Head(s) \in Node",
+    r"\A S \in SUBSET Nat : IsFiniteSet(S)",
+    r"\A j, k \in 1..2 : LET RECURSIVE F(_) F(i) == IF i = 0 THEN j ELSE F(i - 1) IN F(k) = F(k) /\ F(1) = k",
+    r"LET G(j) == LET RECURSIVE F(_) F(i) == IF i = 0 THEN j ELSE F(i - 1) IN F(1) IN G(1) = G(2)",
+]
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("claim", VALID + INVALID)
+def test_only_what_is_defined_and_true_for_all_sizes_is_proved(election, claim):
+    result = comitia.prove_inductive(election(), "TypeOK", implies=[claim], any_size=True)
+    assert (result.verdict == "proved") == (claim in VALID), result.report
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("seed", range(2))
+def test_what_is_proved_of_a_generated_specification_holds_for_small_sizes(seed):
+    result, details = generated_outcome(seed)
+    assert result == AGREES, details
