@@ -23,7 +23,7 @@ from comitia.impl.runtime.keyvalue import KeyValueClient, KeyValueStore
 from comitia.impl.runtime.processes import CLUSTER_FILE, Processes, free_addresses
 
 VALUE_BYTES = 50_000
-WRITERS = 4
+WRITERS = 16
 """Tendermint and HotStuff prune only after a history that is comparable to the state, which one writer fills slowly."""
 PATIENCE_SECONDS = 300
 MAX_MEMORY_FACTOR = 3
