@@ -9,15 +9,17 @@ property is violated by a path that ends in a loop; see `lassos`.
 from __future__ import annotations
 
 import time
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Iterator, Sequence
+from contextlib import contextmanager, suppress
 
 from ...model.diagnostics import EvaluationError, SpecError, UnsupportedError
 from ...model.problem import NamedExpr, Possible, Problem
 from ...model.semantics import ir
 from ...model.structs import replace
 from ..engine import Interrupted, Limits, Observer, Options, Simulation
-from ..explain.evaluator import Scope
+from ..explain.evaluator import MAX_SECONDS, Scope
 from ..explain.temporal import Behaviour
+from ..interpreted.deadline import DeadlineExceeded, deadline
 from ..interpreted.failures import false_assumption
 from ..interpreted.program import NO_VALUES, Program, Values
 from ..liveness.formula import Atom, Formula
@@ -25,7 +27,7 @@ from ..result import CheckResult, Counterexample, Stats, Step, Verdict, Violatio
 from ..runs.errors import PROPERTY_EXIT_CODE, verdict_of
 from ..runs.run import Run, check_with
 from ..runs.temporal import TEMPORAL_EXIT_CODE
-from ..symbolic.circuit import YES, Assignment, Lit
+from ..symbolic.circuit import YES, Assignment, Circuit, Lit
 from ..symbolic.finite import Bounds, Encoder, Fault, State, Transition
 from ..symbolic.finite.shrinking import small_assignment
 from ..symbolic.replay import Replay, confirm, failure_of
@@ -62,7 +64,10 @@ def check_bounded(
             lambda run: _Search(run, stats, bounds, observer, options), supported, limits, None, Options(vacuity=False)
         )
     except Interrupted as interrupt:
-        raise Interrupted(replace(interrupt.result, stats=stats, bounds=tuple(bounds))) from interrupt
+        warnings = (*interrupt.result.warnings, f"the check was stopped before depth {limits.max_depth}")
+        raise Interrupted(
+            replace(interrupt.result, stats=stats, bounds=tuple(bounds), warnings=warnings)
+        ) from interrupt
     return replace(result, stats=stats, bounds=() if result.violations else tuple(bounds))
 
 
@@ -216,34 +221,37 @@ class _Search:
 
     def _require(self, predicates: Sequence[NamedExpr], verdict: Verdict) -> None:
         is_action = verdict is Verdict.ACTION
+        positions = LAST_STEP if is_action else LAST_STATE
         for predicate in predicates:
-            exit_code = PROPERTY_EXIT_CODE if len(self._path) > 1 else None
-            holds = self._truth(predicate.expr, LAST_STEP if is_action else LAST_STATE, YES, exit_code)
+            holds = self._truth(predicate.expr, positions, YES, PROPERTY_EXIT_CODE if len(self._path) > 1 else None)
             if self._is_possible(-holds):
                 states = tuple(value for state in self._states() for value in state)
                 steps = self._replayed(small_assignment(self._encoder.space, self._solver, [-holds], states))
-                scope = Scope.at(steps[:-1], _values(steps[-1])) if is_action else Scope.at(steps)
-                confirm(Replay(self._program, {}).truth(predicate.expr, scope) is False, "the violation")
+                test = self._program.compile_test(predicate.expr, action=is_action)
+                confirm(not test(*(_values(steps[index]) for index in positions)), "the violation")
                 raise self._violation(verdict, predicate.name, Counterexample(tuple(steps)))
             self._solver.add(holds)  # this is implied, and helps the solver at the next depth
 
     def _check_deadlock(self, relation: ir.Expr, step: Transition, last_free: int) -> None:
         """Look for a last state that has no `step`. The unknowns that choose the step are those above `last_free`."""
-        enabled = ir.Enabled(relation.span, relation)
-        if step.is_enumerable:
+        circuit, enabled = self._encoder.circuit, ir.Enabled(relation.span, relation)
+        if step.is_enumerable and not _has_integer_inputs(circuit, last_free):
             solver, is_stuck = self._solver, self._is_possible(-self._truth(enabled, LAST_STATE))
         else:
-            solver = QuantifiedSolver(self._encoder.circuit, SolverOptions(resources=DEADLOCK_RESOURCES))
+            solver = QuantifiedSolver(circuit, SolverOptions(resources=DEADLOCK_RESOURCES))
             solver.add(*self._assumed)
             solver.add_never(step.holds, last_free)
             is_stuck = solver.check()
+            if is_stuck and self._encoder.bounds_used:
+                is_stuck = None  # there may be a step beyond the bounds
         if is_stuck is None:
-            self._bounds.append(f"deadlock is not checked from depth {len(self._path)} on, where the solver gave up")
+            self._bounds.append(f"deadlock is undecided at depth {len(self._path)}, and not checked after it")
             self._checks_deadlock = False
         elif is_stuck:
             steps = self._replayed(solver.assignment())
-            if step.is_enumerable:
-                confirm(Replay(self._program, {}).truth(enabled, Scope.at(steps)) is False, "the deadlock")
+            with _briefly():
+                is_enabled = step.is_enumerable and Replay(self._program, {}).truth(enabled, Scope.at(steps))
+                confirm(not is_enabled, "the deadlock")
             raise self._violation(Verdict.DEADLOCK, None, Counterexample(tuple(steps)))
 
     def _check_lassos(self) -> None:
@@ -297,13 +305,27 @@ class _Search:
         cause, steps = fault.cause(assignment), self._replayed(assignment)
         error: SpecError | None = EvaluationError(cause.message, cause.span)
         if evaluate is not None and not cause.is_limit:
-            error = failure_of(self._program, lambda checked: evaluate(checked, list(map(_values, steps))))
+            with _briefly():
+                error = failure_of(self._program, lambda checked: evaluate(checked, list(map(_values, steps))))
         if error is None or cause.is_limit:
             raise UnsupportedError(f"the symbolic evaluator gives up: {cause.message}", cause.span)
         if exit_code is not None and isinstance(error, EvaluationError):
             error.exit_code = exit_code
         trace = Counterexample(tuple(steps)) if steps else None
         raise _Ended(replace(self._result(verdict_of(error)), counterexample=trace, error=error))
+
+
+@contextmanager
+def _briefly() -> Iterator[None]:
+    """Abandon a block in which the interpreter enumerates steps, if they are so many that it takes long."""
+    with suppress(DeadlineExceeded), deadline(MAX_SECONDS):
+        yield
+
+
+def _has_integer_inputs(circuit: Circuit, last_free: int) -> bool:
+    """Test whether an integer above node `last_free` is left to the solver. Listing its values could take very long."""
+    terms = (term for term in circuit.ranges if term > last_free and term not in circuit.operations)
+    return any(circuit.ranges[term][0] < circuit.ranges[term][1] for term in terms)
 
 
 def _values(step: Step) -> State:

@@ -1,7 +1,7 @@
 r"""Confirms a solver's counterexample with the interpreter, which shares no evaluation code with the encoder.
 
 Both states of a step are known, so an action is only tested, never enumerated. The interpreter cannot enumerate a set
-such as Int, so for each `\E` at which the encoder chose an element, it tries only the elements that the solver found.
+such as Int, so for an `\E` over a large set it tries only the elements that the solver chose.
 """
 
 from __future__ import annotations
@@ -12,14 +12,16 @@ from ...model.diagnostics import SpecError
 from ...model.semantics import ir
 from ...model.semantics.operators import LANGUAGE_OPERATORS
 from ...model.source import Span
-from ...model.values import Value
+from ...model.values import LazySet, Value
 from ..explain.actions import split
-from ..explain.evaluator import Evaluator, Scope, operands_of
+from ..explain.evaluator import Evaluator, Scope, attempt, operands_of
 from ..interpreted.failures import checked_program, reproduced
 from ..interpreted.program import Program, State
 from ..interpreted.runtime import EVALUATION_FAILURES
 from ..result import Step
 
+MAX_REPLAYED = 64
+r"""A replay tries every element of an `\E` only if its set has at most this many."""
 Witnesses = Mapping[Span, Sequence[Value]]
 r"""For the span of a `Bound` of an `\E`, the elements that the solver chose."""
 
@@ -43,7 +45,7 @@ class Replay(Evaluator):
         return super().instances(bounds, scope)
 
     def elements(self, expr: ir.Expr, scope: Scope) -> Sequence[Value] | None:
-        if expr not in self._chosen:
+        if expr not in self._chosen or _is_small(self.value(expr, scope)):
             return super().elements(expr, scope)
         operands = (self.build(ir.LocalRef, expr.span, self._element), expr)
         test = self.build(ir.Builtin, expr.span, LANGUAGE_OPERATORS[r"\in"], operands)
@@ -97,6 +99,12 @@ class Replay(Evaluator):
             if truth is not False:
                 return bool(truth) and self._holds(body, scope)
         return other is not None and self._holds(other, scope)
+
+
+def _is_small(values: Value | None) -> bool:
+    if isinstance(values, LazySet):
+        return bool(attempt(lambda: values.is_finite() and not values.exceeds(MAX_REPLAYED)))
+    return type(values) is frozenset and len(values) <= MAX_REPLAYED
 
 
 def confirm(condition: bool, what: str) -> None:

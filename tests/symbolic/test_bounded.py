@@ -91,6 +91,22 @@ def test_a_deadlock_is_one_state_without_a_successor(write, choices):
     assert check(module, deadlock=False).verdict == "incomplete"
 
 
+def test_large_finite_choices_are_not_enumerated(write):
+    choices = "\\E a \\in 1..999 : \\E b \\in 1..999 : \\E c \\in 1..999 : x' = x + a + b + c"
+    module = write(f"VARIABLE x\nInit == x = 0\nNext == x # 2990 /\\ {choices}")
+    assert [step["x"] for step in check(module).trace] == [0, 2990]
+
+
+def test_a_bound_of_the_encoder_causes_no_deadlock(write):
+    result = check(write("VARIABLE x\nInit == x = <<>>\nNext == x' \\in Seq(BOOLEAN) /\\ Len(x') = 9"))
+    assert result.verdict == "incomplete" and "bound: deadlock is undecided" in result.report
+
+
+def test_one_quantifier_may_range_over_small_and_infinite_sets(write):
+    action = "Add(S) == \\E d \\in S : x' = x + d\nNext == Add({-5}) \\/ Add(Nat)"
+    assert check(write(f"VARIABLE x\nInit == x = 0\n{action}"), invariants=["x >= 0"]).trace[-1]["x"] == -5
+
+
 @pytest.mark.parametrize(
     ("action", "invariant", "code"),
     [

@@ -17,6 +17,7 @@ from ....model.source import Span
 from ....model.values.core import Value
 from ...interpreted.program import Program
 from ..circuit import NO, YES, Lit
+from ..replay import MAX_REPLAYED
 from . import comparison, functions, sets
 from .expressions import Expressions, Ranges, patterns_of
 from .faults import NotEnumerable
@@ -30,8 +31,8 @@ MAX_LISTED_CONSTANTS = 24
 r"""The same limit for an `\E` over a constant set."""
 MAX_TESTED = 512
 r"""The same limit for an `\E` that assigns nothing."""
-MAX_REPLAYED = 4096
-r"""The interpreter needs the witness of an `\E` to replay a step if the set has more elements than this."""
+MAX_ENUMERATED = 4096
+"""The interpreter is not asked to enumerate the steps of an action that picks from a larger lazy set."""
 MAX_WAYS = 16
 """If a conjunct has more ways than this, they are merged before the next conjunct is evaluated."""
 
@@ -49,9 +50,9 @@ class Evaluator(Expressions):
     def __init__(self, program: Program, space: Space) -> None:
         super().__init__(program, space)
         self.witnesses: dict[Span, list[Guarded]] = {}
-        r"""The unknown elements picked for each `\E` whose set the interpreter could not list, by the bound's span."""
+        r"""The elements tried for each `\E` whose set may be too large for a replay, by the bound's span."""
         self.is_enumerable = True
-        """False once an element has been picked from such a set, by any construct."""
+        """False once an element has been picked from a set that the interpreter could not list."""
         self._may_pick = True
 
     def enabled(self, node: ir.Enabled, scope: Scope) -> Lit:
@@ -207,7 +208,7 @@ class Evaluator(Expressions):
     def _choices(self, values: Value, limit: int) -> Sequence[Guarded]:
         """List the elements of a set, or pick one unknown element if the set has more than `limit`."""
         if self._may_pick and sets.size(values) > limit:
-            self.is_enumerable &= not _needs_witness(values)
+            self.is_enumerable &= not isinstance(values, LazySet) or values.size() <= MAX_ENUMERATED
             return [sets.pick(self.space, values)]
         return self.space.elements(values)
 
@@ -220,11 +221,9 @@ class Evaluator(Expressions):
             limit = MAX_TESTED if not assigns else MAX_LISTED_CONSTANTS if type(values) is frozenset else MAX_LISTED
             for pattern in patterns_of(bound):
                 ranges.append((pattern, self._choices(values, limit)))
-                if self._may_pick and _needs_witness(values):
-                    guard, element = ranges[-1][1][0]
-                    self.witnesses.setdefault(bound.span, []).append(
-                        (guard, space.capture(space.expanded, element).value)
-                    )
+                if self._may_pick and sets.size(values) > MAX_REPLAYED:
+                    chosen = [(guard, space.capture(space.expanded, item).value) for guard, item in ranges[-1][1]]
+                    self.witnesses.setdefault(bound.span, []).extend(one for one in chosen if one[1] is not None)
         arms = [(guard, node.body, scope.with_names(names)) for guard, names in self.combined(ranges, scope.names)]
         return self._disjunction(arms)
 
@@ -273,10 +272,6 @@ class Evaluator(Expressions):
             if not getattr(node, "args", ()) and not self._is_recursive(node) and (inner := self._entered(node, scope)):
                 return self._unchanged(*inner)
         return self._joined([Way(self.is_unchanged(node, scope), _assigned(scope))])
-
-
-def _needs_witness(values: Value) -> bool:
-    return isinstance(values, LazySet) and values.size() > MAX_REPLAYED
 
 
 def _assigned(scope: Scope) -> State:
