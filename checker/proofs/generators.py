@@ -13,6 +13,7 @@ from typing import Any, NamedTuple
 
 from ...model.build import STANDARD_MODULES
 from ...model.diagnostics import UnsupportedError
+from ...model.problem import Problem
 from ...model.properties import called_definition
 from ...model.semantics import ir
 from ...model.semantics.operators import LANGUAGE_OPERATORS, exported_rows
@@ -38,41 +39,45 @@ class _Generator(NamedTuple):
     decode: Callable[[str], str] = str
 
 
-def expand_generators(program: Program, *others: ir.Expr) -> list[str]:
-    """Rewrite each use of Gen in the model and in `others`, and describe the bounds that this puts on a check.
+def expand_generators(program: Program) -> list[str]:
+    """Rewrite each use of Gen in the model, and describe the bounds that this puts on a check.
 
     Call this before `program` compiles anything. Raise UnsupportedError for a use that cannot be rewritten.
     """
-    if "Apalache" not in program.problem.module.module_names:
+    problem = program.problem
+    if find_generator(program, *searched(problem)) is None:
         return []
-    problem, expander = program.problem, _Expander(program, others)
-    for definition in [one for one in expander.reachable() if isinstance(one, ir.Definition)]:
-        definition.body = expander.rewritten(definition.body)
-    problem.init = expander.rewritten(problem.init)
-    problem.next = expander.rewritten(problem.next)
-    for node in expander.reachable():
-        if isinstance(node, ir.Call) and expander.calls(node, "Gen"):
-            raise UnsupportedError("the type of this Gen is not known", node.span, expected=SUPPORTED)
+    reachable = list(nodes_of(program, *searched(problem)))
+    literals = {one.value for one in reachable if isinstance(one, ir.Literal) and isinstance(one.value, str)}
+    expander = _Expander(program, sorted(literals))
+    for definition in reachable:
+        if isinstance(definition, ir.Definition):
+            definition.body = expander.rewritten(definition.body)
+    problem.init, problem.next = expander.rewritten(problem.init), expander.rewritten(problem.next)
+    if (call := find_generator(program, *searched(problem))) is not None:
+        raise UnsupportedError("the type of this Gen is not known", call.span, expected=SUPPORTED)
     return list(expander.bounds)
 
 
+def find_generator(program: Program, *roots: ir.Node) -> ir.Call | None:
+    """Return a call of Gen that the evaluation of `roots` may reach, if there is one."""
+    calls = (node for node in nodes_of(program, *roots) if isinstance(node, ir.Call))
+    return next((call for call in calls if _calls(program.problem, call, "Gen")), None)
+
+
+def _calls(problem: Problem, node: ir.Call, name: str) -> bool:
+    """Test whether a node calls the operator `name` of module Apalache."""
+    called = called_definition(problem, node)
+    return called is not None and (called.module, called.name.rpartition("!")[2]) == ("Apalache", name)
+
+
 class _Expander:
-    def __init__(self, program: Program, others: tuple[ir.Expr, ...]) -> None:
-        self._program, self._problem, self._others = program, program.problem, others
+    """Rewrites assignments from Gen. `literals` holds the strings of the specification."""
+
+    def __init__(self, program: Program, literals: list[str]) -> None:
+        self._program, self._problem, self._literals = program, program.problem, literals
         self._numbers = itertools.count()
-        self._literals = sorted(
-            {one.value for one in self.reachable() if isinstance(one, ir.Literal) and isinstance(one.value, str)}
-        )
-        self._has_strings = False
-        self.bounds: dict[str, None] = {}
-
-    def reachable(self) -> list[ir.Node | ir.Definition]:
-        return list(nodes_of(self._program, *searched(self._problem), *self._others))
-
-    def calls(self, node: ir.Call, name: str) -> bool:
-        """Test whether a node calls the operator `name` of module Apalache."""
-        called = called_definition(self._problem, node)
-        return called is not None and (called.module, called.name.rpartition("!")[2]) == ("Apalache", name)
+        self.bounds = {"Gen(n) makes collections of at most n items": None}
 
     def rewritten(self, part: Any) -> Any:
         """Return a node, or a field of one, with its assignments from Gen rewritten. Unchanged nodes are not copied."""
@@ -87,7 +92,7 @@ class _Expander:
         return part if all(new is getattr(part, name) for name, new in fields.items()) else replace(part, **fields)
 
     def _assignment(self, node: ir.Builtin | ir.Call) -> ir.Expr | None:
-        is_assignment = self.calls(node, ":=") if isinstance(node, ir.Call) else operands_of(node, "=")
+        is_assignment = _calls(self._problem, node, ":=") if isinstance(node, ir.Call) else operands_of(node, "=")
         if not is_assignment:
             return None
         left, right = map(expression, node.args)
@@ -103,7 +108,7 @@ class _Expander:
         return ir.Quantifier(node.span, False, (ir.Bound(node.span, (seed,), found[0]),), body)
 
     def _unfolded(self, expr: ir.Expr) -> ir.Expr:
-        while isinstance(expr, ir.Call) and not self.calls(expr, "Gen"):
+        while isinstance(expr, ir.Call) and not _calls(self._problem, expr, "Gen"):
             called = called_definition(self._problem, expr)
             if called is None or called.is_recursive:
                 break
@@ -114,7 +119,7 @@ class _Expander:
         expr = self._unfolded(expr)
         if isinstance(expr, ir.FunctionConstructor):
             return self._generates(expr.body)
-        return isinstance(expr, ir.Call) and self.calls(expr, "Gen")
+        return isinstance(expr, ir.Call) and _calls(self._problem, expr, "Gen")
 
     def _generated(self, expr: ir.Expr, type_: Type, seed: ir.Expr) -> tuple[ir.Expr, ir.Expr] | None:
         """Return the set of seeds for `expr`, and the value for `seed`."""
@@ -125,9 +130,10 @@ class _Expander:
         bound, span = expr.bounds[0], expr.span
         if type_.kind != "function" or len(expr.bounds) > 1 or len(bound.locals) > 1:
             return None
-        own = ir.FunctionApplication(span, seed, ir.LocalRef(span, bound.locals[0]))
+        key = next(iter(bound.locals))
+        own = ir.FunctionApplication(span, seed, ir.LocalRef(span, key))
         inner = self._generated(expr.body, type_.parts[1], own)
-        if inner is None or bound.locals[0] in self._program.analysis.facts(inner[0]).free:
+        if inner is None or key in self._program.analysis.facts(inner[0]).free:
             return None
         return ir.Builtin(span, LANGUAGE_OPERATORS["FunctionSet"], (bound.set, inner[0])), replace(expr, body=inner[1])
 
@@ -137,11 +143,7 @@ class _Expander:
         if type(size) is not int or not 0 <= size <= MAX_SIZE:
             expected = f"a constant from 0 to {MAX_SIZE:,}"
             raise UnsupportedError("Gen cannot use this size", argument.span, expected=expected)
-        self._has_strings = False
         generator = self._generator(type_, size)
-        if self._has_strings:
-            self.bounds["Gen takes strings from the specification, and from a few others"] = None
-        self.bounds["Gen(n) makes collections of at most n items"] = None
         parameter = ir.Local(SEED, 0, call.span)
         names = {row.name: row for home in STANDARD_MODULES for row in exported_rows(home)}
         seeds, value = (
@@ -189,8 +191,8 @@ class _Expander:
         """Return the set of values of Str or of an uninterpreted type, whose literals have the form "name_OF_TYPE"."""
         if kind == "UNIT":
             return '{"U_OF_UNIT"}'
-        self._has_strings = True
+        self.bounds["Gen(n) uses the strings of the specification, and n + 1 others"] = None
         suffix = "" if kind == "Str" else f"_OF_{kind}"
-        known = [one for one in self._literals if one.endswith(suffix) and ("_OF_" in one) == bool(suffix)]
+        known = [one for one in self._literals if (one.endswith(suffix) if suffix else "_OF_" not in one)]
         fresh = [f"gen{number}{suffix}" for number in range(1, size + 2)]
         return f"{{{', '.join(map(show, [*known, *fresh]))}}}"

@@ -18,7 +18,7 @@ from ..symbolic.induction import prove_inductive
 from ..symbolic.parts import lemmas_of
 from ..symbolic.results import Answer, Goal, Obligation, ProofResult
 from ..symbolic.solver import SolverOptions
-from .generators import expand_generators
+from .generators import expand_generators, find_generator
 
 COUNTEREXAMPLE_RESOURCES = 20_000_000
 """The solver's limit for each query of the search that follows a failed proof for any size."""
@@ -45,11 +45,13 @@ class Claim:
 def prove(problem: Problem, claim: Claim, bounds: Bounds, options: SolverOptions) -> ProofResult:
     """Prove a claim for the constants of the model. Raise SpecError for a construct that cannot be encoded."""
     with prepared(problem) as program:
-        formulas = (one.expr for one in (*claim.invariants, *claim.implied, *claim.assumed))
-        generated = expand_generators(program, *formulas)
-    assumed = [*filter(None, [problem.constant_init]), *claim.assumed]
+        predicates = filter(None, (*claim.invariants, *claim.implied, *claim.assumed, problem.constant_init))
+        if (call := find_generator(program, *(one.expr for one in predicates))) is not None:
+            hint = r"write a conjunct such as `x \in Seq(S)` or `x \subseteq S` instead"
+            raise UnsupportedError("a proof can use Gen only in Init and Next", call.span, hint=hint)
+        generated = expand_generators(program)
     proof = prove_inductive(
-        problem, claim.invariant, implies=claim.implied, assume=assumed, bounds=bounds, options=options
+        problem, claim.invariant, implies=claim.implied, assume=claim.assumed, bounds=bounds, options=options
     )
     proof = dataclasses.replace(
         proof, bounds=(*proof.bounds, *generated), warnings=(*problem.warnings, *proof.warnings)

@@ -55,8 +55,9 @@ def prove_inductive(
     with prepared(problem) as program:
         proof = _Proof(Encoder(program, bounds), lemmas_of(problem, invariant), options)
         actions = actions_of(problem, problem.next)
+        chosen = [] if problem.constant_init is None else [problem.constant_init]
         obligations: list[Obligation] = []
-        for obligation in proof.obligations(problem.init, actions, implies, assume):
+        for obligation in proof.obligations(problem.init, actions, implies, [*chosen, *assume]):
             obligations.append(obligation)
             if on_obligation is not None:
                 on_obligation(obligation)
@@ -65,8 +66,8 @@ def prove_inductive(
             tuple(lemma.name for lemma in proof.lemmas),
             tuple(action.name for action in actions),
             tuple(obligations),
-            proof.encoder.bounds_used,
-            (*model_assumptions(problem), *(f"the first state of each step satisfies {one.name}" for one in assume)),
+            (*proof.encoder.bounds_used, *(f"the first state of each step satisfies {one.name}" for one in assume)),
+            (*model_assumptions(problem), *(f"the other constants satisfy {one.name}" for one in chosen)),
             tuple(proof.warnings),
             proof.queries,
             time.monotonic() - started,

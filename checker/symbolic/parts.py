@@ -6,12 +6,16 @@ the actions to the relation.
 
 from __future__ import annotations
 
+import re
 from collections.abc import Callable, Iterator
 
 from ...model.problem import NamedExpr, Problem
 from ...model.semantics import ir
 from ...model.structs import replace
+from ..explain.quoting import source_text
 from ..operators import native_of
+
+NAME = re.compile(r"[\w!]+")
 
 
 def called(problem: Problem, expr: ir.Expr) -> ir.Definition | None:
@@ -45,7 +49,8 @@ def lemmas_of(problem: Problem, invariant: NamedExpr) -> list[NamedExpr]:
     """Split an invariant into its conjuncts, in order and with distinct names.
 
     A conjunct that names a definition is split further only if that definition is a conjunction of names, so TypeOK
-    stays one lemma. A conjunct without a name is called after its position, as in `Inv!2`.
+    stays one lemma. A conjunct without a name is called after its position, as in `Inv!2`. If the
+    invariant is itself an expression, its conjuncts are called by their text.
     """
     while (named := _named(problem, invariant.expr)) is not None and named.name == invariant.name:
         invariant = named
@@ -63,7 +68,8 @@ def _lemmas(problem: Problem, whole: NamedExpr) -> Iterator[NamedExpr]:
     for position, operand in enumerate(operands, 1):
         named = _named(problem, operand)
         if named is None:
-            yield whole if len(operands) == 1 else NamedExpr(f"{whole.name}!{position}", operand, operand.span)
+            name = f"{whole.name}!{position}" if NAME.fullmatch(whole.name) else source_text(operand.span)
+            yield whole if len(operands) == 1 else NamedExpr(name, operand, operand.span)
         elif all(_named(problem, inner) for inner in _operands(named.expr)):
             yield from _lemmas(problem, named)
         else:

@@ -9,7 +9,7 @@ from click.testing import CliRunner
 from comitia.checker.cli import main
 
 SPEC = r"""---- MODULE Steps ----
-EXTENDS Integers, Sequences
+EXTENDS Integers, Sequences, Apalache
 CONSTANT Step
 VARIABLES x, log
 ConstInit == Step \in {n \in Nat : n % 2 = 0}
@@ -37,9 +37,9 @@ def run(module, *options):
 
 def test_the_verdict_names_its_bounds_and_assumptions(module):
     result = run(module, "--invariant", "Inv", "--constant", "Step=2", "--max-length", "2", "--assume", "x < 9")
-    headline, bound, assumptions = result.stdout.splitlines()[:3]
+    headline, length, assumed, constants = result.stdout.splitlines()[:4]
     assert (result.exit_code, headline) == (0, "Steps: Inv is inductive, within the bounds below")
-    assert "at most 2" in bound and "Step = 2" in assumptions and "x < 9" in assumptions
+    assert "at most 2" in length and "x < 9" in assumed and "Step = 2" in constants
 
 
 def test_the_json_report_has_the_counterexample(module):
@@ -72,6 +72,7 @@ def test_a_time_limit_leaves_the_proof_undecided(module):
     [
         ([], 255, "--invariant"),
         (["--invariant", "Even"], 150, "which values"),
+        (["--invariant", "Inv", "--assume", "x = Gen(1)"], 150, "--assume:1:5"),
         (["--invariant", "Inv", "--implies", "Evn"], 151, "did you mean `Even`"),
         (["--invariant", "Inv", "--seed", "1", "--seed", "2"], 2, "more than once"),
     ],

@@ -138,7 +138,8 @@ class Evaluator(Expressions):
         """Return the expression for which a name or call stands, with its scope, or None if it has no definition."""
         if isinstance(node, ir.LocalRef):
             binding: Any = scope.names[node.local]
-            return (binding.code, scope.with_names(binding.names)) if type(binding) is Closure else None
+            code: Any = binding.code if type(binding) is Closure else None
+            return None if code is None else (code, scope.with_names(binding.names))
         if not isinstance(node, ir.Call):
             return None
         callee, names = self.callee(node.target, scope.names)

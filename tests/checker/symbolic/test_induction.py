@@ -133,8 +133,8 @@ def test_bounds_and_assumptions_are_listed_only_if_used(prove):
         bounds=Bounds(sequence_length=1, set_size=2),
     )
     assert result.answer is PROVED
-    assert [[word for word in phrase.split() if word.isdigit()] for phrase in result.bounds] == [["1"], ["2"]]
-    assert result.assumptions == ("N = 7", "the first state of each step satisfies Small")
+    assert [[word for word in phrase.split() if word.isdigit()] for phrase in result.bounds] == [["1"], ["2"], []]
+    assert (result.assumptions, result.bounds[2]) == (("N = 7",), "the first state of each step satisfies Small")
 
 
 def test_the_integer_bound_does_not_apply_to_the_step(prove):
