@@ -195,7 +195,7 @@ class Evaluator:
         facts = self.program.analysis.facts(self._close(definition.body, scope))
         passed = list(zip(definition.params, call.args, strict=True))
         # An operator that is passed or written in the body may prime any parameter to which it is applied.
-        operators = [self.facts(arg, scope) for arg in call.args if isinstance(arg, ir.Lambda | ir.OperatorRef)]
+        operators = [self._analysis.facts(arg) for arg in call.args if isinstance(arg, ir.Lambda | ir.OperatorRef)]
         may_prime_any = any(one.under_prime - one.free for one in (facts, *operators))
         values = [
             None

@@ -59,6 +59,7 @@ Twice(F(_), x) == F(F(x))
 TEMPLATES: dict[Type, tuple[str, ...]] = {
     "int": (
         "Digits($q)", "Total($S)", "Down($i % 4)", "Second($p, $i, $i)", "Twice(LAMBDA z : z - $i, $i)",
+        "Down(Last($q) % 3)", "Second($p, Last($q), $f[$i])", "Digits(Tail($q))",
         r"(LET h[z \in 0..3] == IF z = 0 THEN $i ELSE h[z - 1] + z IN h[$i])", r"[z \in Nat |-> z + $i][$i]",
         "FoldSet(LAMBDA z, y : z - y, $i, $S)", "ApaFoldSet(LAMBDA z, y : y - z, $i, $S)", "SumSet($S)", "Max($S)",
         "FoldLeft(LAMBDA z, y : y - z, $i, $q)", "FoldRight(LAMBDA z, y : z - y, $q, $i)", "Min($S)", "Last($q)",
@@ -89,8 +90,8 @@ EXPRESSIONS, SAMPLES = 30, 12
 class OverVariables(Generator):
     """Draws expressions whose leaves are mostly variables."""
 
-    def __init__(self, random: Random, mistake_one_in: int) -> None:
-        super().__init__(random, mistake_one_in)
+    def __init__(self, random: Random, mistake_one_in: int, *, all_of_tlc: bool) -> None:
+        super().__init__(random, mistake_one_in, all_of_tlc=all_of_tlc)
         self.random = random
 
     def expr(self, want: Type, scope: Scope, depth: int) -> str:
@@ -117,7 +118,7 @@ def comparisons(seed: int, folder: Path) -> Iterator[tuple[str, str]]:
     error about values of different kinds that only one side reports, and "wrong".
     """
     random = Random(seed)
-    generator = OverVariables(random, 10**9 if seed % 4 < 2 else 40)
+    generator = OverVariables(random, 10**9 if seed % 4 < 2 else 40, all_of_tlc=seed % 3 == 2)
     types = [type_ for _, type_ in SCOPE[:-1]]
     texts = [generator.expr(random.choice([*types, generator.type()]), SCOPE, 3) for _ in range(EXPRESSIONS)]
     names = ", ".join(VARIABLES)
@@ -171,7 +172,9 @@ def _compare(
         message = str(getattr(error, "message", error))
         return "error" if cause else "kinds" if "cannot compare" in message else "wrong", f"no fault for: {message}"
     if cause is not None:
-        return "kinds" if "kind" in cause.message else "wrong", f"{cause.message}, instead of {show(expected)}"
+        return "kinds" if re.search(
+            "kind|expected a set", cause.message
+        ) else "wrong", f"{cause.message}, instead of {show(expected)}"
     assert step.state is not None
     found = encoder.decode(step.state[-1:], assignment)[0]
     return "value" if found == expected else "wrong", f"{show(found)} instead of {show(expected)}"

@@ -84,7 +84,7 @@ class Evaluator(Expressions):
 
     def walk(self, node: ir.Expr, scope: Scope) -> list[Way]:
         """List the ways to satisfy an action. If `scope.next` is None, the formula assigns the current state."""
-        if not any(value is None for value in _assigned(scope)):
+        if None not in _assigned(scope):
             try:
                 return self.space.release(self.space.capture(self._check, node, scope))
             except NotEnumerable:
@@ -109,6 +109,8 @@ class Evaluator(Expressions):
                 return self._applied(node, node.function, scope, scope)
             case ir.Builtin():
                 return self._relation_ways(node, scope)
+            case ir.TemporalOperator(kind=r"\cdot") if scope.next == (None,) * len(scope.state):
+                return self._composed(node, scope)
             case ir.Unchanged():
                 return self._unchanged(node.expr, scope)
             case ir.ActionSubscript(is_angle=True):
@@ -129,7 +131,7 @@ class Evaluator(Expressions):
     def _assigns(self, node: ir.Expr, scope: Scope) -> bool:
         """Test whether a formula may assign a variable."""
         facts = self.facts(node)
-        arguments: list[Any] = [one for one in map(scope.names.get, facts.free) if is_unevaluated(one)]
+        arguments = [one for one in map(scope.names.get, facts.free) if is_unevaluated(one)]
         if any(self._assigns(one.code, scope.with_names(one.names)) for one in arguments):
             return True
         return facts.primed if scope.next is not None else any(scope.state[index] is None for index in facts.reads)
@@ -137,9 +139,8 @@ class Evaluator(Expressions):
     def _entered(self, node: ir.Expr, scope: Scope) -> tuple[ir.Expr, Scope] | None:
         """Return the expression for which a name or call stands, with its scope, or None if it has no definition."""
         if isinstance(node, ir.LocalRef):
-            binding: Any = scope.names[node.local]
-            code: Any = binding.code if type(binding) is Closure else None
-            return None if code is None else (code, scope.with_names(binding.names))
+            binding = scope.names[node.local]
+            return (binding.code, scope.with_names(binding.names)) if type(binding) is Closure else None
         if not isinstance(node, ir.Call):
             return None
         callee, names = self.callee(node.target, scope.names)
@@ -174,6 +175,16 @@ class Evaluator(Expressions):
         rows = self.space.combinations(self.space.cases(scope.names[name]) for name in scalars)
         arms = ((guard, {**scope.names, **dict(zip(scalars, row, strict=True))}) for guard, row in rows)
         return self._disjunction((guard, body, scope.with_names(names)) for guard, names in arms)
+
+    def _composed(self, node: ir.TemporalOperator, scope: Scope) -> list[Way]:
+        r"""Walk `A \cdot B`, in which B starts from each state to which A leads."""
+        ways = self.walk(node.args[0], scope)
+        if any(None in way.assigned for way in ways):
+            self.space.span = node.span
+            self.space.refuse("a composition whose first action leaves a variable without a value")
+        return self._disjunction(
+            (guard, node.args[1], Scope(scope.names, middle, scope.next)) for guard, middle in ways
+        )
 
     def _under(self, guard: Lit, node: ir.Expr, scope: Scope) -> list[Way]:
         ways = self.space.under(guard, self.walk, node, scope) or ()

@@ -231,23 +231,28 @@ class Calls:
         return outcome.value if outcome.fault.lit == NO and outcome.value is not None else outcome
 
     def recurse(self, unfold: Callable[..., Value], args: Sequence[Any]) -> Value:
-        """Unfold one call of a recursive definition, once for each value of its unknown scalar arguments.
-
-        Where the nesting limit is reached, the result is a fault, which the solver may then show to be unreachable.
-        """
+        """Unfold one call of a recursive definition, once for each value of its unknown scalar arguments."""
         space = self.space
-        values = [arg.value if type(arg) is Outcome else arg for arg in args]
-        scalars = [index for index, value in enumerate(values) if type(value) is Choice]
-        if scalars and math.prod(values[index].width for index in scalars) <= MAX_RECURSION_CASES:
+        for index, arg in enumerate(args):
+            if type(arg) is Outcome and type(arg.value) is Choice:
+                # Where the argument fails, none of its cases need hold, so that must be a case of its own.
+                options = ((arg.fault.lit, Outcome(None, arg.fault)), (-arg.fault.lit, arg.value))
+                calls = ((guard, [*args[:index], one, *args[index + 1 :]]) for guard, one in options)
+                return space.merge([(guard, space.under(guard, self.recurse, unfold, call)) for guard, call in calls])
+        scalars = [index for index, arg in enumerate(args) if type(arg) is Choice]
+        if scalars and math.prod(args[index].width for index in scalars) <= MAX_RECURSION_CASES:
 
             def with_constants(*constants: Value) -> Value:
-                changed = list(args)
-                for index, constant in zip(scalars, constants, strict=True):
-                    is_faulty = type(args[index]) is Outcome
-                    changed[index] = Outcome(constant, args[index].fault) if is_faulty else constant
-                return self.recurse(unfold, changed)
+                changed = dict(zip(scalars, constants, strict=True))
+                return self.recurse(unfold, [changed.get(index, arg) for index, arg in enumerate(args)])
 
-            return space.split(with_constants, *(values[index] for index in scalars))
+            return space.split(with_constants, *(args[index] for index in scalars))
+        return self._nested(unfold, args)
+
+    def _nested(self, unfold: Callable[..., Value], args: Sequence[Any]) -> Value:
+        """Make a recursive call. At the nesting limit, record a fault, which the solver may show to be unreachable."""
+        space = self.space
+        values = [arg.value if type(arg) is Outcome else arg for arg in args]
         is_unknown = any(isinstance(value, Symbolic) for value in values)
         if not self._depth:
             self._unfoldings = 0

@@ -5,11 +5,14 @@ from __future__ import annotations
 from collections.abc import Callable, Iterable, Iterator, Mapping
 from contextlib import contextmanager
 from dataclasses import dataclass, replace
+from functools import reduce
 from typing import Any, NamedTuple
 
 from ....model.diagnostics import UnsupportedError
 from ....model.problem import Problem
 from ....model.semantics import ir
+from ....model.semantics.names import free_names
+from ....model.semantics.operators import LANGUAGE_OPERATORS
 from ....model.source import Span
 from ....model.values.core import Value
 from ....model.values.order import ORDER_LOCK, set_string_order
@@ -142,7 +145,7 @@ class Encoder:
         The state is drawn from conjuncts such as `x \in S`, `x \subseteq S` and `x = e`, which may come in any order.
         `holds` covers only those conjuncts, so the caller must still assume the predicates.
         """
-        conjuncts = [one for expr in predicates for one in conjuncts_of(self.program.problem, expr)]
+        conjuncts = [_as_subset(one) for expr in predicates for one in conjuncts_of(self.program.problem, expr)]
         self.space.bounds = self._bounds
         try:
             outcome = self.space.capture(self._drawn, conjuncts)
@@ -189,6 +192,26 @@ class Encoder:
     def decode(self, state: State, assignment: Assignment) -> State:
         """Return the state of the interpreter for which a symbolic state stands under an assignment."""
         return tuple(self.space.decode(value, assignment) for value in state)
+
+
+def _as_subset(conjunct: ir.Expr) -> ir.Expr:
+    r"""Rewrite `\A e \in x : e \in A \/ e \in B` as `x \subseteq A \cup B`. Return any other conjunct unchanged."""
+    match conjunct:
+        case ir.Quantifier(is_forall=True, bounds=[ir.Bound(locals=[element], is_tuple=False) as bound], body=body):
+            tests = body.items if isinstance(body, ir.Junction) and not body.is_and else [body]
+        case _:
+            return conjunct
+    parts = []
+    for test in tests:
+        match test:
+            case ir.Builtin(operator=operator, args=[ir.LocalRef(local=local), values]) if (
+                operator is LANGUAGE_OPERATORS[r"\in"] and local is element and element not in free_names(values)
+            ):
+                parts.append(values)
+            case _:
+                return conjunct
+    union = reduce(lambda a, b: ir.Builtin(conjunct.span, LANGUAGE_OPERATORS[r"\cup"], (a, b)), parts)
+    return ir.Builtin(conjunct.span, LANGUAGE_OPERATORS[r"\subseteq"], (bound.set, union))
 
 
 def _reads_unassigned(fault: Fault, seen: set[int]) -> bool:

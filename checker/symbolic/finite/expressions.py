@@ -23,10 +23,6 @@ Pattern = tuple[ir.Local, ...] | ir.Local
 Ranges = list[tuple[Pattern, Sequence[Guarded]]]
 """The possible values of each bound variable of a quantifier."""
 UNASSIGNED = "is used before it has a value"
-REFUSED = {
-    ir.UnboundedQuantifier: "a quantifier or CHOOSE without a set",
-    ir.TemporalOperator: "this operator",
-}
 
 
 def patterns_of(bound: ir.Bound) -> Sequence[Pattern]:
@@ -84,7 +80,9 @@ class Expressions(Calls):
         evaluate = self._values.get(type(node))
         if evaluate is None:
             self.space.span = node.span
-            self.space.refuse(REFUSED.get(type(node), "a temporal formula"))
+            if isinstance(node, ir.UnboundedQuantifier):
+                self.space.refuse("a quantifier or CHOOSE without a set")
+            self.space.refuse(f"`{node.kind}` here" if isinstance(node, ir.TemporalOperator) else "a temporal formula")
         return evaluate(node, scope)
 
     def test(self, node: ir.Expr, scope: Scope) -> Lit:

@@ -146,10 +146,28 @@ def _copies(space: Space, element: Value, bag: Value) -> Value:
 
 
 def _combine_bags(space: Space, name: str, keys: Value, a: Value, b: Value) -> Value:
+    a, b = space.narrowed(a, tuple), space.narrowed(b, tuple)
+
     def copies(key: Value) -> Value:
         return integers.arithmetic(space, name, _copies(space, key, a), _copies(space, key, b))
 
     return space.tabulate(sets.filtered(space, keys, lambda key: integers.at_most(space, 1, copies(key))), copies)
+
+
+def _is_subbag(space: Space, a: Value, b: Value) -> Value:
+    entries = [(guard, (count, key)) for guard, key, count in space.table(a).entries()]
+    return boolean(space.every(entries, lambda one: integers.at_most(space, one[0], _copies(space, one[1], b))))
+
+
+def _bag_of_all(space: Space, image: Operator, bag: Value) -> Value:
+    entries = [(guard, space.under(guard, image, key), count) for guard, key, count in space.table(bag).entries()]
+    entries = [entry for entry in entries if entry[1] is not None]
+
+    def copies(key: Value) -> Value:
+        counts = [(space.circuit.both(guard, space.same(key, other)), count) for guard, other, count in entries]
+        return _fold(space, partial(integers.arithmetic, space, "+"), 0, counts)
+
+    return space.tabulate(space.gather((guard, key) for guard, key, _ in entries), copies)
 
 
 _MODULES: Final[dict[str | None, dict[str, Operator]]] = {
@@ -194,6 +212,8 @@ _MODULES: Final[dict[str | None, dict[str, Operator]]] = {
         "SetToBag": lambda space, values: space.tabulate(values, lambda _: 1),
         "BagIn": lambda space, element, bag: boolean(integers.at_most(space, 1, _copies(space, element, bag))),
         "CopiesIn": _copies,
+        "BagOfAll": _bag_of_all,
+        r"\sqsubseteq": _is_subbag,
         "BagCardinality": lambda space, bag: _sum_function(space, _bag(space, bag)),
         "(+)": lambda space, a, b: _combine_bags(
             space, "+", sets.union(space, [(YES, functions.domain(space, _bag(space, one))) for one in (a, b)]), a, b

@@ -38,7 +38,7 @@ class Closure:
     __slots__ = ("code", "memo", "names")
 
     def __init__(self, code: ir.Definition | ir.Argument, names: Names) -> None:
-        self.code = code
+        self.code: Any = code
         self.names = names
         self.memo: dict[object, Outcome] = {}
 

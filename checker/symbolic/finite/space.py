@@ -392,16 +392,14 @@ class Space(Faults):
     def has(self, values: Value, element: Value) -> Lit:
         """Test membership in a frozenset or a `Set`."""
         circuit = self.circuit
-        is_constant = type(values) is frozenset
-        listed = NO if is_constant or not values.listed else self._among(element, values.listed)
-        bits = values if is_constant else values.bits
+        table = self.as_set(values)
+        bits, listed = table.bits, self._among(element, table.listed)
         if width_of(element) > min(MAX_CASES, max(1, 4 * len(bits))) and type(element) is not Choice:
-            return circuit.either(listed, self._among(element, self.elements(values)[: len(bits)]))
-        if is_constant:
-            cases = self.cases(element)
-            inside = [guard for guard, case in cases if case in values]
-            return YES if len(inside) == len(cases) else circuit.any(inside)
-        return circuit.any([listed, *(circuit.both(guard, bits.get(case, NO)) for guard, case in self.cases(element))])
+            return circuit.either(listed, self._among(element, table.constants()))
+        cases = [(guard, bits.get(case, NO)) for guard, case in self.cases(element)]
+        if all(present == YES for _, present in cases):
+            return YES
+        return circuit.any([listed, *(circuit.both(*case) for case in cases)])
 
     # --- decoding -----------------------------------------------------------------------------------------------------
 
