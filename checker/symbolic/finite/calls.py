@@ -183,7 +183,7 @@ class Calls:
         """Test whether a definition has an implementation of its own that must or should replace its body."""
         row = native_of(definition)
         if key_of(definition) in OPERATORS:
-            return row is not None or is_shipped(definition)
+            return row is not None or (is_shipped(definition) and not definition.leading)
         return row is not None and row.in_tlc
 
     def _body(self, callee: ir.Definition | ir.Lambda, names: Names, bindings: Sequence[Any], scope: Scope) -> Value:

@@ -66,6 +66,7 @@ CASES = {
     "a composition": ("x = 0", r"(x' = x + 1 /\ y' = y) \cdot (x' = x + 1)", r"x \in Nat /\ x % 2 = 0", PROVED),
     "a type given by elements": ("x = {}", r"x' = x \cup {2}", r"\A e \in x : e \in {1} \/ e \in {3}", REFUTED),
     "a failing argument of a recursion": ("x = 1", "x' = 1 + Down(<<0, 1>>[x])", r"x \in 1..3", ERROR),
+    "a library instance with a parameter": ("x = 0", "x' = Lib(1)!SumSet({x, 1})", r"x \in 0..1", PROVED),
     "a second assignment is a test": ("x = 0", r"x' \in Int /\ x' = x + 2", r"x \in Int /\ x % 2 = 0", PROVED),
     "negated ENABLED": ("x = 0", r"~ENABLED (\E d \in 1..99 : d = x /\ x' = d) /\ x' = 1 - x", r"x \in 0..99", PROVED),
     "recursion on a set": ("x = {}", r"\E d \in 1..6 : x' = x \cup {d}", r"x \subseteq 1..6 /\ Sum(x) < 22", PROVED),
@@ -80,6 +81,7 @@ CASES = {
 DEFINITIONS = r"""
 C(S) == CHOOSE e \in S : TRUE
 First(a, b) == a
+Lib(unused) == INSTANCE FiniteSetsExt
 Bump(v) == v' = v + 1
 Apply(F(_), v) == F(v)
 RECURSIVE Sum(_), Down(_), Reset(_)
