@@ -346,12 +346,15 @@ class CheckpointingReplica(Replica[Position, Message, Decided]):
         return part.digest == expected
 
     def objection_to_part(self, part: Part) -> Refusal | None:
-        """Return the reason to refuse a well-formed part, or None if it is the next one. Nothing changes."""
+        """Return the reason to refuse a well-formed part, or None if it is the next one. Nothing changes.
+
+        A forged part cannot be told from a late one of an abandoned snapshot, so neither is reported as invalid.
+        """
         download = self._download
         if download is None or download.chosen is None or download.chosen.checkpoint.height <= self._known_height:
             return Refusal.NOT_WANTED
         expected = download.parts[-1].rest if download.parts else download.chosen.checkpoint.digest
-        return None if self._is_next_part(part, expected) else Refusal.WRONG_VALUE
+        return None if self._is_next_part(part, expected) else Refusal.NOT_WANTED
 
     def _on_part(self, part: Part) -> Refusal | None:
         refusal, download = self.objection_to_part(part), self._download

@@ -27,7 +27,7 @@ PROTOCOL = ReplicationProtocol(
     read_messages=lambda servers: 2 * (servers - 1),
     has_leader=False,
     takes_keys=True,
-    settings={"window": (8, 25), "barrier_commands": (4, 20)},
+    settings={"window": (8, 25), "barrier_commands": (4, 20), "max_in_flight": (64, 1024)},
     conflict_messages=lambda servers: 5 * (servers - 1),
     conflict_delays=5,
 )

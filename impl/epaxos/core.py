@@ -37,8 +37,6 @@ from .messages import (
 )
 from .replica import Attempt, with_own
 
-MAX_RECOVERIES = 64
-"""The maximum number of overdue commands that are retried or recovered in one tick."""
 PACED_BYTES = 2**15
 """The size of the commands that a server keeps in flight while it paces itself."""
 
@@ -51,6 +49,12 @@ class EPaxosCore(CatchingUpReplica):
     commands that do not interfere in different orders, so with `keys` the number of an applied command only identifies
     it. A server keeps state for at most `window` unexecuted commands of each owner. With `keys`, a snapshot that
     covers more than `barrier_commands` commands since the last barrier triggers the next; see `catch_up`.
+
+    Memory and snapshots keep an entry for every key that `keys` has ever returned: a recovery must know exactly whether
+    any executed command interferes with its own. So `keys` should hash short-lived keys to a fixed number of buckets.
+
+    A server proposes at most `max_in_flight` commands ahead of those that it has executed, and holds later ones back.
+    If it fails or hears nobody, the others must recover all of them before they can execute an interfering command.
     """
 
     # For the driver --------------------------------------------------------------------------------------------------
@@ -177,22 +181,20 @@ class EPaxosCore(CatchingUpReplica):
         After a recovery has replaced one of its commands by a no-op, it limits the bytes in flight until none is held.
         On a slow link a burst would otherwise time out, and be proposed again as a burst, for ever.
         """
-        room = self._window_end(self.place) - self._mentioned[self.place]
-        if not self._is_pacing:
-            return room
-        in_flight = self._mentioned[self.place] - self.execution.executed[self.place]
-        return min(room, 1 + PACED_BYTES // (1 + self._command_bytes) - in_flight)
+        limit = self._max_in_flight
+        if self._is_pacing:
+            limit = min(limit, 1 + PACED_BYTES // (1 + self._command_bytes))
+        return limit - (self._mentioned[self.place] - self.execution.executed[self.place])
 
     def _is_blocked(self) -> bool:
-        """Return True if this server's oldest unexecuted command is committed, and so waits only for its dependencies.
+        """Return True if new commands must be held back, because there is no room or an earlier one is stalled.
 
-        New commands are held back meanwhile. They could not be executed before that command anyway, and under steady
-        load they would extend its chain of dependencies for ever (Tollman et al., "EPaxos Revisited", NSDI 2021).
-        They are also held back while this server's window is full.
+        They could not be executed before the earlier command anyway. If that is overdue, this server may hear nobody,
+        and the others would have to recover every new command. If it is committed and waits for its dependencies,
+        steady load would extend their chain for ever (Tollman et al., "EPaxos Revisited", NSDI 2021).
         """
-        if self._room() <= 0:
-            return True
-        return self._is_committed((self.place, self.execution.executed[self.place] + 1))
+        oldest = self.execution.executed[self.place] + 1
+        return self._room() <= 0 or oldest <= self._overdue or self._is_committed((self.place, oldest))
 
     def _submit(self, command: bytes, context: object) -> None:
         """Propose a command under this server's next number, with all dependencies that are known here."""
@@ -260,9 +262,12 @@ class EPaxosCore(CatchingUpReplica):
 
     def _tick(self) -> None:
         for count, id in enumerate(self._timers.tick()):
-            if count >= MAX_RECOVERIES:
+            if count >= self._recoveries_per_tick:
                 self._timers.start(id, 1)
-            elif self._is_own(id):
+                continue
+            if id[0] == self.place and id in self._restarts:
+                self._overdue = max(self._overdue, id[1])
+            if self._is_own(id):
                 self._resend(id)
             else:
                 self._recover(id)

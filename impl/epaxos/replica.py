@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import math
 from collections.abc import Callable, Collection, Sequence
 from dataclasses import dataclass, field, replace
 from typing import Any, TypeAlias
@@ -32,6 +33,9 @@ from .messages import (
 )
 from .reads import Reads
 from .timers import Timers
+
+RECOVERY_TICKS = 16
+"""Retries and recoveries are paced so that those for all commands that one server has in flight take this long."""
 
 Step: TypeAlias = tuple[str, Any, Any]
 """One step for the tracer: the name of an action of the specification, a command's id, and the action's details."""
@@ -70,7 +74,10 @@ class Replica:
         keys: Callable[[bytes], Collection[bytes]] | None = None,
         window: int = 2**16,
         barrier_commands: int = 1024,
+        max_in_flight: int = 1024,
     ) -> None:
+        if max_in_flight < 1:
+            raise ValueError(f"max_in_flight must be at least 1, not {max_in_flight}")
         self.node_id = node_id
         self.peers = distinct_peers(node_id, peers)
         self.members = tuple(sorted([node_id, *peers]))
@@ -94,6 +101,8 @@ class Replica:
         self._ballots = Ballots(self.members)
         self._window = window
         self._barrier_commands = barrier_commands
+        self._max_in_flight = min(max_in_flight, window)
+        self._recoveries_per_tick = math.ceil(max_in_flight / RECOVERY_TICKS)
         self._timers = Timers()
         # How often each command's timer was restarted, and the size of the last command that this server heard of.
         self._restarts: dict[Id, int] = {}
@@ -112,6 +121,8 @@ class Replica:
         # The commands, with their contexts, that are not proposed until execution has caught up.
         self._held: list[tuple[bytes, object]] = []
         self._is_pacing = False
+        # The number of this server's last command that was still uncommitted after a whole timeout.
+        self._overdue = 0
         self._undecided: list[object] = []
         self._outbox: list[Message] = []
         # Catch-up: when to poll the next peer, and when, from whom and after which commands this server fetches.

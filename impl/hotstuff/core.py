@@ -16,6 +16,8 @@ consensus with linearity and responsiveness" (2019).
             replica's last vote also goes to all, because the leader that should collect it may be faulty.
   skip      Replicas time out at once in the view of a leader that seems to be down, and send the votes that it
             would collect to all.
+  bypass    After a view in which it has voted times out, a replica sends the votes for that collector to all for a
+            while. Any replica can then form the certificate, although a link to the collector is broken.
   fetch     A replica that has a certificate but not its block requests the block and its ancestors.
   prune     Optionally, snapshots replace old blocks; see `comitia.impl.checkpointing`.
 
@@ -102,9 +104,10 @@ class HotStuffCore(Pacemaker):
         entry = self.position.entry
         if isinstance(entry.vote, Vote) and entry.vote.block not in self._tree:
             self._missing = Certificate(entry.vote, entry.votes)
-        # The number of attempts to fetch, which selects the peer; the last block received in this attempt, and the
-        # greatest height that the attempt has reached.
-        self._attempts = 0
+        # A counter that selects the peer to fetch from; the certificate of the last block requested; the last block
+        # received in this attempt, and the greatest height that the attempt has reached.
+        self._attempts = 1
+        self._requested = GENESIS_CERTIFICATE
         self._fetched = self._tree.root
         self._fetched_height = self._tree.height
         # The number of attempts since no block was missing, and the blocks from which this attempt has continued.
@@ -373,14 +376,22 @@ class HotStuffCore(Pacemaker):
         return False
 
     def _announce(self, certificate: QuorumCertificate) -> None:
-        """Publish a certificate that this replica has formed. Chained HotStuff sends it with the next block instead."""
+        """Publish a certificate that this replica has formed, if the others may be unable to form it.
+
+        The collector sends it with its block instead. If another replica has formed it, the voters are bypassing the
+        collector, and they lack this replica's vote unless it does the same.
+        """
+        collector = self.collector(certificate.vote.view)
+        if collector != self.replica_id and not self._is_bypassed(collector):
+            self._send(certificate, *self.others)
 
     # Fetching missing blocks -----------------------------------------------------------------------------------------
 
     def _ask(self) -> None:
         """Send a heartbeat and request the missing block, when they are due.
 
-        Peers are asked in turn, so a correct one is reached. The wait grows, so that it outlasts a slow answer.
+        The first request goes to the peer that was asked last. Then peers are asked in turn, so a correct one is
+        reached. The wait grows, so that it outlasts a slow answer.
         """
         period = self.config.heartbeat_ticks
         if period is not None and self._ticks % period == 0 and self.others and not self._has_begun():
@@ -396,7 +407,7 @@ class HotStuffCore(Pacemaker):
         high = self.position.high.vote.block
         self._fetched = high if high in self._tree and not self._recent_attempts else self._tree.root
         self._fetched_height, self._continued = self._tree.height_of(self._fetched), set()
-        self._attempts += 1
+        self._attempts += bool(self._recent_attempts)
         self._recent_attempts += 1
         self._missing_ticks = 1
         self._fetch(wanted)
@@ -406,6 +417,7 @@ class HotStuffCore(Pacemaker):
         if self._fetched in self._continued:
             return
         self._continued = {self._fetched, *(digest for digest in self._continued if digest in self._tree)}
+        self._requested = wanted
         fetch = Fetch(self._tree.height_of(self._fetched), wanted.vote.block)
         self._send(self.authentication.sign(fetch), self.others[self._attempts % len(self.others)])
 
@@ -445,7 +457,7 @@ class HotStuffCore(Pacemaker):
         return tuple(blocks[:found])
 
     def _on_chain(self, blocks: tuple[Block, ...]) -> Refusal | None:
-        """Store fetched blocks. Each needs a certificate: from its child, or the wanted one for the last block."""
+        """Store fetched blocks. Each needs a certificate: from its child, or a known one for the last block."""
         wanted = self._wanted
         if wanted is None:
             return Refusal.NOT_WANTED
@@ -461,8 +473,9 @@ class HotStuffCore(Pacemaker):
         first = self._tree.height_of(blocks[0].header.parent) + 1
         if any(block.height != height for height, block in enumerate(blocks, first)):
             return Refusal.BAD_PROOF
-        is_complete = blocks[-1].digest == wanted.vote.block
-        certified = blocks if is_complete else blocks[:-1]
+        # A later block may be wanted by now than the one that was requested.
+        last = next((one for one in (wanted, self._requested) if one.vote.block == blocks[-1].digest), None)
+        certified = blocks[:-1] if last is None else blocks
         if not certified:
             return Refusal.NOT_WANTED
         for block in certified:
@@ -472,10 +485,8 @@ class HotStuffCore(Pacemaker):
         # Only progress postpones the next attempt, or a faulty peer could repeat one answer to keep its turn.
         if certified[-1].height > self._fetched_height:
             self._fetched_height, self._missing_ticks = certified[-1].height, 1
-        if is_complete:
-            self._learn(wanted)
-        else:
-            self._learn(blocks[-1].justify)
+        self._learn(last or blocks[-1].justify)
+        if last is not wanted:
             self._fetch(wanted)
         return None
 
@@ -545,14 +556,10 @@ class HotStuffCore(Pacemaker):
         signed = self._sign_vote(vote)
         self._keep_vote(signed)
         collector = self.collector(vote.view)
-        if self._seems_down(collector):
+        if self._is_bypassed(collector):
             self._send(signed, *self.others)
         elif collector != self.replica_id:
             self._send(signed, collector)
-
-    def collector(self, view: int) -> str:
-        """Return the replica that collects the votes of `view`."""
-        return self.config.leader(view + 1)
 
     def _decide(self) -> bool:
         """Hand the next committed block to the application."""

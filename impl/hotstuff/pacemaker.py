@@ -24,6 +24,9 @@ from .effects import DurableState
 from .messages import NewView, QuorumCertificate, Timeout, ViewCertificate
 from .safety import SafetyRules
 
+BYPASS_TURNS = 64
+"""A collector that has failed to form a certificate is bypassed for this many of its turns."""
+
 
 class Pacemaker(SafetyRules):
     """The part of a replica that runs the view timer and changes views."""
@@ -43,6 +46,12 @@ class Pacemaker(SafetyRules):
         # The last view in which each replica has proposed or voted, and the last of its own views that has timed out.
         self._active = dict.fromkeys(config.replicas, 0)
         self._missed = dict.fromkeys(config.replicas, 0)
+        # The view until which the votes for each collector go to all replicas.
+        self._bypassed_until = dict.fromkeys(config.replicas, 0)
+
+    def collector(self, view: int) -> str:
+        """Return the replica that collects the votes of `view`."""
+        return self.config.leader(view + 1)
 
     @property
     def _views_overdue(self) -> int:
@@ -97,6 +106,10 @@ class Pacemaker(SafetyRules):
     def _seems_down(self, replica: str) -> bool:
         return replica != self.replica_id and self._missed[replica] > self._active[replica] and not self._views_overdue
 
+    def _is_bypassed(self, collector: str) -> bool:
+        """Return True if the votes that `collector` should collect go to all replicas."""
+        return self._seems_down(collector) or self.position.view < self._bypassed_until[collector]
+
     def _skip(self) -> bool:
         """Time out at once if the leader seems to be down and there is work."""
         view = self.position.view
@@ -116,6 +129,9 @@ class Pacemaker(SafetyRules):
             self._time_out()
 
     def _time_out(self) -> None:
+        view, vote = self.position.view, self.position.vote
+        if vote is not None and vote.content.view == view:
+            self._bypassed_until[self.collector(view)] = view + BYPASS_TURNS * len(self.config.replicas)
         timeout = self._timeouts[self.replica_id] = self._sign_timeout()
         high = self.position.high
         self._send(NewView(timeout, high, self.position.vote, self._entry_proof(high)), *self.others)

@@ -44,6 +44,8 @@ class Workload:
     In the safety phase, reads are also sent when they are most likely to be stale: to a server that has just begun to
     lead, and to the other leaders when one has acknowledged a write. With `chaos_servers`, that phase has no such
     reads, and only this many random servers get a request at a time.
+
+    With `flood`, each server outside the healed quorum becomes deaf, and gets that many writes at once.
     """
 
     steady_ms: int = 0
@@ -54,6 +56,7 @@ class Workload:
     chaos_read_share: float = 0.8
     chaos_servers: int | None = None
     burst: int = 0
+    flood: int = 0
     command_bytes: int = 0
     snapshot_bytes: int = 0
 
@@ -160,6 +163,7 @@ class OpenLoop:
         send: Callable[[Ticket], None],
     ) -> None:
         self.is_steady = False
+        self.served = 0
         self._workload = workload
         self._clock = clock
         self._random = random
@@ -188,6 +192,10 @@ class OpenLoop:
         """The number of requests without an answer."""
         return sum(map(len, self._waiting.values()))
 
+    def is_answered(self, server: str) -> bool:
+        """Return True if no request waits at `server`."""
+        return not self._waiting[server]
+
     def stop(self) -> None:
         self._is_stopped = True
 
@@ -196,6 +204,7 @@ class OpenLoop:
         is_late = self._clock.now_ms - ticket.sent_ms > self._workload.latency_ms
         ticket.fate = Fate.LATE if is_late and fate is Fate.SERVED else fate
         self._waiting[ticket.server].discard(ticket)
+        self.served += fate is Fate.SERVED
         if fate is Fate.SERVED and not ticket.is_read:
             others = [server for server in self._leaders(self._servers) if server != ticket.server]
             if others:

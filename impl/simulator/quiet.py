@@ -2,7 +2,8 @@
 
 Retries and elections hide many defects under random faults. Here nothing is left to them:
 
-stability  an idle cluster keeps its leader, writes nothing to its disks, and sends only heartbeats or polls
+stability  an idle cluster keeps its leader, writes nothing to its disks, and sends only heartbeats or polls;
+           a follower that stops hearing the others does not depose the leader
 cost       while all clocks stand still, every request is served, with no more messages than the protocol needs
 recovery   after an outage that no timer could notice, all servers catch up soon, under the same leader
 requests   every request gets an answer, also from a leader that is cut off
@@ -85,6 +86,7 @@ class QuietPhase:
             or self._check_recovery()
             or self._settle()
             or self._check_idling()
+            or self._check_deaf_follower()
             or self._check_isolation()
         )
 
@@ -146,6 +148,24 @@ class QuietPhase:
             return Finding("stability", detail)
         findings = (check_memory(name, server.core, bounds.max_items) for name, server in self._servers.items())
         return next(filter(None, findings), None)
+
+    def _check_deaf_follower(self) -> Finding | None:
+        """Make a follower deaf for long enough to campaign. The others must keep their leader."""
+        if not self._bounds.heartbeat_ticks or len(self._servers) < 3:
+            return None
+        (leader,) = self._leaders()
+        deaf = self._random.choice([name for name in self._servers if name != leader])
+        links = [(other, deaf) for other in self._servers]
+
+        def is_deposed() -> bool:
+            return any(one.core.leader != leader for name, one in self._servers.items() if name != deaf and one.core)
+
+        self._network.cut(links)
+        self._clock.run_until(self._clock.now_ms + 2 * self._bounds.timeout_ms, is_deposed)
+        if is_deposed():
+            return Finding("stability", f"the deaf follower {deaf} has deposed {leader}: {self._describe()}")
+        self._network.heal(links)
+        return self._settle()
 
     def _check_isolation(self) -> Finding | None:
         """Cut the leader off. Within two timeouts it must notice, and give up the requests that it has taken."""

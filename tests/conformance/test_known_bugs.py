@@ -18,14 +18,7 @@ SHORT_BOUND_MS = 4200
 @pytest.mark.parametrize("name", crash.BUGS)
 def test_the_recorded_seed_finds_a_bug_of_a_crash_tolerant_core(name: str) -> None:
     bug = crash.BUGS[name]
-    simulator = SIMULATORS[bug.protocol]
-    if name == "epaxos-starves-execution":
-        # The backlog of this bug grows without end, and would take most of a minute to simulate.
-        simulator = replace(
-            simulator, draw=lambda seed: replace(SIMULATORS["epaxos"].draw(seed), liveness_phase_ms=2500)
-        )
-        assert bug.run(bug.seed, simulator, is_fixed=True).failure is None
-    assert bug.run(bug.seed, simulator).failure == bug.failure
+    assert bug.run(bug.seed).failure == bug.failure
 
 
 @pytest.mark.slow

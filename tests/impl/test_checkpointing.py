@@ -163,7 +163,9 @@ def test_a_faulty_replica_cannot_plant_a_state(protocol: str) -> None:
     cluster.tick("d", "d")
     first, second, *_ = cluster.cores["a"].snapshot.parts
     for wrong in (parts[0], second, replace(first, rest=END), replace(first, rest=parts[0].digest)):
-        assert cluster.give("d", wrong).refused is Refusal.WRONG_VALUE
+        assert cluster.give("d", wrong).refused is Refusal.NOT_WANTED
+    assert cluster.give("d", first).refused is None
+    assert cluster.give("d", first).refused is Refusal.NOT_WANTED
     assert cluster.give("d", Part(bytes(33), END)).refused is Refusal.OVERSIZED
     run_until(cluster, lambda: has_caught_up(cluster))
 

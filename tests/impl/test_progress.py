@@ -59,6 +59,25 @@ def test_a_connected_majority_works_despite_a_lasting_fault(protocol: str, hits_
     assert served and set(served) >= set(leaders) - {victim}
 
 
+@pytest.mark.parametrize(("per_tick", "burst"), [(1, 0), (0, 1100)])
+@pytest.mark.parametrize("protocol", CORES)
+@pytest.mark.slow
+def test_the_commands_of_a_deaf_server_delay_the_others_only_once(protocol: str, per_tick: int, burst: int) -> None:
+    cluster = TimedCluster(CORES[protocol])
+    deaf = cluster.elect()
+    cluster.passes = lambda message: message.dest != deaf
+    cluster.give(deaf, *[Proposal(b"burst%d" % number) for number in range(burst)])
+    for tick in range(120):
+        cluster.give(deaf, *[Proposal(b"deaf%d" % tick)] * per_tick)
+        cluster.run(1)
+    healthy = next(name for name in cluster.leaders() if name != deaf)
+    cluster.give(healthy, Proposal(b"last"))
+    cluster.run(8)
+    assert b"last" in cluster.applied[healthy]
+    if protocol == "epaxos":
+        assert len(cluster.applied[healthy]) <= (1024 if burst else 30) + 1
+
+
 def cluster_with_straggler(protocol: str, size: int) -> tuple[TimedCluster, str, str]:
     """Return a cluster, its leader, and an isolated server that can only catch up by a snapshot of `size` bytes."""
     cluster = TimedCluster(CORES[protocol])

@@ -4,7 +4,8 @@ agreement     no two correct replicas decide differently at one height, or have 
 validity      every decided value is one that the application accepts
 certificates  a quorum has signed every decision
 innocence     no correct replica signs two contradictory statements, even across crashes
-evidence      only faulty replicas are accused, and others can verify the evidence
+evidence      only faulty replicas are accused, and others can verify the evidence; a replica never accepts
+              two contradictory statements for its current round
 bounds        a replica stores a bounded amount of data from others, and of history below its checkpoint
 audit         a replica can prove each decision that it has not pruned, and the proofs accuse nobody
 blame         the evidence of a fork names only faulty replicas, enough of them, and does not convince once altered

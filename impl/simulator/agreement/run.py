@@ -3,14 +3,15 @@
 from __future__ import annotations
 
 from abc import abstractmethod
-from collections import Counter
+from collections import Counter, defaultdict
 from collections.abc import Callable, Mapping
 from dataclasses import dataclass
 from typing import Any, ClassVar
 
 from ... import pbft
 from ...agreement import Refusal
-from ...signing import Authentication, Scheme, SymmetricKeyring
+from ...evidence import Statement, contradict
+from ...signing import Authentication, Scheme, Signed, SymmetricKeyring
 from ...snapshots import Part, is_checkpoint_message, is_well_formed
 from ...trace import Event
 from .. import simulation
@@ -72,6 +73,8 @@ class AgreementSimulation(AttackSimulation):
     def __init__(self, seed: int, scenario: AgreementScenario, make_core: CoreFactory, judge: bool) -> None:
         self._scenario, self.config = scenario, scenario.config
         self._make_core = make_core
+        # The statements of others that each correct replica has accepted since its last start.
+        self._accepted: defaultdict[str, dict[tuple[str, type, Any], Statement]] = defaultdict(dict)
         super().__init__(seed, scenario, judge)
         self._oracles = self.oracles(self.config, self.make_keys(self.config.replicas[0]), self.faulty)
         self._rounds = self._target_height = 0
@@ -159,6 +162,10 @@ class AgreementSimulation(AttackSimulation):
     def round_of(self, message: Any) -> int | None:
         """Return a number for the round or view of a message, or None if it has none."""
 
+    def must_remember(self, core: Any, statement: Statement) -> bool:
+        """Return True if a replica that has just accepted `statement` may never accept one that contradicts it."""
+        return True
+
     # Members and messages --------------------------------------------------------------------------------------------
 
     def make_keys(self, member: str) -> Authentication:
@@ -205,6 +212,15 @@ class AgreementSimulation(AttackSimulation):
             snapshot_bytes = 0 if effects.restore is None else effects.restore.offer.checkpoint.size
             self.transfers.installed(node, snapshot_bytes + self.values_stored(before, effects, after))
 
+    def check_claim(self, member: str, core: Any, claim: Signed[Any]) -> None:
+        """Also check that a replica notices equivocation, and does not take the second statement as well."""
+        super().check_claim(member, core, claim)
+        statement = claim.content
+        if member in self.correct and hasattr(statement, "place") and self.must_remember(core, statement):
+            first = self._accepted[member].setdefault((claim.sender, type(statement), statement.place), statement)
+            if contradict(first, statement):
+                self.object(Finding("evidence", f"{member} accepts both {first} and {statement} of {claim.sender}"))
+
     def state_in(self, message: Any) -> tuple[int, int] | None:
         if isinstance(message, Part):
             return len(message.data), self._scenario.state_bytes + _RECORDS_BYTES
@@ -214,6 +230,7 @@ class AgreementSimulation(AttackSimulation):
         return self.has_given_up(before, after)
 
     def check_restart(self, node: str, after: Any) -> None:
+        self._accepted.pop(node, None)
         self.recorder.record([self.restart_event(node, after)])
 
     def max_items(self, core: Any) -> int:

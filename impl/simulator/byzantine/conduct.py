@@ -3,7 +3,7 @@
 acceptance  a correct member never refuses a message of another correct member as invalid
 rejection   it refuses every malformed message as such, and every message whose sender has not signed it
 cost        without faults, a command takes no more messages and delays than `comitia measure` states
-failover    with one replica down, only a few commands wait, each for as long as the configured timeouts imply
+failover    with one replica down or one link broken, only a few commands wait, each as long as the timeouts imply
 """
 
 from __future__ import annotations
@@ -18,7 +18,10 @@ from ..violations import Finding
 from .mutations import kind_of
 
 _SHAPE_REFUSALS = frozenset({"MALFORMED", "OVERSIZED", "RECOVERING"})
-_INVALID = ("MALFORMED", "OVERSIZED", "BAD_", "NOT_PRIMARY", "NOT_PROPOSER", "PRIMARY_PREPARE", "UNKNOWN_CLIENT")
+_INVALID = (
+    *("MALFORMED", "OVERSIZED", "BAD_", "WRONG_VALUE", "WRONG_STATE"),
+    *("NOT_PRIMARY", "NOT_PROPOSER", "PRIMARY_PREPARE", "UNKNOWN_CLIENT"),
+)
 """The prefixes of the names of those refusals that only a faulty sender can cause."""
 
 

@@ -124,5 +124,7 @@ def nearby_values(part: Any, names: Iterable[str]) -> list[Any]:
         case bytes():
             return [bytes(byte ^ 1 for byte in part[:1]) + part[1:] or b"x"]
         case (first, *rest):
-            return [tuple(rest), (first, *rest, first), (*rest[:1], first, *rest[1:])]
+            # An unchanged copy would be accepted, and the receiver would then ignore the garbled ones that follow.
+            changed = tuple(rest), (first, *rest, first), (*rest[:1], first, *rest[1:])
+            return [one for one in changed if one != part]
     return []

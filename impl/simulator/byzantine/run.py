@@ -86,6 +86,7 @@ class AttackSimulation(ABC, Simulation[Any]):
         self._make_replicas()
         self._make_clients()
         self._outages = self._draw_outages()
+        self.broken_links = self._draw_broken_links()
         self.absent: str | None = None
         self._messages_between_replicas = 0
         self._faults = FaultInjector(
@@ -162,6 +163,10 @@ class AttackSimulation(ABC, Simulation[Any]):
         """Record that a client has signed `request`, possibly not for the first time."""
         self.history.invoked(request)
 
+    def check_claim(self, member: str, core: Any, claim: Signed[Any]) -> None:
+        """Check the signed part of a message that a correct member has accepted from a faulty one."""
+        self.object(check_signed(core.authentication, claim))
+
     def is_safety_phase_over(self) -> bool:
         """Return True to end the safety phase before its time."""
         return False
@@ -181,7 +186,7 @@ class AttackSimulation(ABC, Simulation[Any]):
         end_ms = self.clock.now_ms + self.scenario.liveness_phase_ms
         is_done = self._wait(end_ms, lambda: all(client.is_done for client in self.clients.values()))
         if is_done:
-            has_caught_up, nodes = self.goal(), [self.correct[name] for name in self.quorum]
+            has_caught_up, nodes = self.goal(), [self.correct[name] for name in self._connected]
             is_done = self._wait(end_ms, lambda: all(map(has_caught_up, nodes)))
         self._check_memory(*self.correct)
         self.object(None if is_done else self._stuck())
@@ -197,7 +202,7 @@ class AttackSimulation(ABC, Simulation[Any]):
         for copies in self._copies.values():
             for node in copies:
                 node.start()
-        if self.scenario.theme is Theme.FAILOVER:
+        if self.scenario.theme is Theme.FAILOVER and self.faulty:
             self._copies[self.faulty[0]][0].attacker.settle_on(Halting)
         elif self.scenario.theme in (Theme.ABSENCE, Theme.TRANSFER):
             chance = self.randomness.stream("absence")
@@ -229,6 +234,11 @@ class AttackSimulation(ABC, Simulation[Any]):
                 attacker.settle_on(Halting)
             elif draw < 0.85 and self._kinds:
                 attacker.settle_on(chance.choice(self._kinds))
+
+    @property
+    def _connected(self) -> list[str]:
+        """The members of the quorum that hear all others, and so must catch up."""
+        return [name for name in self.quorum if all(name != dest for _, dest in self.broken_links)]
 
     @property
     def _attackers(self) -> list[Attacker]:
@@ -304,7 +314,8 @@ class AttackSimulation(ABC, Simulation[Any]):
         elif refusal is None:
             core = (self.clients.get(member) or self.correct[member]).core
             claim = message if isinstance(message, Signed) else self.claim_in(core, message)
-            self.object(None if claim is None else check_signed(core.authentication, claim))
+            if claim is not None:
+                self.check_claim(member, core, claim)
 
     # Creating members and delivering messages ------------------------------------------------------------------------
 
@@ -343,6 +354,14 @@ class AttackSimulation(ABC, Simulation[Any]):
         spared = chance.choice((None, *self.correct))
         return {(kind, name) for kind in kinds for name in self.correct if name != spared}
 
+    def _draw_broken_links(self) -> list[tuple[str, str]]:
+        """Return the pairs of a source and a destination between which no message ever passes."""
+        if not self.scenario.has_broken_link:
+            return []
+        chance = self.randomness.stream("broken link")
+        one, other = chance.sample(self.scenario.replica_ids, 2)
+        return [(one, other), (other, one)][: chance.choice((1, 2, 2))]
+
     def _start_sender(self, kind: type[LoadClient], name: str, interval_ms: Any) -> LoadClient | None:
         """Start a client that waits for no answers, if the scenario has it."""
         if name not in self.scenario.all_client_ids:
@@ -373,6 +392,8 @@ class AttackSimulation(ABC, Simulation[Any]):
 
     def _deliver(self, envelope: Envelope[Any]) -> None:
         source, dest, message = envelope.source, envelope.dest, envelope.payload
+        if (source, dest) in self.broken_links:
+            return
         is_from_faulty = source not in self.correct and source not in self.addresses
         if is_from_faulty and dest in self.correct:
             self._from_faulty[dest] += 1

@@ -29,7 +29,7 @@ class Theme(Enum):
     TRANSFER     one correct replica is down until the others have pruned what it lacks; attacks begin at its return
     PATIENCE     random faults, no attack and no timeouts: retransmission alone must bring every replica up to date
     CALM         no faults at all, and each command has a `Budget`
-    FAILOVER     the same with one replica down
+    FAILOVER     the same with one replica down, or with one broken link
     SPLIT        too many faulty replicas, whose twins fork the correct ones; the evidence must name only them
     """
 
@@ -60,7 +60,8 @@ class AttackScenario(Scenario):
     every message that correct ones send. With `has_power_cut`, all correct replicas crash when the safety phase ends.
     `crash_at_milestone_share` is the probability of a crash just after a step such as a view change. With
     `has_outages`, some kinds of messages reach at most one correct replica in the safety phase, and faulty replicas
-    never hand out state. With `is_leader_faulty`, the replica that leads first is among the faulty ones.
+    never hand out state. With `is_leader_faulty`, the replica that leads first is among the faulty ones. With
+    `has_broken_link`, one link between two replicas loses all messages for good, in one direction or both.
     """
 
     attack: Any = None
@@ -78,6 +79,7 @@ class AttackScenario(Scenario):
     crash_at_milestone_share: float = field(default=0.0, kw_only=True)
     has_outages: bool = field(default=False, kw_only=True)
     is_leader_faulty: bool = field(default=False, kw_only=True)
+    has_broken_link: bool = field(default=False, kw_only=True)
     theme: Theme = field(default=Theme.CHAOS, kw_only=True)
 
     @property
@@ -143,6 +145,8 @@ def vary_attack(attacks: Sequence[AnyScenario], seed: int, random: Random, *with
             return _vary_transfer(scenario, random)
         case Theme.PATIENCE:
             return replace(benign, has_lasting_faults=False, load_interval_ms=None)
+        case Theme.FAILOVER if seed // len(_THEMES) % 2:
+            return replace(_vary_flawless(benign, random), faulty=0, has_broken_link=True)
         case Theme.CALM | Theme.FAILOVER | Theme.SPLIT:
             return _vary_flawless(benign, random)
     return scenario

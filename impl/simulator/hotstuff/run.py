@@ -66,10 +66,15 @@ class _HotStuffSimulation(AgreementSimulation):
         if a replica certifies the block from the others' timeouts before it has sent its own vote: they learn of the
         certificate only when a timer next expires, and start their timers for the next view then.
 
+        A broken link costs timeouts until both its ends are bypassed. Afterwards commands wait only for fetched blocks.
+
         A chained command takes 7 blocks: the `Ledger` proposes it in each of the 4 until it is decided, and 3 follow.
         """
         replicas, ticks = self.scenario.replicas, self.config.view_ticks
         cost = expected_basic_hotstuff(replicas) if self.phases > 1 else expected_hotstuff(replicas, blocks=7)
+        if self.broken_links:
+            delays = ticks * self.scenario.tick_ms / self.scenario.link.delay_ms[1]
+            return Budget(delays / 2, waits=2, wait_ticks=(0, 4 * ticks))
         if not self.faulty:
             return Budget(cost.delays, cost.messages)
         return Budget(2 * cost.delays, waits=2, wait_ticks=(ticks - 1, 3 * ticks))

@@ -47,6 +47,12 @@ class HotStuffScenario(AgreementScenario):
         if self.attack is Attack.STAGGERING and self.theme is Theme.UNDISTURBED:
             # This attack needs a timeout that is long compared with the message delay, and must last to the end.
             return replace(varied, link=LinkConditions(delay_ms=(1, 2)), phase_ticks=6, has_lasting_faults=True)
+        if self.theme is Theme.ABSENCE and varied.checkpoints is None:
+            # The absent replica must fetch a long chain, over a link on which an answer takes several ticks.
+            varied = replace(varied, value_bytes=5000, link=replace(varied.link, bytes_per_ms=500))
+        if self.has_broken_link:
+            # A timeout must be much longer than the ticks that fetching a block takes.
+            return replace(varied, phase_ticks=30)
         if self.has_budget or (varied.last_commands and random.random() < 0.5):
             return varied
         # With heartbeats, replicas must also catch up with a cluster that gets no more commands.

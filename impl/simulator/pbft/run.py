@@ -180,6 +180,8 @@ class _PbftSimulation(AttackSimulation):
     def budget(self) -> Budget:
         """If the primary is down, the first command waits for the client's timeout and then for the replicas'."""
         cost = expected_pbft(self.scenario.replicas, self._scheme)
+        if self.broken_links:
+            return Budget(cost.delays)
         if self._config.primary(0) not in self.faulty:
             return Budget(cost.delays, cost.messages)
         ticks = self._config.client_timeout_ticks + self._config.request_timeout_ticks

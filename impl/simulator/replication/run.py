@@ -4,7 +4,7 @@ Besides the checks in `oracles`:
 
 linearizability  the results that the closed-loop clients get for a register fit one order of their operations
 progress         under load, the healed quorum reaches steady service, finishes the clients' operations and catches up
-liveness         after the load, the members of that quorum apply every command that any server has applied
+liveness         after the load, its members answer all their requests, and apply all that any server has applied
 memory, traffic  see `comitia.impl.simulator.resources` and `comitia.impl.simulator.load`
 
 The scenario `random` adds the checks of `contract` and of `comitia.impl.simulator.quiet`.
@@ -47,9 +47,8 @@ class Run(simulation.Run):
 
     @property
     def summary(self) -> str:
-        return (
-            f"{self.applied} commands applied, {self.answered} operations answered, {self.restored} snapshots restored"
-        )
+        applied = f"{self.applied} commands applied" + ("" if self.applied else " (so progress was not tested)")
+        return f"{applied}, {self.answered} operations answered, {self.restored} snapshots restored"
 
 
 def simulate(
@@ -132,9 +131,11 @@ class _ServiceSimulation(Simulation[Any]):
             client.finish(scenario.last_operations)
         self._traffic.watch(self._quorum)
         self._load.watch(self._quorum)
+        if scenario.workload.flood:
+            self._flood_outsiders()
         if scenario.workload.interval_ms is not None:
             self._run_under_load()
-        self.clock.run_until(self.clock.now_ms + scenario.liveness_phase_ms, self._has_converged)
+        self.clock.run_until(self.clock.now_ms + scenario.liveness_phase_ms, self._has_finished)
         for client in self._clients.values():
             client.end()
         self.object(self._end())
@@ -151,7 +152,7 @@ class _ServiceSimulation(Simulation[Any]):
             self.clock.now_ms,
             self.network.sent,
             applied=self._oracles.applied,
-            answered=sum(client.answered for client in self._clients.values()),
+            answered=self._load.served + sum(client.answered for client in self._clients.values()),
             restored=self._restored,
             findings=tuple(self.findings),
         )
@@ -165,6 +166,15 @@ class _ServiceSimulation(Simulation[Any]):
         """Put the commands that have been proposed into the header of the trace."""
         nodes, commands = self._scenario.node_ids, self._history.proposed
         self.recorder.header = self._protocol.make_header(nodes, commands, **self._key_options)
+
+    def _flood_outsiders(self) -> None:
+        """Give many writes to servers that can send them on but never hear an answer."""
+        for name in self._servers:
+            if name not in self._quorum:
+                self.network.heal([(name, other) for other in self._servers])
+                self.network.cut((other, name) for other in self._servers)
+                for _ in range(self._scenario.workload.flood):
+                    self._load.request(name, 0.0)
 
     def _run_under_load(self) -> None:
         """Check progress, memory and traffic while the open-loop load continues."""
@@ -265,6 +275,9 @@ class _ServiceSimulation(Simulation[Any]):
     def _has_converged(self) -> bool:
         return self._has_applied(self._oracles.applied)
 
+    def _has_finished(self) -> bool:
+        return all(self._load.is_answered(server.node_id) for server in self._informed()) and self._has_converged()
+
     def _describe_stall(self) -> str:
         states = "; ".join(f"{name} {server.core.status()}" for name, server in self._servers.items() if server.core)
         return f"{', '.join(self._quorum)} had no faults for {self._scenario.liveness_phase_ms} ms: {states}"
@@ -272,6 +285,8 @@ class _ServiceSimulation(Simulation[Any]):
     def _end(self) -> Finding | None:
         if not self._has_converged():
             return Finding("liveness", f"not converged although {self._describe_stall()}")
+        if not self._has_finished():
+            return Finding("liveness", f"a request has no answer although {self._describe_stall()}")
         if len({server.machine.save() for server in self._informed()}) > 1:
             return Finding("agreement", "the servers end with different states")
         key = self._history.find_contradiction()

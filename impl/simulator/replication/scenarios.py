@@ -6,7 +6,7 @@ from dataclasses import dataclass, replace
 from random import Random
 
 from ...protocols import ReplicationProtocol
-from ..load import NO_LOAD, PART_BYTES, Workload, vary_load
+from ..load import LATENCY_TIMEOUTS, NO_LOAD, PART_BYTES, Workload, vary_load
 from ..quiet import QuietBounds
 from ..scenarios import LinkConditions, Range, Scenario, TimedFaults, parameters_of, vary_faults
 
@@ -122,6 +122,8 @@ def draw_scenario(protocol: ReplicationProtocol, seed: int) -> ReplicationScenar
     settings = {name: random.choice(values) for name, values in protocol.settings.items()}
     if not protocol.has_leader and random.random() < (0.45 if protocol.takes_keys else 0.1):
         return _contended(replace(scenario, settings=tuple(settings.items())), workload, random)
+    if not protocol.has_leader and random.random() < 0.08:
+        return _overloaded(scenario, settings, random)
     if workload.needs_batches:
         limits = {"max_message_bytes": PART_BYTES, "window": 2**16 if workload.is_heavy else 30}
         settings = {name: limits.get(name, value) for name, value in settings.items()}
@@ -163,6 +165,28 @@ def _contended(scenario: ReplicationScenario, workload: Workload, random: Random
     # With very different clocks, the same server leads one ballot after the other.
     scenario = replace(scenario, slowest_tick_ms=random.choice((13, 50, 50)))
     return replace(scenario, nodes=5, safety_phase_ms=1200, timeout_ticks=(3, 7), link=link, workload=workload)
+
+
+def _overloaded(scenario: ReplicationScenario, settings: dict[str, int], random: Random) -> ReplicationScenario:
+    """Return a short scenario for a leaderless protocol, without random faults, in which servers must limit themselves.
+
+    Either the commands of all servers overlap without a break, or a deaf server gets a flood of them. The window is
+    wider than the load, so receivers set no limit.
+    """
+    timeout_ms = 20 * scenario.slowest_tick_ms
+    workload = Workload(2 * timeout_ms, LATENCY_TIMEOUTS * timeout_ms, interval_ms=(2, 10), read_share=0.1)
+    base = ReplicationScenario(
+        scenario.name, 100, 10 * timeout_ms, slowest_tick_ms=scenario.slowest_tick_ms, clients=0, checks_contract=True
+    )
+    if random.random() < 0.3:
+        limits = {"window": 2**16, "max_in_flight": 1024, "max_message_bytes": PART_BYTES, "max_applied": 4096}
+        scenario = replace(base, link=LinkConditions(delay_ms=(14, 20)), workload=workload)
+    else:
+        limits = {"window": 2**16, "max_in_flight": 16}
+        workload = replace(workload, interval_ms=(60, 120), read_share=0.5, flood=300)
+        nodes = random.choice((3, 3, 5))
+        scenario = replace(base, nodes=nodes, has_lasting_faults=True, commutes=scenario.commutes, workload=workload)
+    return replace(scenario, settings=tuple((name, limits.get(name, value)) for name, value in settings.items()))
 
 
 def _with_quiet_phase(

@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import Any, ClassVar
 
+from ...evidence import Statement
 from ...signing import Signed
 from ...snapshots import Checkpoint
 from ...tendermint import DurableState, Effects, Position, TendermintCore
@@ -55,16 +56,25 @@ class _TendermintSimulation(AgreementSimulation):
     def claim_in(self, core: TendermintCore, message: Any) -> Signed[Any] | None:
         return message.propose if isinstance(message, Proposal) else None
 
+    def must_remember(self, core: TendermintCore, statement: Statement) -> bool:
+        """A replica may drop the statements of later rounds."""
+        return statement.place == (core.position.height, core.position.round)
+
     def budget(self) -> Budget:
-        """Each turn of a proposer that is down costs the timeouts for a proposal and for a commit."""
+        """Each turn of a proposer that is down costs the timeouts for a proposal and for a commit.
+
+        A replica behind a broken link lags, so its turns may cost as much, and so may that of the next proposer.
+        """
         scenario, config = self.scenario, self.config
         cost = expected_tendermint(scenario.replicas)
-        if not self.faulty:
+        slow = {*self.faulty, *(dest for _, dest in self.broken_links)}
+        if not slow:
             return Budget(cost.delays, cost.messages)
         heights = range(1, scenario.commands + scenario.last_commands + 1)
-        waits = sum(config.proposer(height, 0) in self.faulty for height in heights)
+        waits = sum(config.proposer(height, 0) in slow for height in heights)
         ticks = config.propose_ticks + config.vote_ticks
-        return Budget(cost.delays, waits=waits, wait_ticks=(ticks, ticks + 3))
+        wait_ticks = (ticks, ticks + 3) if self.faulty else (0, 2 * (ticks + config.growth_ticks + 3))
+        return Budget(cost.delays, waits=waits, wait_ticks=wait_ticks)
 
     def fault_of(self, message: Any) -> str | None:
         return fault_of(message, self.config)

@@ -54,6 +54,9 @@ class TendermintScenario(AgreementScenario):
         )
         if self.theme is Theme.PATIENCE:
             return replace(varied, propose_ticks=NEVER_TICKS)
+        if self.has_broken_link:
+            # With equal weights, the others are a quorum without the replica that misses a proposal.
+            return replace(varied, weights=())
         if self.has_budget:
             return replace(varied, status_ticks=NEVER_TICKS)
         if self.attack is Attack.STAGGERING and random.random() < 0.6:

@@ -155,8 +155,23 @@ class TrustsCertifiedValue(TendermintCore):
         return _trusting(tendermint_module, claimed, lambda: TendermintCore._on_certified(self, certified))
 
 
-class DropsLateVotes(HotStuffCore):
-    """Loses the votes of a view that ends before the voter's timeout is counted."""
+class NeverBypasses(HotStuffCore):
+    """Sends its votes to all only if their collector seems to be down, so a broken link costs timeouts for ever."""
+
+    def _is_bypassed(self, collector: str) -> bool:
+        return self._seems_down(collector)
+
+
+class CallsLatePartsWrong(HotStuffCore):
+    """Refuses a repeated or late part of a snapshot as invalid."""
+
+    def objection_to_part(self, part: Any) -> Refusal | None:
+        refusal = super().objection_to_part(part)
+        return Refusal.WRONG_VALUE if refusal and self._download and self._download.parts else refusal
+
+
+class DropsLateVotes(NeverBypasses):
+    """Loses the votes of a view that ends before the voter's timeout is counted. Bypassing would hide this bug."""
 
     def _on_vote(self, vote: Any) -> Refusal | None:
         return Refusal.STALE if vote.content.view < self.position.view else super()._on_vote(vote)
@@ -244,6 +259,10 @@ def _has_old_polkas(scenario: Any) -> bool:
     return scenario.faulty > 0 and scenario.attack.value == "old-proofs"
 
 
+def _fetches_slowly(scenario: Any) -> bool:
+    return scenario.checkpoints is None and scenario.value_bytes > 0 < scenario.link.bytes_per_ms
+
+
 def _bug(protocol: str, make_core: type, seed: int, failure: str, suits: Callable[[Any], bool] = lambda _: True) -> Bug:
     return Bug(protocol, seed, failure, make_core=make_core, suits=suits)
 
@@ -255,7 +274,7 @@ _VARIANTS = (
     _bug("pbft", AnswersReplayedStatus, 358, "progress", under("nagging")),
     _bug("pbft", LosesCheckpoint, 8, "durability"),
     _bug("pbft", RefusesOvertakenState, 302, "transfer", lambda one: one.state_bytes > 0 < one.link.bytes_per_ms),
-    _bug("tendermint", AnswersReplayedHeight, 16, "progress", under("nagging")),
+    _bug("tendermint", AnswersReplayedHeight, 34, "progress", under("nagging")),
     _bug("hotstuff", NeverSkips, 1, "failover", lambda one: one.has_budget),
     _bug("tendermint", ForgetsEntry, 67, "progress", under("staggering")),
     _bug("tendermint", KeepsEmptyRounds, 33, "memory", under("flooding")),
@@ -265,12 +284,14 @@ _VARIANTS = (
     ),
     _bug("tendermint", PolkaOfAnyRound, 318, "trace", _has_old_polkas),
     _bug("tendermint", TrustsCertifiedValue, 272, "agreement", under("mutation", "mixed")),
+    _bug("hotstuff", NeverBypasses, 40, "failover", lambda one: one.has_broken_link),
+    _bug("hotstuff", CallsLatePartsWrong, 90, "acceptance", lambda one: one.checkpoints is not None),
     _bug("hotstuff", DropsLateVotes, 371, "progress", under("early-timeouts")),
     _bug("hotstuff", IgnoresEntry, 246, "progress", under("old-proofs")),
-    _bug("hotstuff", TrustsFetchedValues, 302, "agreement", under("mutation", "mixed")),
+    _bug("hotstuff", TrustsFetchedValues, 4, "agreement", under("garbling")),
     _bug("hotstuff", DoesNotTellLeader, 175, "progress", under("staggering")),
     _bug("hotstuff", SendsNoHeartbeats, 73, "progress", lambda one: not (one.is_busy or one.last_commands)),
-    _bug("hotstuff", RestartsFetch, 189, "transfer", lambda one: one.value_bytes > 0 < one.link.bytes_per_ms),
+    _bug("hotstuff", RestartsFetch, 230, "transfer", _fetches_slowly),
     _bug("hotstuff", TrustsNewView, 32, "acceptance", under("garbling", "mutation")),
 )
 BUGS = {bug.make_core.__name__: bug for bug in _VARIANTS if bug.make_core}

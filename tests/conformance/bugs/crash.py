@@ -38,18 +38,21 @@ BUGS = {
     # Bugs that the cores have had.
     "epaxos-reuses-read-rounds": _bug(4, "linearizability", (EPaxos.__init__, "self.log.last_round", "0")),
     "epaxos-starves-execution": _bug(
-        388,
+        33,
         "progress",
-        (EPaxos._is_blocked, "return self._is_committed(", "return 0 and ("),
-        suits=lambda one: one.link.delay_ms[0] > 1,
+        (EPaxos._is_blocked, "or self._is_committed(", "or 0 and ("),
+        suits=lambda one: one.link.delay_ms[0] > 1 and not one.clients,
     ),
-    "epaxos-drops-needed-entries": _bug(60, "liveness", _NO_BARRIERS, suits=_has("commutes")),
+    "epaxos-drops-needed-entries": _bug(11, "liveness", _NO_BARRIERS, suits=_has("commutes")),
     "epaxos-refuses-incomparable-snapshots": _bug(
-        60,
+        11,
         "liveness",
         _NO_BARRIERS,
         (EPaxos._install_commuting, "executed, self.log.floor", "executed, self.executed"),
         suits=_has("commutes"),
+    ),
+    "epaxos-proposes-without-limit": _bug(
+        31, "progress", (EPaxos._room, "self._max_in_flight", "self._window"), suits=lambda one: one.workload.flood > 0
     ),
     "multipaxos-obeys-deaf-candidates": _bug(
         19, "progress", (MultiPaxos._on_prepare, "self._has_other_leader(request.source)", "False")
@@ -87,7 +90,7 @@ BUGS = {
         89, "membership", (RaftLog._forget_memberships_from, ">= index", "> index"), suits=_has("spares")
     ),
     "epaxos-counts-old-votes": _bug(
-        67, "trace", (EPaxos._on_accepted, "attempt.ballot == vote.ballot", "True"), suits=_is_contended
+        139, "trace", (EPaxos._on_accepted, "attempt.ballot == vote.ballot", "True"), suits=_is_contended
     ),
     "epaxos-prefers-joined-ballots": _bug(
         328, "trace", (EPaxos._choose, "entry.voted", "entry.ballot"), suits=_is_contended

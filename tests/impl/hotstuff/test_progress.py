@@ -139,6 +139,26 @@ def test_a_leader_that_is_down_is_skipped_without_a_timeout(down: str, make_core
     assert heights_gained(cluster, 18) == 18
 
 
+@pytest.mark.slow(quick=1)
+@pytest.mark.parametrize("link", ["ab", "ac", "ad"])
+@pytest.mark.parametrize("is_one_way", [False, True])
+def test_a_broken_link_stops_costing_timeouts(link: str, is_one_way: bool) -> None:
+    cluster = Cluster(SLOW_TIMEOUTS)
+    broken = {link} if is_one_way else {link, link[::-1]}
+    cluster.passes = lambda source, dest, message: source + dest not in broken
+    cluster.run(70)
+    assert heights_gained(cluster, 30) >= 15
+
+
+def test_an_answer_counts_although_a_later_block_is_wanted_by_now() -> None:
+    core = alone()
+    core.step(certified(vote_for(ONE)))
+    asked = fetches(core.tick())
+    core.step(certified(vote_for(TWO)))
+    assert fetches(core.step(Chain((ONE,)))) == asked
+    assert core.position.high.vote == vote_for(ONE)
+
+
 def test_a_leader_that_comes_back_leads_again() -> None:
     cluster = Cluster(SLOW_TIMEOUTS)
     cluster.passes = lambda source, dest, message: "d" not in (source, dest)
