@@ -43,11 +43,16 @@ VARIABLES: dict[str, tuple[str, Callable[[int], int]]] = {
     "q": (r"{<<>>} \cup {<<y>> : y \in Node} \cup (Node \X Node)", lambda n: 1 + n + n * n),
 }
 """Each variable's type, and its number of values for n nodes."""
+AT_REST = {
+    **{x: f"{x} = {value}" for x, value in zip("spkmq", ("{}", "None", "0", "{}", "<<>>"), strict=True)},
+    **{"f": "f[Boss] = 0", "g": r"(\A y \in DOMAIN g : g[y] = None)", "r": "r.who = {}"},
+}
+"""A condition on each variable under which Init and the lemmas hold, so that they are never unsatisfiable."""
 
 # In a production, `$X` is an expression of kind X. `_n` binds a new node and `_S` a new set of nodes, which `^X`
 # may use. Lower-case kinds are variables; a production is used only if the specification has those that it mentions.
 GRAMMAR = {
-    "N": ["Boss", r"(CHOOSE _n \in $S \cup {$N} : TRUE)", "(IF $B THEN $N ELSE $N)", r"Head($q \_o <<$N>>)"],
+    "N": ["Boss", r"(CHOOSE _n \in $S \cup {$N} : TRUE)", "(IF $B THEN $N ELSE $N)", r"Head($q \o <<$N>>)"],
     "O": ["None", "$N", "$p", r"(LET _o == $N IN IF _o \in Bad THEN None ELSE $g[_o])"],
     "I": [
         *("0", "1", "$k", "$f[$N]", "$r.n", "Len($q)", "Cardinality($S)", "Weigh($S)", "($I + $I)", "($I - 1)"),
@@ -161,12 +166,12 @@ def generated_module(seed: int) -> tuple[str, list[str]]:
         f"ASSUME {rng.choice(PREMISES)}",
         f"VARIABLES {', '.join(variables)}",
         "TypeOK == " + r" /\ ".join(rf"{x} \in {VARIABLES[x][0]}" for x in variables),
-        f"L0 == {write('B', 2)}",
-        f"L1 == {write('B', 1)} => {write('B', 2)}",
+        rf"L0 == {AT_REST[variables[0]]} \/ {write('B', 2)}",
+        rf"L1 == {AT_REST[variables[1]]} \/ {write('B', 2)}",
         r"Inv == TypeOK /\ L0 /\ L1",
         *(f"A{i} == {step()}" for i in range(3)),
         r"Next == A0 \/ A1 \/ A2",
-        rf"Init == TypeOK /\ {write('B', 1)}",
+        rf"Init == TypeOK /\ ({AT_REST[variables[0]]} \/ {write('B', 1)})",
         *(f"C{i} == {_claim(rng, variables)}" for i in range(12)),
     ]
     return PRELUDE + "\n".join(lines) + "\n", variables
@@ -220,13 +225,16 @@ def generated_outcome(seed: int) -> Outcome:
         module.write_text(text.replace("Sequences", "Sequences, TLC") + "\n".join(lines) + "\n====", encoding="utf-8")
         for size in (n for n in SIZES if prod(VARIABLES[x][1](n) for x in variables) <= MAX_STATES):
             nodes = _nodes("n", size)
-            subsets = [_set(rng.sample(nodes, rng.choice([0, 1, rng.randint(0, size)]))) for _ in range(2)]
-            values = constants.format(_set(nodes), rng.choice(nodes), bad if bad == "{}" else subsets[0], subsets[1])
-            config.write_text(values + "INIT TypeOK NEXT Steps INVARIANTS Initially Implied", encoding="utf-8")
-            result = comitia.check(module, engine="interpreted", deadlock=False)
-            if result.verdict not in ("pass", "assumption"):
+            heavy = _set(rng.sample(nodes, rng.randint(0, size)))
+            for faulty in (rng.sample(nodes, rng.randint(1, size)), nodes[:1], []):  # the first that the ASSUME allows
+                values = constants.format(_set(nodes), rng.choice(nodes), _set(faulty), heavy)
+                config.write_text(values + "INIT TypeOK NEXT Steps INVARIANTS Initially Implied", encoding="utf-8")
+                result = comitia.check(module, engine="interpreted", deadlock=False)
+                if result.verdict != "assumption":
+                    break
+            if not result.passed:
                 return WRONG, f"{module.read_text(encoding='utf-8')}\n{values}\n{result.report}"
-            tested += [size] * result.passed
+            tested.append(size)
     return AGREES, f"{len(proved)} of {len(proof.obligations)} obligations proved; sizes {tested}"
 
 
@@ -250,10 +258,10 @@ def endive_outcome(folder: Path, name: str) -> Outcome:
     given = json.loads((folder / f"{name}.config.json").read_text(encoding="utf-8"))["constants"]
     given = "\n".join(given) if isinstance(given, list) else given
     text = (folder / f"{name}_IndProofs.tla").read_text(encoding="utf-8")
-    found = re.search(r"(?ms)^(?:Inv\w*|IndAuto) ==.*?^(?=\s*(?:ASSUME|THEOREM|LEMMA|====))", text)
+    found = re.search(r"(?ms)^(?:Inv\w*|IndAuto) ==.*?^(?=\s*(?:ASSUME|AXIOM|THEOREM|LEMMA|====))", text)
     assert found is not None
     quorums = re.findall(r"(\w+) *= *\{ *\{", given)
-    premises = "".join(rf"ASSUME \A P, Q \in {one} : P \cap Q # {{}}" + "\n" for one in quorums)
+    premises = "".join(rf"ASSUME {one} # {{}} /\ \A P, Q \in {one} : P \cap Q # {{}}" + "\n" for one in quorums)
     with tempfile.TemporaryDirectory() as scratch:
         module, config = Path(scratch, "Check.tla"), Path(scratch, "Check.cfg")
         module.write_text(f"---- MODULE Check ----\nEXTENDS {name}\n{premises}{found[0]}\n====", encoding="utf-8")

@@ -102,6 +102,7 @@ def test_a_request_that_cannot_be_met_is_refused(election, options, message):
 
 
 VALID = [
+    r"(\A m \in Node : \E n \in leaders : vote[n] = m) => Node \subseteq {vote[n] : n \in Node}",
     r"\A S \in SUBSET Node : S # {} => (CHOOSE n \in S : TRUE) \in S",
     r"\A S \in SUBSET (1..Slack + 9) : \A k \in S : k <= CHOOSE m \in S : \A l \in S : l <= m",
     r"\A n \in Node : [vote EXCEPT ![None] = n] = vote",

@@ -48,14 +48,15 @@ def _is_set_of_model_values(value: object) -> bool:
     return isinstance(value, frozenset) and bool(value) and all(isinstance(x, concrete.ModelValue) for x in value)
 
 
-def _mentioned(problem: Problem, exprs: Iterable[ir.Node]) -> set[object]:
-    """Return the names that the expressions use, directly or through definitions."""
+def mentioned(problem: Problem, exprs: Iterable[ir.Node]) -> set[object]:
+    """Return the variables and other names that the expressions use, directly or through definitions."""
     found: set[object] = set()
     pending = list(exprs)
     while pending:
         node = pending.pop()
         pending += ir.children(node)
-        if (name := referent(node)) is not None and name not in found:
+        name = node.variable if isinstance(node, ir.VariableRef) else referent(node)
+        if name is not None and name not in found:
             found.add(name)
             if isinstance(target := problem.resolve(name), ir.Definition):
                 pending.append(target.body)
@@ -87,7 +88,7 @@ class Constants:
             if name not in (known := [one.name for one in self._given]):
                 raise InputError(f"the model has no constant `{name}` to keep", hint=did_you_mean(name, known))
         assumptions = [assumption.expr for assumption in problem.module.assumptions]
-        self._assumed = _mentioned(problem, assumptions)
+        self._assumed = mentioned(problem, assumptions)
         self._types = {
             referent(subject): (bound, is_subset)
             for assumption in reversed(assumptions)

@@ -54,6 +54,11 @@ def case_split(atom: Term) -> Term:
     return terms.ite(inner, terms.substitute(atom, {inner: TRUE}), terms.substitute(atom, {inner: FALSE}))
 
 
+def _ground_terms(formula: Term) -> list[Term]:
+    parts = (part for part in terms.subterms(formula) if part.sort != BOOL and not part.height)
+    return [part for part in parts if all(x in formula.free for x in part.free)]
+
+
 class Ground:
     """An incremental ground solver. It calls z3's C interface, as its Python classes are too slow for this."""
 
@@ -68,6 +73,8 @@ class Ground:
         self._literals: dict[str, list[Any]] = {}
         self.expansions: dict[Term, Term] = {}
         """The formula that replaces an existential quantifier, or a literal that contains a quantifier."""
+        self.mentioned: dict[Term, list[Term]] = {}
+        """The ground terms within each universal formula."""
         self.generations: dict[Term, int] = {}
         """For each term, the generation in which it first appeared."""
         self._generation = 0
@@ -122,6 +129,9 @@ class Ground:
     def _build(self, term: Term) -> Any:
         context = self._context
         if term.is_a("forall"):
+            self.mentioned[term] = _ground_terms(term)
+            for part in self.mentioned[term]:
+                self._ast(part)
             return z3.Z3_mk_const(context, z3.Z3_mk_int_symbol(context, len(self._asts)), self._sort(BOOL).ast)
         if term.is_a("exists"):
             witnesses = {x: terms.symbol(f"witness {term.digest.hex()} {x.name}", x.sort) for x in term.args[:-1]}

@@ -204,6 +204,8 @@ class Refutation:
             self._justify(ground.expansions[formula])
         elif formula.is_a("forall"):
             structure.universals.append(formula)
+            for term in ground.mentioned[formula]:
+                self._record(term)
         elif formula.is_a("and"):
             for part in formula.args:
                 self._justify(part)

@@ -16,7 +16,7 @@ from ..parts import actions_of, lemmas_of
 from ..results import Goal
 from ..solver import SolverOptions
 from . import sets
-from .constants import typings
+from .constants import mentioned, typings
 from .context import Context, Requirement, State
 from .search import Query, Search
 from .steps import Steps
@@ -64,6 +64,7 @@ class Encoding:
         self._typing: set[str] = set()
         """The lemmas that give variables their shape."""
         self._state = self._first_state()
+        self._reads = {one.name: mentioned(problem, [one.expr]) & self._state.keys() for one in self.lemmas}
         self.tasks: list[Task] = []
         self._known: dict[str, Term] = {}
         """The formula of each lemma in the first state."""
@@ -139,8 +140,10 @@ class Encoding:
         self.tasks += self._evaluation(requirements, None, relation.name, given, optional)
         for lemma in self.lemmas:
             before = TRUE if is_initial else self._known[lemma.name]
-            queries = []
+            queries: list[Query] = []
             for case in cases:
+                if not is_initial and all(case.successor[x] is self._state[x] for x in self._reads[lemma.name]):
+                    continue
                 # The lemma has a value in the successor if the lemmas before it hold there: see `_predicate`.
                 after = self.translator.formula(lemma.expr, Context(steps.assigned(case)))
                 if after is not before:
