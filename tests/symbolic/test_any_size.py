@@ -79,6 +79,12 @@ def test_the_verdict_says_what_it_covers(election):
     }
 
 
+def test_a_size_that_is_no_threshold_is_listed_as_abstracted(election):
+    proof = comitia.prove_inductive(election(threshold="Cardinality(n) % 2 = 0"), "TypeOK", any_size=True)
+    (abstracted,) = proof.details["any_size"]["abstracted"]
+    assert proof and abstracted.startswith("the size in `Cardinality(n) % 2 = 0` at ")
+
+
 def test_an_open_obligation_is_named_and_a_kept_constant_closes_it(election):
     module = election("")
     result = run(module, "--any-size")

@@ -22,8 +22,10 @@ class Call:
     args: list[Value]
     context: Context
     counting: Counting
-    abstract: Callable[[], Value]
-    """Returns the result as an unknown function of the operands."""
+
+    def abstract(self) -> Value:
+        """Return the result as an unknown function of the operands."""
+        return values.unknown(self.node.operator.name, *self.args)
 
     def set(self, position: int) -> values.Set:
         return as_set(self.args[position])
@@ -100,6 +102,8 @@ def _subsequence(call: Call) -> Value:
     call.require(sequences.with_length(call.args[0], are_in_range, lambda: TRUE), "an index may be out of range")
     return call.sequence(lambda whole, _: call.integers(lambda i, j: sequences.subsequence(whole, i, j), 1))
 
+
+COMPARISONS = frozenset({"=", "#", "<", ">", r"\leq", r"\geq"})
 
 OPERATORS: dict[str, Callable[[Call], Value]] = {
     "BOOLEAN": lambda c: values.enumeration([FALSE, TRUE]),

@@ -51,9 +51,9 @@ class Search:
         return answer
 
     def _formulas(self, query: Query) -> dict[Term, int]:
-        formulas = dict.fromkeys(query.optional, OPTIONAL_GENERATION) | dict.fromkeys(
-            [*self.assumptions, *query.given, not_(query.goal)], 0
-        )
+        """Map each formula of a query, and each fact about their symbols, to its generation."""
+        formulas = dict.fromkeys(query.optional, OPTIONAL_GENERATION)
+        formulas |= dict.fromkeys([*self.assumptions, *query.given, not_(query.goal)], 0)
         free = {x for formula in formulas for x in formula.free}
         facts = [fact for fact in self.facts if free.issuperset(fact.formula.free)]
         while True:

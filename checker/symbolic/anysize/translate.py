@@ -20,7 +20,7 @@ from . import sets, terms, values
 from .constants import Constants
 from .context import Argument, Context, unsupported
 from .counting import Counting, Fact, element_sort
-from .operators import OPERATORS, Call
+from .operators import COMPARISONS, OPERATORS, Call
 from .sequences import length_of_domain
 from .terms import FALSE, INT, TRUE, Term, and_, forall, implies, literal, not_, or_
 from .values import Branch, Set, Unknown, Value, as_set, choice, contains, for_some, truth, tuple_of, unknown
@@ -249,7 +249,10 @@ class Translator:
         if name not in OPERATORS:
             return self._abstract(f"`{name}`", expr, context)
         args = [self.value(operand, context) for operand in operands]
-        return OPERATORS[name](Call(expr, args, context, self.counting, lambda: unknown(name, *args)))
+        result = OPERATORS[name](Call(expr, args, context, self.counting))
+        if name in COMPARISONS and isinstance(result, Term) and self.counting.is_counted(result):
+            self.abstracted.setdefault(f"the size in `{expr.span.brief()}`", expr.span)
+        return result
 
     def _junction(self, expr: ir.Junction, context: Context) -> Term:
         items: list[Term] = []
