@@ -131,7 +131,7 @@ class Evaluator(Expressions):
     def _assigns(self, node: ir.Expr, scope: Scope) -> bool:
         """Test whether a formula may assign a variable."""
         facts = self.facts(node)
-        arguments = [one for one in map(scope.names.get, facts.free) if is_unevaluated(one)]
+        arguments: list[Any] = [one for one in map(scope.names.get, facts.free) if is_unevaluated(one)]
         if any(self._assigns(one.code, scope.with_names(one.names)) for one in arguments):
             return True
         return facts.primed if scope.next is not None else any(scope.state[index] is None for index in facts.reads)
