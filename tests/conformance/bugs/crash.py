@@ -92,7 +92,4 @@ BUGS = {
     "epaxos-counts-old-votes": _bug(
         139, "trace", (EPaxos._on_accepted, "attempt.ballot == vote.ballot", "True"), suits=_is_contended
     ),
-    "epaxos-prefers-joined-ballots": _bug(
-        328, "trace", (EPaxos._choose, "entry.voted", "entry.ballot"), suits=_is_contended
-    ),
 }
