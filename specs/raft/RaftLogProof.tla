@@ -41,16 +41,25 @@ Votes ==
                c \in {c \in Server : role[c] = "Candidate"}}
 
 (*****************************************************************************)
-(* The vote v can never be changed, because a server keeps its vote until it *)
-(* leaves the term.                                                          *)
+(* The voter can no longer vote for another candidate in that term, because  *)
+(* a server keeps its vote until it leaves the term.                         *)
 (*****************************************************************************)
-IsFinal(v) == \/ currentTerm[v.voter] > v.term
-              \/ currentTerm[v.voter] = v.term /\ votedFor[v.voter] = v.candidate
+IsFinal(v) ==
+  \/ currentTerm[v.voter] > v.term
+  \/ currentTerm[v.voter] = v.term /\ votedFor[v.voter] = v.candidate
 
-IsUncontested(v) == \A w \in Votes : w.voter = v.voter /\ w.term = v.term => w = v
+IsUncontested(v) ==
+  \A w \in Votes : w.voter = v.voter /\ w.term = v.term => w = v
 
+(*****************************************************************************)
+(* A vote is final from the moment when it is cast.                          *)
+(*****************************************************************************)
 VotesBind == \A v \in Votes : IsFinal(v)
 
+(*****************************************************************************)
+(* A server grants a vote only if it has voted for no other candidate in     *)
+(* that term, and by VotesBind it has not forgotten such a vote.             *)
+(*****************************************************************************)
 OneVote == \A v \in Votes : IsUncontested(v)
 
 (*****************************************************************************)
