@@ -11,14 +11,6 @@
 EXTENDS Raft
 -----------------------------------------------------------------------------
 (*****************************************************************************)
-(* The part of TypeOK about messages, in a form that gives the variable a    *)
-(* set of values.                                                            *)
-(*****************************************************************************)
-MessagesTyped ==
-  messages \subseteq
-    VoteRequest \cup VoteResponse \cup AppendRequest \cup AppendResponse
-
-(*****************************************************************************)
 (* Two lemmas that keep the actions defined: a leader never sends from index *)
 (* 0, and Commit never has to record an entry that the log lacks.            *)
 (*****************************************************************************)
@@ -137,7 +129,6 @@ CopiesAgree ==
 (* LogMatching.                                                              *)
 (*****************************************************************************)
 Inv == /\ TypeOK
-       /\ MessagesTyped
        /\ NextIndexPositive
        /\ CommitsAreRecorded
        /\ VotesBind

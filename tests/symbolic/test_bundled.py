@@ -3,15 +3,28 @@
 from __future__ import annotations
 
 import re
+from contextlib import suppress
+from functools import partial
 from pathlib import Path
 
 import comitia
 import pytest
 from comitia.checker.catalog import CatalogModel, CatalogProof, proofs, specs_folder
 from comitia.checker.explanation import DROPPED
+from comitia.checker.proofs import induction
 from comitia.checker.seeded_bugs import dropped_guards, seeded_bugs
+from comitia.checker.symbolic.results import Answer, Obligation
 
 EXPLICIT_STATES = 1_000
+
+
+class Refuted(BaseException):
+    """Ends a proof at its first counterexample, which the interpreter has confirmed. The rest would take long."""
+
+
+def stop_if_refuted(obligation: Obligation) -> None:
+    if obligation.answer is Answer.REFUTED:
+        raise Refuted(obligation.lemma, obligation.action)
 
 
 def name_of(entry: CatalogProof | CatalogModel) -> str:
@@ -41,7 +54,7 @@ def bugs_against(proof: CatalogProof) -> list[CatalogModel]:
 
 
 @pytest.mark.slow
-@pytest.mark.sampled(4)
+@pytest.mark.sampled(6)
 @pytest.mark.parametrize("proof", proofs(), ids=name_of)
 def test_a_bundled_proof_succeeds(proof: CatalogProof, request: pytest.FixtureRequest) -> None:
     if proof.seconds > request.config.getoption("--proof-seconds"):
@@ -56,12 +69,16 @@ def test_a_bundled_proof_succeeds(proof: CatalogProof, request: pytest.FixtureRe
 @pytest.mark.parametrize(
     ("proof", "bug"), [(proof, bug) for proof in first_proofs() for bug in bugs_against(proof)], ids=name_of
 )
-def test_a_seeded_bug_breaks_the_proof(proof: CatalogProof, bug: CatalogModel) -> None:
+def test_a_seeded_bug_breaks_the_proof(proof: CatalogProof, bug: CatalogModel, monkeypatch: pytest.MonkeyPatch) -> None:
+    """The proof takes the bug's `constants`, which must name every value that the bug needs and the proof lacks."""
     config = (specs_folder() / proof.config).read_text(encoding="utf-8")
     shared = DROPPED if proof.any_size else re.findall(r"(\w+) (?:=|<-) ", config)
     constants = {name: value for name, value in bug.constants.items() if name in shared}
-    result = comitia.prove_inductive(proof.name, constants=constants)
-    assert result.verdict in (("refuted", "undecided") if proof.any_size else ("refuted",)), result.report
+    monkeypatch.setattr(induction, "prove_inductive", partial(induction.prove_inductive, on_obligation=stop_if_refuted))
+    with suppress(Refuted):
+        result = comitia.prove_inductive(proof.name, constants=constants)
+        # The model of a proof for any size may be too small to show a counterexample.
+        assert proof.any_size and result.verdict == "undecided", result.report
 
 
 @pytest.mark.slow
