@@ -228,7 +228,7 @@ def prove_infer(
 ) -> InferredProof:
     """Find lemmas that make an invariant inductive, as `comitia prove infer` does. docs/proofs.md has the parameters.
 
-    Raise SpecError if the model cannot be loaded or encoded, or if an atom cannot be used.
+    Raise SpecError if the model cannot be loaded or encoded, or if an atom is invalid.
     """
     from .report.inference import inference_object, print_inference
 

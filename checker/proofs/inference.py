@@ -55,7 +55,7 @@ def infer(
         found = dataclasses.replace(
             found, answer=Answer.REFUTED, violation=violation, text=None, proof=None, reason=None, obstacle=None
         )
-    return dataclasses.replace(found, warnings=tuple(problem.warnings), seconds=time.monotonic() - started)
+    return dataclasses.replace(found, warnings=(*problem.warnings, *found.warnings), seconds=time.monotonic() - started)
 
 
 def _bounded_violation(problem: Problem, options: SolverOptions) -> Violation | None:

@@ -3,9 +3,10 @@
     python -m tests.symbolic.endive PATH/TO/endive/benchmarks [--without-atoms] [--seed N] [--show] [NAME ...]
 
 The benchmarks are the modules that have a proof `NAME_IndProofs.tla`. Each runs with the constants and the invariant of
-its `NAME.config.json`. A replacement of Nat by a finite set is left out: endive needs it to enumerate states, but no
-type invariant is inductive with it, so the integers stay unbounded here. Times are CPU seconds, and include loading the
-model and checking the printed invariant.
+its `NAME.config.json`. Where that replaces Nat by a finite set, no type invariant is inductive, because a step can
+leave the set. Nat is then kept, and the steps start from states whose integers are at most the largest of that set.
+Times are CPU seconds, and include loading the model and checking the printed invariant. A verdict that rests on a
+bound has an asterisk.
 """
 
 from __future__ import annotations
@@ -20,16 +21,16 @@ from pathlib import Path
 import comitia
 
 
-def run(folder: Path, name: str, *, with_atoms: bool, seed: int, stop_after: float):
+def run(folder: Path, name: str, *, with_atoms: bool, seed: int, stop_after: float | None):
     job = json.loads((folder / f"{name}.config.json").read_text())
     lines = job["constants"].splitlines() if isinstance(job["constants"], str) else job["constants"]
     given = {"quantifiers": [job["quant_inv"]], "atoms": job["preds"]} if with_atoms else {}
+    module, cut = folder / f"{name}.tla", [line for line in lines if line.startswith("Nat <-")]
     with tempfile.TemporaryDirectory() as scratch:
         config = Path(scratch, f"{name}.cfg")
-        config.write_text(
-            "\n".join(["INIT Init", "NEXT Next", *(one for one in lines if not one.startswith("Nat <-"))])
-        )
-        module = folder / f"{name}.tla"
+        config.write_text("\n".join(["INIT Init", "NEXT Next", *(line for line in lines if line not in cut)]))
+        for line in cut:
+            given["max_integer"] = max(comitia.load(module, config=config).evaluate(line.removeprefix("Nat <-")))
         return comitia.prove_infer(module, job["safety"], config=config, seed=seed, stop_after=stop_after, **given)
 
 
@@ -39,7 +40,7 @@ def main() -> int:
     parser.add_argument("names", nargs="*", help="the benchmarks to run; all by default")
     parser.add_argument("--without-atoms", action="store_true", help="give no atoms and no quantifiers")
     parser.add_argument("--seed", type=int, default=0)
-    parser.add_argument("--stop-after", type=float, default=120, help="the time limit of each benchmark, in seconds")
+    parser.add_argument("--stop-after", type=float, help="a time limit for each benchmark, in seconds")
     parser.add_argument("--show", action="store_true", help="print the report of each benchmark")
     args = parser.parse_intermixed_args()
     names = args.names or sorted(
@@ -54,14 +55,14 @@ def main() -> int:
             result = run(
                 args.folder, name, with_atoms=not args.without_atoms, seed=args.seed, stop_after=args.stop_after
             )
-            verdict, report = result.verdict, result.report
+            verdict, report = result.verdict + "*" * bool(result.bounds), result.report
             figures = ", ".join(
                 f"{result.details[key]} {key}" for key in ("lemmas", "atoms", "states", "counterexamples")
             )
         except comitia.SpecError as error:
             verdict, report, figures = "refused", str(error), error.message
         seconds = time.process_time() - started
-        proved, total = proved + (verdict == "proved"), total + seconds
+        proved, total = proved + (verdict.startswith("proved")), total + seconds
         print(f"{name:30} {verdict:9} {seconds:6.1f} s  {figures}", flush=True)
         if args.show:
             print(report)

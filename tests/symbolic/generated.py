@@ -33,7 +33,7 @@ def _written(spec: Spec, folder: str) -> Path:
     return module
 
 
-def _extend(module: Path, definitions: list[str]) -> None:
+def extend(module: Path, definitions: list[str]) -> None:
     text = module.read_text(encoding="utf-8").rstrip().rstrip("=")
     module.write_text("\n".join([text, *definitions, "===="]), encoding="utf-8")
 
@@ -169,7 +169,7 @@ def _compare_proofs(spec: Spec, module: Path, random: Random) -> Outcome:
     declared = [f"CONSTANT {', '.join(nodes)}"] if nodes else []
     # `TRUE /\\` keeps each definition one lemma.
     definitions = [f"{name} == TRUE /\\ ({text})" for name, text in lemmas.items()]
-    _extend(module, [*declared, *definitions, "Candidate == " + " /\\ ".join(lemmas)])
+    extend(module, [*declared, *definitions, "Candidate == " + " /\\ ".join(lemmas)])
     with module.with_suffix(".cfg").open("a", encoding="utf-8") as config:
         config.writelines(f"\nCONSTANT {node} = {node}" for node in nodes)
     try:

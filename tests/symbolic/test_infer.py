@@ -64,6 +64,18 @@ def test_a_type_invariant_is_used_and_completed(write):
     assert found and "/\\ TypeOK" in found.text and "leader \\subseteq" not in found.text
 
 
+def test_a_type_that_cannot_be_inferred_is_taken_from_the_sample(write):
+    body = r"""
+EXTENDS Naturals
+VARIABLE x
+RECURSIVE Assign(_)
+Assign(n) == IF n = 0 THEN x' = 1 - x ELSE Assign(n - 1)
+Init == x = 0
+Next == Assign(2)"""
+    found = comitia.prove_infer(write(body), "x < 2")
+    assert found and "InferredTypes" in found.text
+
+
 def test_a_violation_has_a_counterexample(write):
     found = comitia.prove_infer(write(ELECTION), "OneLeader", constants=NODES | {"Needed": 1})
     assert (found.verdict, found.exit_code, found.text) == ("refuted", 1, None)
@@ -112,6 +124,8 @@ TypeOK == queue \in Seq({1}) /\ full \in BOOLEAN"""
     assert found and found.details["lemmas"] == 1 and "within the bounds" in found.report
     with pytest.raises(comitia.SpecError, match="Tail"):
         comitia.prove_infer(write(body.replace(r"/\ full = FALSE", r"/\ full = TRUE")), "TypeOK")
+    with pytest.raises(comitia.SpecError, match="Tail"):
+        comitia.prove_infer(write(body.replace("queue = <<>>", "queue = Tail(<<>>)")), "TypeOK")
 
 
 @pytest.mark.parametrize("change", [("x = 0", "x = 0 /\\ x = 1"), ("VARIABLE", "ASSUME 1 = 2\nVARIABLE")])
@@ -125,9 +139,6 @@ def test_a_vacuous_proof_is_no_proof(write, change):
     [
         (["--atom", "y = 1"], "--atom:1:1"),
         (["--atom", "x' = 1"], "cannot be part of an invariant"),
-        (["--atom", "x + 1"], "cannot use this atom"),
-        (["--atom", r"10 \div x = 1"], "cannot be evaluated"),
-        (["--atom", "x = n", "--quantifier", r"\A n \in Nat"], "must range over"),
         (["--atom", "x = 1", "--quantifier", r"\A n"], "not a bounded quantifier"),
         (["--atom", "x = 1", "--quantifier", r"n \in Nat"], "--quantifier:1"),
         (["--quantifier", r"\A n \in 1..2"], "no effect"),
@@ -137,6 +148,12 @@ def test_a_vacuous_proof_is_no_proof(write, change):
 def test_bad_options_are_refused(write, options, message):
     result = run(write(PARITY), "--invariant", "Safe", *options)
     assert result.exit_code not in (0, 1, 3) and message in result.stderr
+
+
+def test_an_atom_that_cannot_be_used_gets_a_warning(write):
+    atoms = ["x + 1", r"10 \div x = 1", "x = n", "x % 2 = 0"]
+    found = comitia.prove_infer(write(PARITY), "Safe", atoms=atoms, quantifiers=[r"\A n \in Nat"])
+    assert found and [warning.split("`")[1] for warning in found.warnings] == atoms[:3]
 
 
 def test_the_time_limit_leaves_the_invariant_undecided(write):

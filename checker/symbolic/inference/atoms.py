@@ -7,6 +7,7 @@ from collections.abc import Iterable, Iterator
 from contextlib import suppress
 
 from ....model.semantics import ir
+from ....model.syntax.symbols import INFIX
 from ....model.types import BoolType, IntType, SeqType, SetType, Type, Types
 from ....model.types.types import NAT
 from ....model.values import as_frozenset, is_set
@@ -18,6 +19,8 @@ from .sorts import Sorts
 
 CONNECTIVES = frozenset({r"\lnot", "=>", r"\equiv"})
 NEGATIVE = frozenset({"#", r"\notin"})
+GIVEN, PLAIN, QUANTIFIED = 0, 2, 3
+"""The penalties of the user's atoms, of the specification's, and of those to which a quantifier has been added."""
 MAX_LENGTH = 160
 """The most characters of an atom that is not the user's. A longer one would make a lemma unreadable."""
 MAX_CLOSED = 3
@@ -65,21 +68,25 @@ class Atoms:
         self._visited: set[tuple[ir.Definition, Text]] = set()
         for formula in formulas:
             self._visit(formula, {}, is_formula=True)
-        variables = types.variables.items()
-        self._terms = [one for variable, t in variables for one in self._shapes.components(Text(variable.name), t)]
-        self._tests = [atom for term, t in self._terms for atom in self._shapes.tests(term, t)]
+        self._terms: list[tuple[str, Text, Type]] = [
+            (variable.name, *component)
+            for variable, t in types.variables.items()
+            for component in self._shapes.components(Text(variable.name), t)
+        ]
+        self._tests = [atom for _, term, t in self._terms for atom in self._shapes.tests(term, t)]
         self._tests += self._comparisons()
         self._plain = _shortest_first([*self._relations(), *self._tests, *self._written])
         self._closed = [one for atom in self._plain for one in self._existential(atom)]
 
-    def basic(self) -> list[Text]:
-        """List the atoms that the specification suggests directly, simplest first."""
-        return [*self._plain, *_shortest_first(one for one in self._closed if one.parameters)]
+    def basic(self) -> list[tuple[Text, int]]:
+        """List the atoms that the specification suggests directly, simplest first, each with its penalty."""
+        closed = _shortest_first(one for one in self._closed if one.parameters)
+        return [*((one, PLAIN) for one in self._plain), *((one, QUANTIFIED) for one in closed)]
 
-    def derived(self) -> list[Text]:
+    def derived(self) -> list[tuple[Text, int]]:
         """List further atoms: statements about all members of some quorum, and about any element of a sort."""
         of_quorums = (one for atom in _shortest_first(self._tests) for one in self._of_quorums(atom))
-        return _shortest_first([*of_quorums, *self._closed])
+        return [(one, QUANTIFIED) for one in _shortest_first([*of_quorums, *self._closed])]
 
     # --- from the text of the specification ---------------------------------------------------------------------------
 
@@ -180,14 +187,19 @@ class Atoms:
                 yield quantified(False, ", ".join(bounds), atom.replaced(names))._replace(body=body)
 
     def _comparisons(self) -> Iterator[Text]:
-        terms: list[tuple[Text, Type]] = [one for one in self._terms if not isinstance(one[1], BoolType)]
-        terms += [(listed("Len(", [term], ")"), NAT) for term, t in self._terms if isinstance(t, SeqType)]
-        for (first, first_type), (second, second_type) in itertools.combinations_with_replacement(terms, 2):
-            other = self._apart(second)
-            if isinstance(first_type, IntType) and isinstance(second_type, IntType):
-                yield from (infix(symbol, first, other) for symbol in ("=", "<", ">"))
-            elif first_type is second_type:
-                yield infix("=", first, other)
+        """Compare components of the same type, if the specification relates their variables, directly or not."""
+        related = {variable.name: {variable.name} for variable in self._types.variables}
+        for atom in self._written:
+            if atom.precedence == INFIX["="].low:
+                group = {name for word in WORD.findall(atom.text) for name in related.get(word, ())}
+                related |= dict.fromkeys(group, group)
+        terms = [one for one in self._terms if not isinstance(one[2], BoolType)]
+        terms += [(name, listed("Len(", [term], ")"), NAT) for name, term, t in terms if isinstance(t, SeqType)]
+        for (name, first, t), (other_name, second, other_type) in itertools.combinations_with_replacement(terms, 2):
+            is_ordered = isinstance(t, IntType) and isinstance(other_type, IntType)
+            if other_name in related[name] and (is_ordered or t is other_type):
+                other = self._apart(second)
+                yield from (infix(symbol, first, other) for symbol in ("=<>" if is_ordered else "="))
 
     def _of_quorums(self, atom: Text) -> Iterator[Text]:
         """Yield the statements that all members of some quorum satisfy the atom, and that none does."""

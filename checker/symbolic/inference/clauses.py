@@ -11,7 +11,7 @@ from __future__ import annotations
 
 import itertools
 import math
-from collections.abc import Callable, Iterable, Iterator
+from collections.abc import Callable, Iterable, Iterator, Sequence
 from functools import reduce
 from operator import and_
 from typing import NamedTuple
@@ -51,7 +51,8 @@ class Clause(NamedTuple):
     @property
     def cost(self) -> tuple[int, int, int]:
         length = sum(len(one.atom.text.text) for one in self.literals)
-        return len(self.literals) + len(self.sorts), len(self.unless_equal), length
+        penalty = max(one.atom.penalty for one in self.literals)
+        return len(self.literals) + len(self.sorts) + penalty, len(self.unless_equal), length
 
     def holds(self, truths: Bits) -> bool:
         """Test whether the clause holds in all states, given as rows of truths."""
@@ -81,16 +82,15 @@ class _Sample:
 
 
 class _Prefix:
-    def __init__(self, vocabulary: Vocabulary, sorts: tuple[int, ...], sample: _Sample) -> None:
+    def __init__(self, atoms: Sequence[Atom], sorts: tuple[int, ...], sizes: Sequence[int], sample: _Sample) -> None:
         self._sorts, self._sample = sorts, sample
-        sizes = [len(vocabulary.sorts.all[sort].values) for sort in sorts]
         self._bindings = np.indices(sizes).reshape(len(sizes), math.prod(sizes))
         self._pairs = [(a, b) for a, b in itertools.combinations(range(len(sorts)), 2) if sorts[a] == sorts[b]]
         distinct = self._bindings
         for first, second in self._pairs:
             distinct = distinct[:, distinct[first] != distinct[second]]
         columns: dict[bytes, tuple[Literal, Codes]] = {}
-        for atom in vocabulary.atoms:
+        for atom in atoms:
             choices = ([at for at, sort in enumerate(sorts) if sort == wanted] for wanted in atom.sorts)
             for variables in sorted(itertools.product(*choices), key=lambda one: -len(set(one))):
                 codes = (literal := Literal(atom, variables)).codes(distinct)
@@ -215,36 +215,34 @@ class Clauses:
     """The clauses over a vocabulary, up to a number of literals and of variables, that hold in a growing sample."""
 
     def __init__(self, vocabulary: Vocabulary, states: Bits, literals: int, variables: int) -> None:
-        self._vocabulary, self._sample, self._literals = vocabulary, _Sample(states), literals
-        self._sorts = [list(self._prefixes(count)) for count in range(variables + 1)]
-        self._built: dict[tuple[int, ...], _Prefix] = {}
+        self._vocabulary, self._sample = vocabulary, _Sample(states)
+        penalties = sorted({atom.penalty for atom in vocabulary.atoms})
+        self._levels = sorted(itertools.product(range(1, literals + 1), range(variables + 1), penalties), key=sum)
+        """The numbers of literals and of variables, and the highest penalty, in the order in which to try them."""
+        self._prefixes: dict[tuple[int, int], list[_Prefix]] = {}
 
-    def _prefixes(self, count: int) -> Iterator[tuple[int, ...]]:
-        atoms = [atom for atom in self._vocabulary.atoms if atom.codes.max() > 1]
-        most = {sort: MAX_SAME_SORT for atom in atoms for sort in atom.sorts}
+    def _built(self, count: int, penalty: int) -> Iterator[_Prefix]:
+        atoms = [atom for atom in self._vocabulary.atoms if atom.penalty <= penalty]
+        most = {sort: MAX_SAME_SORT for atom in atoms if atom.codes.max() > 1 for sort in atom.sorts}
         most = {sort: max(limit, *(atom.sorts.count(sort) for atom in atoms)) for sort, limit in most.items()}
         sizes = {sort: len(self._vocabulary.sorts.all[sort].values) for sort in most}
         for sorts in itertools.combinations_with_replacement(sorted(most), count):
             bindings = math.prod(sizes[sort] for sort in sorts)
             if bindings <= MAX_BINDINGS and all(sorts.count(sort) <= min(most[sort], sizes[sort]) for sort in sorts):
-                yield sorts
+                yield _Prefix(atoms, sorts, [sizes[sort] for sort in sorts], self._sample)
 
     def add(self, truths: Bits) -> None:
         self._sample.add(truths)
 
     def excluding(self, truths: Bits, spend: Callable[[int], None]) -> list[Clause]:
-        """List clauses that are false in a state, with the fewest literals plus variables, the shortest first.
+        """List clauses that are false in a state, all of the lowest level that has one, the simplest first.
 
         `spend` is told the number of steps taken, and may raise an exception to end the search.
         """
-        for size, count in sorted(itertools.product(range(1, self._literals + 1), range(len(self._sorts))), key=sum):
-            prefixes = map(self._prefix, self._sorts[count])
-            found = {clause: None for prefix in prefixes for clause in prefix.clauses(truths, size, spend)}
-            if found:
+        for size, count, penalty in self._levels:
+            if (count, penalty) not in self._prefixes:
+                self._prefixes[count, penalty] = list(self._built(count, penalty))
+            prefixes = self._prefixes[count, penalty]
+            if found := {clause: None for prefix in prefixes for clause in prefix.clauses(truths, size, spend)}:
                 return sorted(found, key=lambda clause: clause.cost)
         return []
-
-    def _prefix(self, sorts: tuple[int, ...]) -> _Prefix:
-        if sorts not in self._built:
-            self._built[sorts] = _Prefix(self._vocabulary, sorts, self._sample)
-        return self._built[sorts]

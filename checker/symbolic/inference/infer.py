@@ -7,6 +7,7 @@ import time
 from collections.abc import Iterator, Sequence
 from contextlib import suppress
 from dataclasses import dataclass
+from functools import reduce
 from typing import NamedTuple
 
 from ....model.diagnostics import InputError, SemanticError, SpecError, UnsupportedError
@@ -14,7 +15,8 @@ from ....model.problem import NamedExpr, Problem
 from ....model.semantics import ir
 from ....model.source import Source
 from ....model.structs import replace
-from ....model.types import find_any, infer_types
+from ....model.types import NEVER, find_any, infer_types, join, type_of
+from ....model.types.inference import unbounded
 from ...interpreted.failures import false_assumption
 from ...interpreted.program import Program, State
 from ...result import Counterexample, Step, Verdict, Violation
@@ -24,7 +26,7 @@ from ..parts import conjuncts_of, lemmas_of
 from ..replay import Replay, failure_of
 from ..results import Answer, Goal, Obligation, ProofResult
 from ..solver import Solver, SolverOptions
-from .atoms import Atoms
+from .atoms import GIVEN, Atoms
 from .clauses import Clause
 from .given import GivenAtom, atom_texts
 from .lemmas import conjunction, definition, lemma_lines, read_definitions
@@ -40,7 +42,7 @@ UNCONFIRMED = "the final check does not confirm the lemmas"
 
 
 class Round(NamedTuple):
-    """The clauses that one round tries, and the number of reachable states that it samples first."""
+    """The clauses that one round tries, and the number of states that the random walks expand first."""
 
     literals: int
     variables: int
@@ -49,7 +51,7 @@ class Round(NamedTuple):
 
 
 ROUNDS = (
-    Round(2, 3, False, 400),
+    Round(2, 3, False, 300),
     Round(3, 4, False, 800),
     Round(3, 2, True, 1_200),
     Round(3, 4, True, 2_000),
@@ -67,7 +69,7 @@ class Inference:
     """PROVED only if `proof` says so, and REFUTED only with a `violation`."""
     invariant: str
     goals: tuple[NamedExpr, ...] = ()
-    """The conjuncts of the invariant, after those of the type invariant that was added to it."""
+    """The conjuncts of the invariant, after those of the module's TypeOK if that was added."""
     text: str | None = None
     """TLA+ definitions for the end of the root module. The last one is the inductive invariant."""
     lemmas: int = 0
@@ -102,7 +104,7 @@ def infer_lemmas(
 ) -> Inference:
     """Find lemmas that make the conjunction of `invariants` inductive. The name of each must be its TLA+ text.
 
-    Raise SpecError for a construct that cannot be encoded, an unusable atom, or an error in a reachable state.
+    Raise SpecError for a construct that cannot be encoded, or an error in a reachable state.
     """
     if problem.init is None or problem.next is None:
         raise InputError("the model has no behaviour", hint="name a SPECIFICATION, or INIT and NEXT")
@@ -112,6 +114,9 @@ def infer_lemmas(
     if result.text is not None:
         *_, inductive = read_definitions(problem, Source(SOURCE_NAME, result.text))
         proof = prove_inductive(problem, inductive, implies=invariants, bounds=bounds, options=options)
+        for failure in proof.failures:
+            if failure.error is not None and failure.counterexample is None:
+                raise failure.error  # Init cannot be evaluated
         answer = proof.answer if proof.answer in (Answer.PROVED, Answer.VACUOUS) else Answer.UNDECIDED
         reason = {Answer.PROVED: None, Answer.VACUOUS: "the proof would be vacuous"}.get(answer, UNCONFIRMED)
         result = dataclasses.replace(result, answer=answer, proof=proof, reason=reason)
@@ -128,19 +133,18 @@ class _Inferrer:
         properties = [*self._invariants, *problem.invariants]
         written = [one.expr for one in (*properties, *problem.action_properties)]
         self._formulas = [self._next, *conjuncts_of(problem, self._init), *written]
+        for formula in (self._init, *self._formulas):
+            program.analysis.facts(formula)  # this tells the analysis which definitions are local to a LET
         # A constraint would narrow the types to what a search explores, but a step can lead beyond that.
         unconstrained = replace(problem, invariants=properties, constraints=[], action_constraints=[])
         self._types = infer_types(unconstrained, program.constant_value)
         self._printer = Printer(problem)
         self._sorts = Sorts(program, self._printer, self._formulas)
         self._definitions: list[str] = []
-        if conjuncts := list(self._inferred_types()):
-            self._definitions.append(definition(self._printer.unused("InferredTypes"), conjunction(conjuncts)))
-            self._invariants[:0] = read_definitions(problem, Source(SOURCE_NAME, self._definitions[0]))
         self._goals = [lemma for one in self._invariants for lemma in lemmas_of(problem, one)]
         self._result = Inference(Answer.UNDECIDED, " /\\ ".join(one.name for one in invariants), tuple(self._goals))
         self._require_printable()
-        self._sampler = Sampler(program, self._goals, options.seed)
+        self._sampler = Sampler(program, tuple(self._goals), options.seed)
 
     def _require_printable(self) -> None:
         """Refuse an invariant that could not be pasted into the module, which has fewer names than the command line."""
@@ -173,6 +177,22 @@ class _Inferrer:
         named = NamedExpr(found.name, ir.Call(found.span or self._init.span, found), found.span)
         return [named] if self._untyped([named, *invariants]) != self._untyped(invariants) else []
 
+    def _complete_types(self) -> None:
+        """Take the types that inference has missed from the sample, and add a lemma for the untyped variables.
+
+        The sampler does not check this lemma, because a state that breaks it is no fault of the specification.
+        """
+        for variable in self._types.unknown():
+            self._sampler.walk_from_start()
+            seen = reduce(join, (type_of(state[variable.index]) for state in self._sampler.states), NEVER)
+            if seen is not NEVER:
+                self._types.variables[variable] = unbounded(seen)
+        if conjuncts := list(self._inferred_types()):
+            self._definitions.append(definition(self._printer.unused("InferredTypes"), conjunction(conjuncts)))
+            (types,) = read_definitions(self._problem, Source(SOURCE_NAME, self._definitions[0]))
+            self._invariants.insert(0, types)
+            self._goals.insert(0, types)
+
     def _inferred_types(self) -> Iterator[str]:
         for variable in self._untyped(self._invariants):
             t = self._types.variables[variable]
@@ -191,31 +211,40 @@ class _Inferrer:
     # --- the search ---------------------------------------------------------------------------------------------------
 
     def run(self, given: Sequence[GivenAtom], bounds: Bounds | None, effort: int) -> Inference:
+        if false_assumption(self._program) is not None:
+            return self._without_lemmas()
         encoder = Encoder(self._program, bounds)
         search, changes = None, dict[str, object]()
         try:
-            if false_assumption(self._program) is not None:
-                return dataclasses.replace(self._result, text=self._text([]))  # the verification reports it
             self._sampler.start()
-            search = Search(encoder, self._goals, self._sampler, self._sorts, self._options, effort)
-            self._add_given(search, given)
+            self._complete_types()
+            layout = encoder.satisfying([goal.expr for goal in self._goals])
+            if layout.state is None:
+                return self._without_lemmas()
+            search = Search(encoder, layout, self._goals, self._sampler, self._sorts, self._options, effort)
+            changes["warnings"] = tuple(self._add_given(search, given))
             lemmas = self._lemmas(search)
-            changes = {"text": self._text(lemmas), "lemmas": len(lemmas)}
+            changes |= {"text": self._text(lemmas), "lemmas": len(lemmas)}
         except Violated as violated:
-            changes = {"answer": Answer.REFUTED, "violation": self._violation(violated)}
+            changes |= {"answer": Answer.REFUTED, "violation": self._violation(violated)}
         except Exhausted as exhausted:
-            changes = {"reason": str(exhausted), "obstacle": search and self._obstacle(search)}
+            changes |= {"reason": str(exhausted), "obstacle": search and self._obstacle(search)}
         if search is not None:
             changes |= {"atoms": len(search.vocabulary.atoms), "counterexamples": search.counterexamples}
         return dataclasses.replace(self._result, states=len(self._sampler.states), **changes)
 
-    def _add_given(self, search: Search, given: Sequence[GivenAtom]) -> None:
+    def _without_lemmas(self) -> Inference:
+        """Leave it to the final check to report why there is nothing to search for."""
+        return dataclasses.replace(self._result, text=self._text([]))
+
+    def _add_given(self, search: Search, given: Sequence[GivenAtom]) -> Iterator[str]:
+        """Add the user's atoms, and yield a warning for each that cannot be used."""
         for atom in given:
             try:
                 for text in atom_texts(self._program, self._sorts, atom):
-                    search.vocabulary.add(text)
+                    search.vocabulary.add(text, GIVEN)
             except Unusable as unusable:
-                raise UnsupportedError(f"cannot use this atom: {unusable}", atom.expr.span) from unusable
+                yield f"the atom `{atom.expr.span.brief()}` is not used: {unusable}"
 
     def _lemmas(self, search: Search) -> list[Clause]:
         """Run the rounds until one succeeds. Raise Exhausted or Violated."""
@@ -223,12 +252,12 @@ class _Inferrer:
         least = max((len(atom.sorts) for atom in search.vocabulary.atoms), default=0)
         atoms = Atoms(self._program, self._types, self._sorts, self._formulas)
         for literals, variables, has_derived_atoms, states in ROUNDS:
-            self._sampler.extend(states, search.spend)
-            self._report_error(search.encoder)
-            for text in atoms.derived() if has_derived_atoms else atoms.basic():
+            for text, penalty in atoms.derived() if has_derived_atoms else atoms.basic():
                 search.spend(0)
                 with suppress(Unusable):
-                    search.vocabulary.add(text)
+                    search.vocabulary.add(text, penalty)
+            self._sampler.extend(states, search.vocabulary.truths, search.spend)
+            self._report_error(search.encoder)
             if (lemmas := search.strengthen(literals, max(variables, least))) is not None:
                 return lemmas
         last = ROUNDS[-1]

@@ -10,14 +10,18 @@ from ....model.problem import NamedExpr
 from ...interpreted.program import Found, Program, State
 from ...interpreted.runtime import EVALUATION_FAILURES
 from ..replay import Witnesses, failure_of
+from .vocabulary import Bits, bit_sets
 
 MAX_BRANCHES = 4_000
 """The most initial states, and the most successors of one state, that are enumerated."""
 BREADTH_FIRST = 100
 """The number of states to expand breadth first, so that a violation near the start has a shortest counterexample."""
-WALK_LENGTH = 40
-PATIENCE = 30
-"""Sampling ends after this many walks in a row that find no new state."""
+LONG_WALKS, LONG_WALK = 2, 40
+"""The number and the length of the walks from initial states, in one batch."""
+SHORT_WALKS, SHORT_WALK = 20, 6
+"""The number and the length of the walks from rare states, in one batch."""
+PAIRS = 1_000
+"""The number of random pairs of features among which the rarest are chosen."""
 
 
 class Violated(Exception):
@@ -55,8 +59,8 @@ class Sampler:
         """Check the initial states and sample the states near them. Raise Violated."""
         self._check(self.initial)
         queue = deque(self._random.sample(self.initial, min(len(self.initial), BREADTH_FIRST // 2)))
-        while queue and len(self.states) < BREADTH_FIRST:
-            if (state := queue.popleft()) not in self.states:
+        while queue and len(self._successors) < BREADTH_FIRST:
+            if (state := queue.popleft()) not in self._successors:
                 queue += (one for group in self._visit(state).values() for one in group)
 
     def add_initial(self, state: State, witnesses: Witnesses) -> None:
@@ -64,29 +68,45 @@ class Sampler:
         self.initial.append(state)
         self.witnesses[state] = witnesses
         self._check([state])
-        self._walk(state)
+        self._walk(state, LONG_WALK)
 
-    def extend(self, size: int, spend: Callable[[int], None]) -> None:
-        """Walk until the sample has `size` states, or seems to be complete. Raise Violated."""
-        idle = 0
-        while self.initial and len(self.states) < size and idle < PATIENCE:
-            spend(WALK_LENGTH)
-            known = list(self.states)
-            self._walk(self._random.choice(known if known and self._random.random() < 0.3 else self.initial))
-            idle = idle + 1 if len(self.states) == len(known) else 0
+    def extend(self, size: int, truths: Callable[[Sequence[State]], Bits], spend: Callable[[int], None]) -> None:
+        """Walk until `size` states are expanded, or no new ones turn up. Raise Violated.
 
-    def _walk(self, state: State) -> None:
+        Most walks start from rare states, as judged by `truths`, which gives a row of features for each state.
+        """
+        expanded = -1
+        while self.initial and expanded < len(self._successors) < size:
+            expanded, states = len(self._successors), list(self.states)
+            for index in self._rare(bit_sets(truths(states).T)):
+                spend(SHORT_WALK)
+                self._walk(states[index], SHORT_WALK)
+            self.walk_from_start()
+
+    def walk_from_start(self) -> None:
+        """Take some long walks from initial states. Raise Violated."""
+        for _ in range(LONG_WALKS if self.initial else 0):
+            self._walk(self._random.choice(self.initial), LONG_WALK)
+
+    def _rare(self, features: Sequence[int]) -> Iterator[int]:
+        """Choose states that have a pair of features that few states have. Each feature is a bit set of states."""
+        features = [one for one in features if one]
+        pairs = {self._random.choice(features) & self._random.choice(features): None for _ in range(PAIRS)}
+        for states in sorted(filter(None, pairs), key=int.bit_count)[:SHORT_WALKS]:
+            yield self._random.choice([index for index in range(states.bit_length()) if states >> index & 1])
+
+    def _walk(self, state: State, length: int) -> None:
         # Each walk has its own weights for the actions. Otherwise the actions that are always enabled, such as timeouts
         # and requests, would dominate every walk.
         weights: dict[int, float] = {}
-        for _ in range(WALK_LENGTH):
+        for _ in range(length):
             if not (groups := self._visit(state)):
                 return
             chances = [weights.setdefault(action, self._random.random() ** 3 + 0.01) for action in groups]
             state = self._random.choice(self._random.choices(list(groups.values()), chances)[0])
 
     def _visit(self, state: State) -> dict[int, list[State]]:
-        """Add a state to the sample, and return its successors by action."""
+        """Sample a state and one successor for each action, and return all its successors by action."""
         self.states[state] = None
         if state not in self._successors:
             steps, has_failed = _enumerated(lambda found: self._next(state, found))
@@ -96,6 +116,7 @@ class Sampler:
                 if successor != state:
                     groups.setdefault(action, []).append(successor)
             self._check([successor for successor, _ in steps])
+            self.states |= {self._random.choice(group): None for group in groups.values()}
         return self._successors[state]
 
     def _check(self, states: Sequence[State]) -> None:

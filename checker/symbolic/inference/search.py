@@ -16,7 +16,7 @@ from ....model.problem import NamedExpr
 from ...interpreted.program import State
 from ..circuit import Assignment, Lit
 from ..finite import Encoder, Transition
-from ..finite.shrinking import RESOURCES, small_assignment
+from ..finite.shrinking import small_assignment
 from ..solver import Solver, SolverOptions
 from .clauses import Clause, Clauses
 from .samples import Sampler
@@ -25,6 +25,10 @@ from .vocabulary import Vocabulary
 
 QUERY_STEPS = 2_000
 """The number of search steps for which one query to the solver counts."""
+MAX_RESOURCES = 200_000_000
+"""The solver's limit for a query that the search needs."""
+RESOURCES = 2_000_000
+"""The solver's limit for a query that only serves to simplify the result."""
 RUN_LENGTH = 8
 """The length of the behaviour that is sampled from a state that no clause excludes."""
 
@@ -44,9 +48,12 @@ class Obstacle(NamedTuple):
 
 
 class Search:
+    """Strengthens the conjunction of `goals`. `layout` is an unknown state that can be any state that satisfies it."""
+
     def __init__(
         self,
         encoder: Encoder,
+        layout: Transition,
         goals: Sequence[NamedExpr],
         sampler: Sampler,
         sorts: Sorts,
@@ -54,13 +61,10 @@ class Search:
         steps: int,
     ) -> None:
         program, problem = encoder.program, encoder.program.problem
-        assert problem.init is not None and problem.next is not None
+        assert problem.init is not None and problem.next is not None and layout.state is not None
         self.encoder, self._circuit, self._deadline, self._steps = encoder, encoder.circuit, options.deadline, steps
         self.sampler = sampler
         self._init = encoder.initial(problem.init)
-        layout = encoder.satisfying([goal.expr for goal in goals])
-        if layout.state is None:
-            raise Exhausted("no state satisfies the invariant")
         self.before = layout.state
         self.step: Transition = encoder.successor(problem.next, self.before)
         self.after: State = self.before if self.step.state is None else self.step.state
@@ -73,6 +77,8 @@ class Search:
         self._lemmas: dict[Clause, Lit] = {}
         """The candidates, each with its literal in the first state of a step."""
         self._preserved: dict[Clause, Lit] = {}
+        self._refuted: set[Clause] = set()
+        """The candidates that this round has given up. A state beyond the bounds may not refute them in the sample."""
         self._supports: dict[Claim, list[Clause]] = {}
         """For each claim that has been shown to be preserved, the candidates that its proof assumes."""
         self.obstacle: Obstacle | None = None
@@ -95,11 +101,16 @@ class Search:
             raise Exhausted("the search reached its time limit")
 
     def _check(self, solver: Solver, *lits: Lit) -> bool:
-        answer = solver.check(*lits)
+        answer = solver.check(*lits, resources=MAX_RESOURCES)
         self.spend(QUERY_STEPS)
         if answer is None:
             raise Exhausted("the solver could not decide a query")
         return answer
+
+    def _attempt(self, *lits: Lit) -> bool | None:
+        """Decide a query that only serves to simplify the result. Return None if it is hard."""
+        self.spend(QUERY_STEPS)
+        return self._solver.check(*lits, resources=RESOURCES)
 
     def sample_initial(self, condition: Callable[[State], Lit]) -> bool:
         """Sample from an initial state that satisfies a condition, if there is one. Raise Violated."""
@@ -129,9 +140,10 @@ class Search:
     def strengthen(self, literals: int, variables: int) -> list[Clause] | None:
         """Return lemmas of at most the given size that make the invariant inductive, or None if there are none."""
         truths = self.vocabulary.truths(list(self.sampler.states))
+        self._refuted.clear()
         clauses = Clauses(self.vocabulary, truths, literals, variables)
         self._discard([lemma for lemma in self._lemmas if not lemma.holds(truths)])
-        while (claims := [claim for claim in self._needed() if claim not in self._supports][:1]) != []:
+        while claims := [claim for claim in self._needed() if claim not in self._supports]:
             if not self._prove(claims[0], clauses):
                 return None
         return self._pruned([claim for claim in self._needed() if isinstance(claim, Clause)])
@@ -162,12 +174,14 @@ class Search:
         self.counterexamples += 1
         self.obstacle = Obstacle(claim, assignment := self._solver.assignment())
         before = self.encoder.decode(self.before, assignment)
-        if found := clauses.excluding(self.vocabulary.truths([before])[0], self.spend):
+        found = clauses.excluding(self.vocabulary.truths([before])[0], self.spend)
+        if found := [clause for clause in found if clause not in self._refuted]:
             self._adopt(found[0], clauses)
         elif isinstance(claim, Clause):
             after = self.encoder.decode(self.after, assignment)
             self._add_samples([before, *self.sampler.run_from(after, RUN_LENGTH)], clauses)
             self._discard([claim])
+            self._refuted.add(claim)
         else:
             return False
         return True
@@ -202,7 +216,7 @@ class Search:
         new = [lemma for lemma in new if self._lemmas[lemma] in core]
         for lemma in new[::-1]:
             rest = [other for other in new if other is not lemma]
-            if lemma in new and not self._check(self._solver, *failure, *free, *map(self._lemmas.__getitem__, rest)):
+            if lemma in new and self._attempt(*failure, *free, *map(self._lemmas.__getitem__, rest)) is False:
                 core = set(self._solver.core())
                 new = [other for other in rest if self._lemmas[other] in core]
         return [lemma for lemma, lit in self._lemmas.items() if lit in core and lemma != claim]
@@ -215,13 +229,12 @@ class Search:
         return lemmas
 
     def _inductive(self, lemmas: list[Clause]) -> list[Clause] | None:
-        """Return the largest subset of `lemmas` that makes the invariant inductive, if there is one."""
+        """Return the largest subset of `lemmas` that makes the invariant inductive, if one is easy to find."""
         while True:
             failures = {claim: self._circuit.all(self._failure(claim)) for claim in (None, *self._goals, *lemmas)}
-            if not self._check(
-                self._solver, self._circuit.any(failures.values()), *map(self._lemmas.__getitem__, lemmas)
-            ):
-                return lemmas
+            answer = self._attempt(self._circuit.any(failures.values()), *(self._lemmas[one] for one in lemmas))
+            if not answer:
+                return None if answer is None else lemmas
             assignment = self._solver.assignment()
             broken = [claim for claim, lit in failures.items() if assignment.holds(lit)]
             if not all(isinstance(claim, Clause) for claim in broken):

@@ -109,7 +109,9 @@ class Shapes:
 
     def _integers(self, t: IntType) -> Text:
         if t.low is None or t.high is None:
-            return Text("Nat" if t.low is not None and t.low >= 0 else "Int")
+            # A module that extends only Naturals cannot name Int, and hardly uses negative numbers.
+            is_natural = (t.low is not None and t.low >= 0) or not self._sorts.printer.is_taken("Int")
+            return Text("Nat" if is_natural else "Int")
         if t.high - t.low < MAX_SORT and (sort := self._sorts.equal_to(range(t.low, t.high + 1))) is not None:
             return self._sorts.all[sort].text
         if t.high - t.low < 2:

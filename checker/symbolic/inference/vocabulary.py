@@ -43,6 +43,8 @@ class Unusable(Exception):
 @dataclass(eq=False)
 class Atom:
     text: Text
+    penalty: int
+    """A clause with this atom is tried as if it had this many more literals."""
     sorts: tuple[int, ...]
     expr: ir.Expr
     params: tuple[ir.Local, ...]
@@ -100,7 +102,7 @@ class Vocabulary:
         self._literals: dict[int, dict[int, Lit]] = {id(state): {}}
         self._plan: tuple[list[_Interpreted], list[int]] | None = None
 
-    def add(self, text: Text) -> None:
+    def add(self, text: Text, penalty: int) -> None:
         """Add an atom, unless it is known. Raise Unusable."""
         if text.text in self._seen:
             return
@@ -115,7 +117,7 @@ class Vocabulary:
             lits = self._encoded(expr, [dict(zip(params, one, strict=True)) for one in arguments])
         except SpecError as error:
             raise Unusable(error.message) from error
-        atom = Atom(text, sorts, expr, params, np.zeros([len(one) for one in domains], np.intp))
+        atom = Atom(text, penalty, sorts, expr, params, np.zeros([len(one) for one in domains], np.intp))
         for position, (lit, values) in enumerate(zip(lits, arguments, strict=True)):
             if lit not in self._codes:
                 self._facts.append(_Fact(atom, values, lit))
