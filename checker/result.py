@@ -253,6 +253,8 @@ class CheckResult(Struct, eq=True):
     """The random seed of a simulation."""
     bounds: tuple[str, ...] = ()
     """The limits of a symbolic check other than its depth, each as a phrase."""
+    unchecked: tuple[str, ...] = ()
+    """Those of `warnings` that say that a temporal property was skipped. The verdict is then never `pass`."""
 
     @property
     def explanation(self) -> Explanation | None:

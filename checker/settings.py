@@ -10,7 +10,7 @@ from ..model.build import define
 from ..model.config import Assignment, ConfigName, Expression, ModelConfig, Replacement, read_config, read_constants
 from ..model.config.statements import LIST_STATEMENTS, SINGLE_STATEMENTS
 from ..model.diagnostics import ConfigError, InputError, did_you_mean
-from ..model.pluscal.algorithm import DEFAULT_VALUE, find_algorithm
+from ..model.pluscal.algorithm import DEFAULT_VALUE
 from ..model.pluscal.options import asks_for_termination
 from ..model.problem import NamedExpr, Problem
 from ..model.properties import add_invariant, add_property
@@ -107,8 +107,8 @@ def default_configuration(name: str, module: ResolvedModule) -> Source:
     """
     if not module.variables:
         return Source(name, "")
-    root = module.sources[0]
-    if "Termination" in module.definitions and find_algorithm(root) and asks_for_termination(root):
+    termination = module.definitions.get("Termination")
+    if termination is not None and asks_for_termination(termination.span.source):
         return Source(name, "SPECIFICATION Spec\nPROPERTY Termination\n")
     return Source(name, "SPECIFICATION Spec\n" if "Spec" in module.definitions else "INIT Init\nNEXT Next\n")
 

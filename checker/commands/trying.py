@@ -136,6 +136,10 @@ def replay_saved(
         back = f"the step back to state {trace.loop + 1}"
         summary += " and the loop; fairness is not checked" if is_closed else f", but not {back}"
     click.echo(summary)
+    problem = session.problem
+    if skipped := (*problem.initial_properties, *problem.action_properties, *problem.temporal_properties):
+        names = ", ".join(dict.fromkeys(one.name for one in skipped))
+        click.echo(f"warning: a replay checks only invariants, so it does not check {names}", err=True)
     for name, number in violated.items():
         click.echo(f"invariant {name} is violated in state {number}")
     is_whole = count == len(trace.states) and is_closed

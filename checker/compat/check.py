@@ -31,6 +31,7 @@ from ..commands.output import (
 from ..commands.streams import STANDARD_ERROR, STANDARD_OUTPUT
 from ..engine import Checkpointing, Interrupted, Interruption, Options, Simulation
 from ..result import CheckResult, Counterexample, StateGraph, Stats, Verdict
+from ..runs.temporal import TEMPORAL_EXIT_CODE
 from . import files, sany, traces
 from .flags import Flags, parse_flags
 from .jvm import Jvm, version_line
@@ -94,7 +95,9 @@ class Check:
         result = self._result()
         STOP_REQUESTS.report()
         for warning in result.warnings:
-            if warning not in self._early_warnings and not (self._report and warning == self._report.last.hint):
+            if warning in result.unchecked and result.verdict is Verdict.INCOMPLETE:
+                self.output.error(Code.GENERAL, warning)
+            elif warning not in self._early_warnings and not (self._report and warning == self._report.last.hint):
                 self.output.warning(warning)
         if self._report is None or self._problem is None:
             return self._not_loaded(result.error)
@@ -103,6 +106,8 @@ class Check:
         code = result.exit_code
         if result.verdict is Verdict.INCOMPLETE:
             code = 0 if STOP_REQUESTS.exit_code in (None, TIME_IS_UP) else STOP_REQUESTS.exit_code
+            if result.unchecked and not code:
+                code = TEMPORAL_EXIT_CODE
             if self._trace is not None and not code:
                 self.output.message(Code.GENERAL, f"Nothing is violated along the trace in {self._trace.path}.")
             elif not self._flags.simulates:

@@ -102,7 +102,18 @@ def _configure(path: Path, has_default_value: bool, checks_termination: bool) ->
 def _options(source: Source, flags: Sequence[str]) -> tuple[Options, list[str]]:
     """Combine the options in a file with those of the command line. Also return their words, without dashes."""
     options, stated = read_options(source), OPTIONS.search(source.text)
-    words = [word.removeprefix("-") for word in (*(stated[1].replace(",", " ").split() if stated else ()), *flags)]
+    own = [word.removeprefix("-") for word in (stated[1].replace(",", " ").split() if stated else ())]
+    given = [word.removeprefix("-") for word in flags]
+    words = [*own, *given]
     if flags:
-        options = read_options(Source("the command line", f"PlusCal options ({' '.join(words)})"))
+        fairness = read_options(_command_line(given)).fairness
+        if fairness in given and options.fairness in own:  # as in pcal.trans, the file's fairness option wins
+            if fairness != options.fairness:
+                print(f"Warning: -{fairness} is ignored, because the file has the option {options.fairness}")
+            words = [*own, *(word for word in given if word != fairness)]
+        options = read_options(_command_line(words))
     return options, words
+
+
+def _command_line(words: Sequence[str]) -> Source:
+    return Source("the command line", f"PlusCal options ({' '.join(words)})")

@@ -12,6 +12,7 @@ from contextlib import suppress
 from ...model.diagnostics import SpecError
 from ...model.structs import replace
 from ...model.values.core import Value
+from ..analysis.repeatable import unrepeatable_uses
 from ..result import CheckResult, Counterexample, Step
 from .program import Program, State
 from .reduction import Identity
@@ -28,17 +29,18 @@ class _Found(Exception):
 def with_arguments(program: Program, result: CheckResult) -> CheckResult:
     """Return the result with the arguments of each action added to its counterexamples.
 
-    This evaluates Next again, so it is skipped if Next has side effects or depends on more than the state.
+    This evaluates Next again, so it is skipped if Next depends on more than the state, or writes files.
     """
     next_action = program.problem.next
     found = [one for one in (result.counterexample, *(other.counterexample for other in result.violations)) if one]
     actions = {label.name for label in program.labels if label.parameters}
     if next_action is None or not any(step.action in actions for one in found for step in one.steps):
         return result
-    if program.analysis.facts(next_action).impure:
+    if any(unrepeatable_uses(program, [next_action])):
         return result
-    lookup = _Lookup(Program(program.problem, registers=program.registers), actions)
-    shown = {id(one): lookup.completed(one) for one in found}
+    with program.registers.muted():
+        lookup = _Lookup(_separate(program), actions)
+        shown = {id(one): lookup.completed(one) for one in found}
     violations = tuple(replace(one, counterexample=shown[id(one.counterexample)]) for one in result.violations)
     first = result.counterexample and shown[id(result.counterexample)]
     return replace(result, counterexample=first, violations=violations)
@@ -48,13 +50,14 @@ def with_edge_arguments(program: Program, result: CheckResult, identity: Identit
     """Return the result with the arguments of actions added to its state graph. `identity` must be empty."""
     graph, next_action = result.graph, program.problem.next
     assert graph is not None and next_action is not None
-    if not any(label.parameters for label in program.labels) or program.analysis.facts(next_action).impure:
+    if not any(label.parameters for label in program.labels) or any(unrepeatable_uses(program, [next_action])):
         return result
     if len(graph.states) > MAX_GRAPH_STATES:
         warning = f"the edges have no arguments, because the graph has more than {MAX_GRAPH_STATES:,} states"
         return replace(result, warnings=(*result.warnings, warning))
-    separate = Program(program.problem, registers=program.registers)
-    successors = separate.compile_steps(next_action)
+    separate = _separate(program)
+    with program.registers.muted():
+        successors = separate.compile_steps(next_action)
     arguments: dict[tuple[int, int, str], list[dict[str, object]]] = {}
 
     def number(state: State, unused: int) -> int:
@@ -67,7 +70,7 @@ def with_edge_arguments(program: Program, result: CheckResult, identity: Identit
         number(state, index)
     for origin in dict.fromkeys(graph.origins):
         found: list[tuple[State, int, tuple[Value, ...]]] = []
-        with suppress(SpecError, *EVALUATION_FAILURES):  # the search itself reports such errors
+        with program.registers.muted(), suppress(SpecError, *EVALUATION_FAILURES):  # the search reports such errors
             successors(tuple(separate.interned[value] for value in graph.states[origin]), found.append)
         for successor, index, values in dict.fromkeys(found):
             label = separate.labels[index]
@@ -76,6 +79,13 @@ def with_edge_arguments(program: Program, result: CheckResult, identity: Identit
                 if (choice := dict(zip(label.parameters, values, strict=True))) not in choices:
                     choices.append(choice)
     return replace(result, graph=replace(graph, arguments=arguments))
+
+
+def _separate(program: Program) -> Program:
+    """Create another program for the same check. It keeps the values of constants, which may be random."""
+    separate = Program(program.problem, registers=program.registers)
+    separate.adopt_constants(program)
+    return separate
 
 
 class _Lookup:

@@ -42,6 +42,10 @@ class Trait(IntFlag):
     """The operator may create a new string. That affects how strings compare: they are ordered by creation."""
     KEEPS_STRING = auto()
     """The operator creates a new string if its operand is a string, as Tail does."""
+    OUTPUT = auto()
+    """The operator only prints or stores its operands. It returns TRUE if its kind is bool, else its last operand."""
+    QUERY = auto()
+    """The operator reads a register or the clock, and changes nothing."""
 
 
 class Row(NamedTuple):

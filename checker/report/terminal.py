@@ -100,7 +100,8 @@ def headline(result: CheckResult) -> str:
     if result.is_postcondition:
         return f"the postcondition {result.violated} is false"
     if result.verdict is Verdict.INCOMPLETE and result.stats.behaviours is not None:
-        return f"nothing violated in {result.stats.behaviours:,} random behaviours"
+        skipped = ", but not every property was checked" if result.unchecked else ""
+        return f"nothing violated in {result.stats.behaviours:,} random behaviours{skipped}"
     if result.verdict is Verdict.INCOMPLETE and result.stats.queries is not None and result.stats.depth:
         steps = f"{result.stats.depth - 1:,} step{'' if result.stats.depth == 2 else 's'}"
         return f"nothing violated up to depth {result.stats.depth:,} ({steps}); longer behaviours were not checked"

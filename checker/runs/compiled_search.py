@@ -212,7 +212,7 @@ class CompiledSearch:
             queue_megabytes=options.queue_megabytes,
             answering=callbacks.answer if unit.sites or unit.is_ordered else None,
             saving=None if checkpoints is None else checkpoints.saving(unit, packs=self._compilation.packs),
-            pause_at=run.first_early_check if is_pure and temporal.checks_early() else 0,
+            pause_at=run.first_early_check if is_pure and run.checks_early() else 0,
         )
 
     def _require_consistent(self, answer: Answer, last_progress: Stats) -> None:

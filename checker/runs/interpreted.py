@@ -67,7 +67,7 @@ class InterpretedSearch:
         try:
             search, recording = self._make_search(limits)
             temporal = TemporalCheck(run, search)
-            if recording is not None and temporal.checks_early():
+            if recording is not None and run.checks_early():
                 search.goes_on = self._early_checks(temporal, search, recording)
             verdict = search.run()
         except EVALUATION_FAILURES as failure:

@@ -7,7 +7,7 @@ and the warnings.
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Iterable, Iterator
 from typing import TYPE_CHECKING, Protocol
 
 from ...model.diagnostics import ConfigError, EvaluationError, InputError, MemoryExhausted, SpecError, did_you_mean
@@ -15,6 +15,7 @@ from ...model.problem import Possible, Problem
 from ...model.semantics import ir
 from ...model.structs import replace
 from ...model.values.order import set_string_order
+from ..analysis.repeatable import unrepeatable_uses
 from ..codegen.coverage import Coverage
 from ..engine import Interrupted, Limits, Observer, Options, Simulation
 from ..interpreted.failures import constant_value, prepared_interpreter
@@ -122,6 +123,7 @@ class Run:
         self.traversal: Search | RandomBehaviours | None = None
         """The running search or simulation, whose counts and position are reported on an error or an interrupt."""
         self.warnings: list[str] = []
+        self._unchecked: list[str] = []
         self.samples_temporal = False
         """True if this is a simulation that checks the temporal properties, which only the interpreter can do."""
         self._obligations: list[Obligation] | None = None
@@ -161,13 +163,7 @@ class Run:
             return violated
         if self.problem.init is None or self.problem.next is None:
             raise InputError("there is nothing to simulate: the configuration names no initial predicate and no action")
-        if self.problem.temporal_properties:
-            obstacle = self._obstacle_to_sampling(is_compiled)
-            self.samples_temporal = obstacle is None
-            self.warnings.extend(
-                f"this simulation does not check {name}, except for conjuncts like P, []P and [][A]_v: {obstacle}"
-                for name in dict.fromkeys(item.name for item in self.problem.temporal_properties if obstacle)
-            )
+        self._choose_sampled_properties(is_compiled)
         result = self.search.simulate(simulation)
         if simulation.shows_behaviour and result.verdict is Verdict.INCOMPLETE:
             from ..interpreted.predicates import compile_predicates
@@ -181,17 +177,43 @@ class Run:
             result = replace(result, counterexample=first.so_far())
         return result
 
-    def _obstacle_to_sampling(self, is_compiled: bool) -> str | None:
-        """Return the reason why a simulation cannot check the temporal properties, or None if it can."""
+    def _choose_sampled_properties(self, is_compiled: bool) -> None:
+        """Decide which temporal properties a simulation checks, and record the others as unchecked."""
+        names = [item.name for item in self.problem.temporal_properties]
         if is_compiled:
-            return "the compiled engine cannot; use the default engine"
+            self.skip(names, "the compiled engine cannot check it in a simulation; use the default engine")
+            return
         try:
-            obligations = self.obligations()
+            self.obligations()
         except SpecError as error:
-            return error.message
-        if any(self.program.analysis.facts(atom.expr).impure for atom in atoms(obligations)):
-            return "a property or a fairness condition depends on more than the states"
-        return None
+            self.skip(names, error.message)
+            return
+        self.samples_temporal = self.skip_unrepeatable()
+
+    def skip(self, names: Iterable[str], reason: str) -> None:
+        """Record that temporal properties are not checked, so that the run cannot pass."""
+        for name in names:
+            warning = f"{name} is not checked, except for conjuncts like P, []P and [][A]_v: {reason}"
+            if warning not in self._unchecked:
+                self._unchecked.append(warning)
+                self.warnings.append(warning)
+
+    def skip_unrepeatable(self) -> bool:
+        """Skip the temporal properties that depend on more than the states. Return whether any others remain."""
+        remaining: list[Obligation] = []
+        for one in self.obligations():
+            if use := next(unrepeatable_uses(self.program, (atom.expr for atom in atoms([one]))), None):
+                self.skip([one.name], f"it or a fair action uses {use}, which needs a complete search")
+            else:
+                remaining.append(one)
+        self._obligations = remaining
+        return bool(remaining)
+
+    def checks_early(self) -> bool:
+        """Return whether temporal properties are also checked while a search runs."""
+        if self.options.keep_going or self.options.coverage or not self.obligations():
+            return False
+        return not any(self.program.analysis.facts(atom.expr).impure for atom in atoms(self.obligations()))
 
     def _check_assumptions(self) -> CheckResult | None:
         """Run the checks that come before any state is computed. Return a result only if an assumption is FALSE."""
@@ -307,7 +329,9 @@ class Run:
         """
         result = self._base_result(verdict, stats, violations)
         result = with_possible(self.program, result, is_symmetric=lambda: bool(self.symmetry_group()))
-        return with_postconditions(self.program, result)
+        result = with_postconditions(self.program, result)
+        is_unfinished = result.verdict is Verdict.PASS and result.unchecked
+        return replace(result, verdict=Verdict.INCOMPLETE) if is_unfinished else result
 
     def with_reports(self, result: CheckResult, search: Search, *, has_all_hits: bool = True) -> CheckResult:
         """Add the requested coverage and `--why` reports, vacuity warnings and arguments of edges to a result.
@@ -334,7 +358,17 @@ class Run:
 
     def partial_result(self) -> CheckResult:
         """Build the result of an interrupted run, with the violations found so far."""
+        if not self.program.registers.is_simulation and self._obligations:
+            self.note_interruption()
         return self._base_result(Verdict.INCOMPLETE, self._stats(), self._violations())
+
+    def note_interruption(self) -> None:
+        """Say that the temporal properties get no final check. Without early checks, they had none at all."""
+        names = dict.fromkeys(one.name for one in self.obligations())
+        if self.checks_early():
+            self.warnings.append(f"{', '.join(names)}: not checked, since the search did not finish")
+        else:
+            self.skip(names, "the search did not finish")
 
     def error_result(self, error: SpecError) -> CheckResult:
         """Build the result for an error in the specification.
@@ -377,7 +411,9 @@ class Run:
             warnings += self._growth.warnings(stats)
         if is_cut_short:
             warnings += ("the search stopped before the end, so more properties may be violated",)
-        result = CheckResult(verdict, stats, self.search.name, warnings=warnings, violations=violations)
+        result = CheckResult(
+            verdict, stats, self.search.name, warnings=warnings, violations=violations, unchecked=tuple(self._unchecked)
+        )
         if not violations:
             return result
         return replace(result, violated=violations[0].violated, counterexample=violations[0].counterexample)

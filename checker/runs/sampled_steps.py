@@ -53,7 +53,8 @@ class SampledSteps:
         self._visited, self._batch = 0, min(self._batch * GROWTH, LARGEST_BATCH)
         behaviours = cache(lambda: recorded_behaviours(self._run.program, search, recording))
         temporal = TemporalCheck(self._run, search)
-        temporal.check_early(lambda _: behaviours(), len(search.states))
+        with self._run.program.registers.muted():
+            temporal.check_early(lambda _: behaviours(), len(search.states))
         try:
             return next(iter(temporal.early_violations()), None)
         except SpecError:

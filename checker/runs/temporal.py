@@ -4,8 +4,10 @@ from __future__ import annotations
 
 import itertools
 import time
+from contextlib import nullcontext
 
 from ...model.diagnostics import EvaluationError, SpecError
+from ..analysis.repeatable import unrepeatable_uses
 from ..interpreted.search import Search
 from ..interpreted.temporal import BehavioursFor, GraphQueries, temporal_violations
 from ..liveness.plan import atoms, untried_premises
@@ -33,11 +35,6 @@ class TemporalCheck:
         self._early_violations: tuple[Violation, ...] = ()
         self._early_error: tuple[SpecError, int | None] | None = None
         """The error that a liveness check raised during the search, and the number of the state that caused it."""
-
-    def checks_early(self) -> bool:
-        """Return whether the properties are also checked while the search runs."""
-        options = self._run.options
-        return bool(self._run.obligations()) and not (options.keep_going or options.coverage or self._is_impure())
 
     def check_early(self, behaviours_for: BehavioursFor, count: int) -> int:
         """Check the temporal properties on the `count` states found so far.
@@ -69,25 +66,26 @@ class TemporalCheck:
     def check_at_end(self, graph: GraphQueries) -> tuple[Violation, ...]:
         """Check the properties after the search has ended. Warn if it was incomplete, or if they hold vacuously."""
         run = self._run
-        names = ", ".join(dict.fromkeys(obligation.name for obligation in run.obligations()))
         is_complete = self._search.is_complete and not run.program.registers.is_exiting
-        if not is_complete and (run.is_interrupted or self._is_impure()):
-            run.warnings.append(f"{names}: not checked, since the search did not finish")
-            return ()
         if run.is_interrupted:
-            raise KeyboardInterrupt  # the request to stop arrived just as the search ended
-        found = self._violations(graph.behaviours_for)
+            if is_complete:
+                raise KeyboardInterrupt  # the request to stop arrived just as the search ended
+            run.note_interruption()
+            return ()
+        if not is_complete and not run.skip_unrepeatable():
+            return ()
+        with nullcontext() if is_complete else run.program.registers.muted():
+            found = self._violations(graph.behaviours_for)
+        names = ", ".join(dict.fromkeys(obligation.name for obligation in run.obligations()))
         if not is_complete and not found:
             run.warnings.append(f"{names}: checked only on the states found before the search was stopped")
         is_passed = is_complete and not found and not self._search.findings
         if is_passed and run.options.vacuity and self._search.stats.distinct:
             run.warnings.extend(untried_premises(run.obligations(), graph.ever_holds))
+        uses = unrepeatable_uses(run.program, (atom.expr for atom in atoms(run.obligations())))
+        if is_passed and (use := next((one for one in uses if "Random" in one.partition(" ")[0]), None)):
+            run.warnings.append(f"{names}: a violation may be missed, because the check draws again from {use}")
         return found
-
-    def _is_impure(self) -> bool:
-        """Return whether a property depends on more than the states, for example through TLCGet."""
-        facts = self._run.program.analysis.facts
-        return any(facts(atom.expr).impure for atom in atoms(self._run.obligations()))
 
     def _violations(self, behaviours_for: BehavioursFor) -> tuple[Violation, ...]:
         """Return the first violated property, or with `--continue` all of them."""

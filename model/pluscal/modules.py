@@ -16,7 +16,7 @@ from ..source import Source, Span
 from ..structs import Struct, names_of, replace
 from ..syntax import tree
 from ..syntax.parser import parse_module
-from .algorithm import Translated, find_algorithm, find_markers
+from .algorithm import BEGIN, END, Translated, find_algorithm, find_markers
 from .comparison import declared_names, differences, is_identical
 from .layout import Origins, above
 from .options import FAIRNESS, Options, read_options
@@ -47,6 +47,15 @@ def site_of(source: Source, header: re.Match[str]) -> Site:
         if depth == 0 and edge[0] == "\n":
             return Site(edge.end(), edge.end(), False)
     return Site(len(source.text), len(source.text), False)
+
+
+def lone_marker_error(source: Source) -> ParseError | None:
+    """Return an error if the file has a marker of a translation, but not a pair of them."""
+    lone = None if find_markers(source) else BEGIN.search(source.text) or END.search(source.text)
+    if lone is None:
+        return None
+    expected = "a line `\\* BEGIN TRANSLATION` and a later line `\\* END TRANSLATION`"
+    return ParseError("this marker of the translation has no partner", source.place(lone.start()), expected=expected)
 
 
 def parse_with_algorithm(source: Source, *, prefers_algorithm: bool = False) -> Translated:
@@ -83,7 +92,13 @@ def parse_with_algorithm(source: Source, *, prefers_algorithm: bool = False) -> 
         )
         changed = replace(host, units=tuple(kept.get(unit, unit) for unit in host.units))
         return Translated(_replaced(module, host, changed), None, (warning,) if warning else warnings)
-    if has_variables and not prefers_algorithm and (clashes := own & _behaviour_names(units)):
+    clashes = own & _behaviour_names(units) if has_variables else set()
+    if clashes and (lone := lone_marker_error(source)):
+        if prefers_algorithm:
+            raise lone
+        text = f"{lone.message}, so only the TLA+ in the file is checked, and not the PlusCal algorithm"
+        return Translated(module, warnings=((lone.span or translation.algorithm.span, text),))
+    if clashes and not prefers_algorithm:
         text = f"the PlusCal algorithm is not checked, because the module itself declares `{min(clashes)}`"
         return Translated(module, warnings=((translation.algorithm.span, text),))
     at = sum(unit.span.line < lines.start for unit in host.units)

@@ -9,6 +9,7 @@ from typing import Any
 from ..diagnostics import ParseError, did_you_mean
 from ..source import Source, Span
 from ..structs import Struct
+from .algorithm import find_algorithm
 
 OPTIONS = re.compile(r"\bPlusCal\s+options\s*\(([^)]*)\)")
 FAIRNESS = ("wf", "sf", "wfNext", "nof")
@@ -65,8 +66,9 @@ def read_options(source: Source) -> Options:
 
 
 def asks_for_termination(source: Source) -> bool:
-    """Test whether the file states the option `termination`, even if it has invalid options too."""
-    return any(word.removeprefix("-") == "termination" for word, _ in _words(source))
+    """Test whether a file has an algorithm with the option `termination`, even if it has invalid options too."""
+    is_stated = any(word.removeprefix("-") == "termination" for word, _ in _words(source))
+    return is_stated and find_algorithm(source) is not None
 
 
 def _words(source: Source) -> Iterator[tuple[str, Span]]:

@@ -7,10 +7,10 @@ import re
 from ..diagnostics import InputError, ParseError
 from ..source import Source
 from ..structs import Struct
-from .algorithm import BEGIN, END, find_algorithm, find_markers
+from .algorithm import find_algorithm, find_markers
 from .checksums import algorithm_checksum, translation_checksum
 from .comparison import differences
-from .modules import site_of, translate, units_of, unstated_options
+from .modules import lone_marker_error, site_of, translate, units_of, unstated_options
 from .options import Options
 
 CHECKSUM = re.compile(r'(ch(?:ec)?ksum\((p(?:lus)?cal|tla\+?)\)\s*=\s*")([0-9a-f]*)(?=")', re.IGNORECASE)
@@ -37,9 +37,8 @@ def rewrite(source: Source, options: Options) -> Rewrite:
         raise InputError(f"{source.name} has no PlusCal algorithm", hint=hint)
     translation, units = translate(source, header, options)
     site, markers = site_of(source, header), find_markers(source)
-    if markers is None and (lone := BEGIN.search(source.text) or END.search(source.text)):
-        expected = "a line `\\* BEGIN TRANSLATION` and a later line `\\* END TRANSLATION`"
-        raise ParseError("this marker of the translation has no partner", source.place(lone.start()), expected=expected)
+    if error := lone_marker_error(source):
+        raise error
     if markers is None and site.start == len(source.text):
         hint = "an algorithm stands in a comment inside the module: `(* --algorithm … *)`"
         raise ParseError("there is no place for the translation", source.place(header.start()), hint=hint)

@@ -70,6 +70,72 @@ def tlc(tmp_path: Path, monkeypatch: pytest.MonkeyPatch, capfd: pytest.CaptureFi
     return run
 
 
+def write_effect(effect: str, goal: int = 5, more: str = "") -> None:
+    """Write a model that counts to 2 with a side effect in its fair action, and should reach `goal`."""
+    Path("E.tla").write_text(f"""---- MODULE E ----
+EXTENDS Naturals, TLC
+VARIABLE x
+Step(p) == x < 2 /\\ x' = x + 1 /\\ {effect}
+Spec == x = 0 /\\ TLCSet(1, 0) /\\ [][\\E p \\in {{7}} : Step(p)]_x /\\ WF_x(Step(7))
+Live == <>(x = {goal})
+Post == TLCGet(1) = 2
+====""")
+    Path("E.cfg").write_text(f"SPECIFICATION Spec PROPERTY Live CHECK_DEADLOCK FALSE {more}")
+
+
+OUTPUTS = ["PrintT(x)", "Print(x, x < 2)", "TLCSet(1, TLCGet(1) + 1)"]
+
+
+@pytest.mark.parametrize("effect", OUTPUTS)
+def test_output_in_a_fair_action_hides_neither_a_violation_nor_arguments(tlc: Run, effect: str) -> None:
+    write_effect(effect)
+    for line in ("-dumpTrace json t.json", "-simulate num=2", "-loadTrace json t.json"):
+        code, text = tlc(f"E {line}")
+        assert (code, "<Step(7) line" in text) == (13, True), line
+    assert '"context"' in Path("t.json").read_text()
+
+
+def test_a_simulation_does_not_repeat_output_to_check_liveness(tlc: Run) -> None:
+    write_effect('PrintT(<<"at", TLCGet("level")>>) /\\ TLCSet(1, TLCGet(1) + 1)', 2, "POSTCONDITION Post")
+    code, text = tlc("E -simulate num=1")
+    assert (code, text.count('"at"')) == (0, 2)
+
+
+@pytest.mark.parametrize("effect", ["RandomElement({1, 2}) > 0", "TLCGet(1) = 0", "Print(x, TLCGet(1) = 0)"])
+def test_a_skipped_property_is_never_a_pass(tlc: Run, effect: str) -> None:
+    write_effect(effect)
+    assert tlc("E -dumpTrace json t.json")[0] == 13
+    for line in ("-simulate num=2", "-loadTrace json t.json"):
+        code, text = tlc(f"E -nowarning {line}")
+        assert code == 77 and re.search(r"Live is not checked.* uses (RandomElement|TLCGet) \(E.tla:4", text)
+        assert "Nothing is violated" not in text
+    write_effect(f'{effect} /\\ TLCSet("exit", TRUE)')
+    assert tlc("E")[0] == 77
+    assert CliRunner().invoke(comitia, ["check", "E.tla"]).exit_code == 3
+
+
+@pytest.mark.slow
+def test_a_search_that_is_stopped_before_any_liveness_check_is_no_pass(tlc: Run) -> None:
+    write_effect("TLCSet(1, x)")
+    Path("E.tla").write_text(Path("E.tla").read_text().replace("x < 2", "x >= 0"))
+    code, text = tlc("-Dtlc2.TLC.stopAfter=1 E")
+    assert code == 77 and "Live is not checked" in text
+
+
+def test_a_pass_that_depends_on_random_draws_has_a_warning(tlc: Run) -> None:
+    write_effect("RandomElement({1, 2}) > 0", 2)
+    code, text = tlc("E")
+    assert code == 0 and "a violation may be missed" in text
+
+
+@pytest.mark.parametrize("flag", ["-wf", "-sf"])
+def test_the_fairness_option_of_a_file_overrides_the_flag(tlc: Run, flag: str) -> None:
+    Path("A.tla").write_text(f"{ALGORITHM}PlusCal options (wf)")
+    code, text = tlc(f"pcal.trans {flag} A")
+    assert (code, "is ignored" in text, "WF_" in Path("A.tla").read_text()) == (0, flag == "-sf", True)
+    assert tlc("pcal.trans -wf -sf A")[0] == 255
+
+
 def test_a_pass_has_the_text_that_scripts_match(tlc: Run) -> None:
     code, text = tlc("-Xmx1g -cp none.jar tlc2.TLC M -config M -workers auto -lncheck final -cleanup -coverage 1")
     assert code == 0

@@ -116,7 +116,7 @@ def test_a_simulation_that_finds_a_violation(folder: Path) -> None:
         # Every behaviour ends at the depth limit before x is 500. That end is not fair stuttering.
         ("WF_x(Up)", "<>(x = 500)", 3, "nothing violated"),
         ("WF_x(Round)", "<>(<<1>>[x + 1] = 2)", 77, "has no element 2"),
-        ("TRUE", '<>(TLCGet("level") = 2)', 3, "this simulation does not check Live, except for conjuncts"),
+        ("TRUE", '<>(TLCGet("level") = 2)', 3, "but not every property was checked"),
     ],
 )
 def test_simulation_checks_temporal_properties(folder: Path, fairness: str, formula: str, code: int, text: str) -> None:

@@ -185,6 +185,25 @@ def test_a_configuration_without_termination_gives_a_warning(run, tmp_path):
     assert "add `PROPERTY Termination` to Lock.cfg" in run("check")[1]
 
 
+def test_the_option_termination_applies_through_extends(run, tmp_path):
+    (tmp_path / "Base.tla").write_text(
+        f"(*PlusCal options (termination)*)\n{LOCK.replace('MODULE Lock', 'MODULE Base')}"
+    )
+    (tmp_path / "Lock.cfg").write_text("SPECIFICATION Spec")
+    assert "add `PROPERTY Termination`" in run("check", text="---- MODULE Lock ----\nEXTENDS Base\n====")[1]
+    (tmp_path / "Lock.cfg").unlink()
+    output = run("check")[1]
+    assert "Termination" in output and "add `PROPERTY" not in output
+
+
+def test_a_lost_marker_is_named(run):
+    run("translate", text=LOCK)
+    code, output = run("check", edit=("\\* END TRANSLATION", ""))
+    assert code == 0 and "has no partner" in output
+    code, output = run("check", "--retranslate")
+    assert code == 150 and "has no partner" in output
+
+
 @pytest.mark.parametrize("option", ["wf", "sf", "wfNext", "noDoneDisjunct"])
 def test_an_option_of_the_official_command_line_is_not_dropped_silently(run, tmp_path, option):
     stated = f"PlusCal options ({option})"

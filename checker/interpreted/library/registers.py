@@ -109,6 +109,8 @@ class Registers:
         """Outside a search: the behaviour up to and including the current state. The method `along` sets it."""
         self.in_temporal = False
         """True while a temporal property is evaluated. TLCGet("level") is undefined then."""
+        self.is_muted = False
+        """True inside the method `muted`."""
         self.found_then: tuple[int, int] | None = None
         """The values that TLCGet("distinct") and TLCGet("queue") return inside a temporal property.
 
@@ -168,6 +170,19 @@ class Registers:
         finally:
             self.in_temporal = False
             self.found_then = None
+
+    @contextmanager
+    def muted(self) -> Iterator[None]:
+        """Within a `with` block, print nothing, and undo every TLCSet at its end.
+
+        This makes it safe to evaluate an expression again, if `unrepeatable_uses` finds nothing in it.
+        """
+        saved = self.is_muted, self.is_exiting, self.values, self.properties
+        self.is_muted, self.values, self.properties = True, dict(self.values), dict(self.properties)
+        try:
+            yield
+        finally:
+            self.is_muted, self.is_exiting, self.values, self.properties = saved
 
     def take_composed(self) -> int:
         r"""Return the number of intermediate states that `A \cdot B` has generated, and reset that count to 0."""
@@ -241,7 +256,7 @@ class Registers:
         """Return the length of the behaviour up to the current state, or 0 in constants and in Init."""
         if self.shown is not None:
             return len(self.shown)
-        if self.in_temporal:
+        if self.in_temporal and not self.is_muted:  # when muted, the level is only output, which is discarded
             raise EvaluationError('TLCGet("level") has no value in a temporal property')
         if self.run is None or not self.is_searching:
             return 0
@@ -382,11 +397,13 @@ class Registers:
     # --- output -------------------------------------------------------------------------------------------------------
 
     def print_value(self, value: Value) -> Value:
-        print(show(value), file=sys.stderr)
+        if not self.is_muted:
+            print(show(value), file=sys.stderr)
         return TRUE
 
     def print_and_return(self, out: Value, value: Value) -> Value:
-        print(f"{show(out)}  {show(value)}", file=sys.stderr)
+        if not self.is_muted:
+            print(f"{show(out)}  {show(value)}", file=sys.stderr)
         return value
 
     # --- randomness ---------------------------------------------------------------------------------------------------

@@ -130,7 +130,7 @@ class Both:
         written = _written(self.folder)
         compiled = CompiledEngine(2).simulate(posed, simulation)
         # Only the interpreter checks temporal properties in a simulation, and the compiled engine says so.
-        warnings = tuple(text for text in compiled.warnings if "this simulation does not check" not in text)
+        warnings = tuple(text for text in compiled.warnings if text not in compiled.unchecked)
         assert _facts(replace(compiled, warnings=warnings)) == _facts(result)
         assert _written(self.folder) == written
         return result, written
