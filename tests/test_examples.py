@@ -41,6 +41,7 @@ def is_over(acts: list[str]) -> bool:
     return len(done) == 8 and undone > 0 and undone == [act.startswith("undoes") for act in acts].index(True) - 1
 
 
+@pytest.mark.slow
 def test_agents_act_on_the_same_plan_although_one_lies(tmp_path: Path) -> None:
     program = (EXAMPLES / "plan.py").read_text(encoding="utf-8")
     for number, address in enumerate(free_addresses(4), 1):

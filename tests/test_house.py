@@ -18,6 +18,8 @@ from .imports import (
     syntax_tree,
 )
 
+pytestmark = pytest.mark.slow  # the rules parse the whole source tree
+
 LAYERS = (
     ("specs",),
     ("model/structs", "model/caching", "model/gc_pause", "model/writing", "model/verifying"),
@@ -166,7 +168,6 @@ def may_import(module, imported):
     return is_in(module, "impl") == is_in(imported, "impl") and (theirs[0] < ours[0] or theirs == ours)
 
 
-@pytest.mark.slow
 def test_files_import_only_from_lower_layers():
     imports = [(module, imported) for module in MODULES for imported in sorted(internal_imports(module))]
     assert [one for one in imports if not may_import(*one)] == []
@@ -201,7 +202,6 @@ def test_files_are_short():
     assert [path for path in files if path.read_text(encoding="utf-8").count("\n") > MAX_FILE_LINES] == []
 
 
-@pytest.mark.slow
 def test_functions_are_short():
     too_long = [
         f"{path}:{node.lineno}"

@@ -3,6 +3,8 @@
 import subprocess
 import sys
 
+import pytest
+
 from .imports import ROOT
 
 TESTS = """
@@ -20,6 +22,7 @@ def test_sampled(case): pass
 """
 
 
+@pytest.mark.slow
 def test_tiers_and_rotation(tmp_path):
     (tmp_path / "test_cases.py").write_text(TESTS)
 

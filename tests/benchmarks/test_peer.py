@@ -41,6 +41,7 @@ def test_a_process_is_stopped_by_its_reports_or_by_the_timeout(tmp_path, monkeyp
     assert (run.verdict, seen) == ("timeout", [1200])
 
 
+@pytest.mark.slow
 def test_tlc_gives_the_counts_of_the_survey(tmp_path):
     model = Model("Counter", tmp_path / "Counter.tla", tmp_path / "Counter.cfg")
     model.module.write_text(COUNTER)

@@ -140,6 +140,7 @@ def test_bad_input_raises(clock: Path, arguments: dict[str, Any], error: type[Ex
     assert comitia.check(clock)
 
 
+@pytest.mark.slow(quick=1)
 @pytest.mark.parametrize(("threads", "engine"), [(1, "interpreted"), (4, "interpreted"), (2, "compiled")])
 def test_each_check_has_its_own_string_order(
     tmp_path: Path, threads: int, engine: str, request: pytest.FixtureRequest

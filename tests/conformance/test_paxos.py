@@ -64,6 +64,7 @@ def test_a_missing_rule_is_noticed_in_a_service(bug: str) -> None:
     assert find_failure(PROTOCOL, partial(PaxosLog, make_slot=SEEDED[bug]))
 
 
+@pytest.mark.slow(quick=1)
 @pytest.mark.parametrize("bug", SHOWN_BY_RUNS)
 def test_the_agreement_oracle_detects_the_bug(bug: str) -> None:
     with pytest.raises(OracleViolation, match="agreement"):

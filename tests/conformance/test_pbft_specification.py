@@ -164,6 +164,7 @@ WRONG = {
 }
 
 
+@pytest.mark.slow(quick=2)
 @pytest.mark.parametrize("name", WRONG)
 def test_an_invalid_run_is_refused(validator: Validator, name: str) -> None:
     result = replay(validator, numbered(HEADER, WRONG[name]))

@@ -67,6 +67,7 @@ def test_random_filters(seed: int, tmp_path: Path) -> None:
     compare(list(dict.fromkeys(filter_use(random, quantified=False) for _ in range(BATCH))), tmp_path)
 
 
+@pytest.mark.slow
 def test_expressions_that_once_differed(tmp_path: Path) -> None:
     compare(list(FOUND), tmp_path)
 

@@ -105,6 +105,7 @@ def test_a_campaign_that_finds_something_says_so(monkeypatch: pytest.MonkeyPatch
     assert "2 runs, 2 violations" in result.output
 
 
+@pytest.mark.slow
 def test_what_a_decision_costs(tmp_path: Path) -> None:
     result = CliRunner().invoke(commands.measure, ["--faults", "1", "--plot", str(tmp_path / "cost.svg")])
     assert result.exit_code == 0, result.output

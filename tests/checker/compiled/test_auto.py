@@ -167,6 +167,7 @@ def test_coverage_excludes_the_work_before_the_hand_over(tmp_path: Path) -> None
     assert result.coverage == expected.coverage
 
 
+@pytest.mark.slow(quick=1)
 @pytest.mark.parametrize(
     ("more", "engine"),
     [("", "compiled"), ("INVARIANT Never", "compiled"), ("INVARIANT Huge", "interpreted")],

@@ -88,6 +88,7 @@ def test_fingerprint_collisions_do_not_merge_states(
         assert essence(result) == expected
 
 
+@pytest.mark.slow(quick=1)
 @pytest.mark.parametrize("extra", ["INVARIANT Few", ""])
 def test_resuming_without_a_graph_and_with_a_spilled_queue(tmp_path: Path, extra: str) -> None:
     posed = walk(tmp_path, extra)
@@ -109,6 +110,7 @@ def test_earlier_violations_survive_a_resume(tmp_path: Path) -> None:
     assert resumed > 4
 
 
+@pytest.mark.slow(quick=1)
 @pytest.mark.parametrize("options", [Options(coverage=True), Options()], ids=str)
 def test_coverage_counts_survive_a_resume(tmp_path: Path, options: Options) -> None:
     posed = walk(tmp_path, "INVARIANT Bound")
@@ -142,6 +144,7 @@ Other == name # "abbab"
 """
 
 
+@pytest.mark.slow(quick=1)
 @pytest.mark.parametrize("extra", ["", "INVARIANT Other"])
 def test_strings_created_during_the_search_survive_a_resume(tmp_path: Path, extra: str) -> None:
     posed = problem(tmp_path, f"INIT Init NEXT Next CHECK_DEADLOCK FALSE {extra}", NAMES)
@@ -207,6 +210,7 @@ def test_order_dependent_operators_survive_a_resume(
     assert resumed > 0
 
 
+@pytest.mark.slow(quick=1)
 @pytest.mark.parametrize(
     ("value", "why"),
     [

@@ -136,6 +136,7 @@ Well == v \\notin {-1, -2}
 """
 
 
+@pytest.mark.slow(quick=1)
 @pytest.mark.parametrize("limit", [2100, 2250, 2400, 5000])
 def test_a_superseded_violation_does_not_skip_later_states(tmp_path: Path, limit: int) -> None:
     """Regression test: the search stopped at its state limit while some earlier states were still unexpanded.
@@ -247,6 +248,7 @@ def test_an_error_counts_only_if_its_invariant_was_not_violated_earlier(tmp_path
         assert (_facts(result), str(result.error)) == (_facts(expected), str(expected.error))
 
 
+@pytest.mark.slow(quick=1)
 @pytest.mark.parametrize("more", ["", "INVARIANT Apart", "SYMMETRY Perms INVARIANT Early", "PROPERTY Slow"])
 @pytest.mark.parametrize("limits", [Limits(), Limits(max_states=30)], ids=str)
 def test_the_graph_and_the_guard_counts_match_the_interpreter(tmp_path: Path, more: str, limits: Limits) -> None:

@@ -235,6 +235,7 @@ def test_a_property(
     assert ("between" in asked) is (most == 0 and verdict is not Verdict.PASS)
 
 
+@pytest.mark.slow
 def test_cached_predicate_values_are_not_reused_for_other_inputs(tmp_path: Path, asked: list[str]) -> None:
     """The engine caches the values of predicates. The model's 3,000 states exceed the initial size of that cache."""
     text = r"""---- MODULE Wheel ----

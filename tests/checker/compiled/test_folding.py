@@ -27,6 +27,7 @@ def low_limit(monkeypatch):
     monkeypatch.setattr(folding, "MOST_ENUMERATED", 20)
 
 
+@pytest.mark.slow(quick=1)
 @pytest.mark.parametrize(
     ("large", "is_left", "verdict"),
     [

@@ -84,6 +84,7 @@ def test_a_limit_ends_the_search_among_the_initial_states(tmp_path: Path) -> Non
             assert not folder.exists()
 
 
+@pytest.mark.slow
 def test_a_counterexample_needs_no_other_initial_states(tmp_path: Path) -> None:
     """The model has ten million initial states, and the counterexample starts in an early one.
 

@@ -217,6 +217,7 @@ Next == \E p \in {"a", "b"}, v \in 1..2 : Step(p, v)
 """
 
 
+@pytest.mark.slow(quick=1)
 @pytest.mark.parametrize("flags", ["-O0", "-O0 -DTRIAL_MISSES=2"])
 def test_updated_items_and_loops_over_arguments_are_cached(tmp_path, flags, monkeypatch):
     """In `[f EXCEPT ![i] = e]`, the value of e may be memoised under a key made of the values that e reads.
@@ -302,6 +303,7 @@ ASSUME TLCSet(1, 0)
 """
 
 
+@pytest.mark.slow(quick=1)
 @pytest.mark.parametrize(
     ("name", "verdict"),
     [

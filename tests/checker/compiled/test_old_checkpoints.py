@@ -77,6 +77,7 @@ def test_a_search_resumes_with_the_old_fingerprints_of_a_symmetric_view(tmp_path
     assert (str(result.verdict), result.stats.generated, result.stats.distinct) == ("pass", 937, 104)
 
 
+@pytest.mark.slow(quick=1)
 @pytest.mark.parametrize(
     ("model", "text"),
     [("paxos", "22,844 states generated, 2,544 distinct"), ("paxos --constant DroppedGuards={}", "another spec")],

@@ -94,6 +94,7 @@ def test_a_property_that_holds_needs_no_numpy_even_with_assertions(tmp_path, com
     assert done.returncode == 0, done.stderr
 
 
+@pytest.mark.slow(quick=1)
 @pytest.mark.parametrize(
     "action",
     [

@@ -62,6 +62,7 @@ def test_constraints_are_tested_after_the_lookup(tmp_path, config, verdict):
     assert agreed(posed(tmp_path, QUEUES, config)).verdict is verdict
 
 
+@pytest.mark.slow(quick=1)
 @pytest.mark.parametrize("changing", [62, 63, 64, 69])
 def test_an_invariant_sees_a_change_of_any_word(tmp_path, changing):
     names = [f"x{i}" for i in range(70)]
@@ -170,6 +171,7 @@ Exact == \A i \in 0..20, high \in 0..1 : (2^29 * high + i \in s) = (i < Cardinal
     assert agreed(posed(tmp_path, body, "INVARIANT Exact")).verdict is Verdict.PASS
 
 
+@pytest.mark.slow(quick=1)
 @pytest.mark.parametrize(("last", "verdict"), [(6000, Verdict.PASS), (5998, Verdict.PROPERTY)])
 def test_a_wide_level_keeps_its_steps_where_others_leave_the_model(tmp_path, last, verdict):
     body = rf"""

@@ -145,6 +145,7 @@ int main() {
 """
 
 
+@pytest.mark.slow
 def test_a_failed_allocation_does_not_block_later_insertions(tmp_path: Path) -> None:
     """Regression test: the lock of a table that failed to grow was never released."""
     assert output_of(TABLES + MEMORY_IS_SHORT, tmp_path) == ["out", "of", "memory", "1", "1"]

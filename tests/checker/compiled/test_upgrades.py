@@ -107,6 +107,7 @@ def renumber_generated_code(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(Unit, "translation", reversed_translation)
 
 
+@pytest.mark.slow
 def test_other_numbers_of_labels_and_points(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     save("compiled", locks(), tmp_path / "new", COUNTING)
     shutil.copy(FILES / "format-3-coverage.checkpoint", tmp_path / FILE)
@@ -115,6 +116,7 @@ def test_other_numbers_of_labels_and_points(tmp_path: Path, monkeypatch: pytest.
         resume("compiled", locks(), folder, COUNTING)
 
 
+@pytest.mark.slow(quick=1)
 @pytest.mark.parametrize("engine", ENGINES)
 def test_other_layouts_strings_and_predicates(tmp_path: Path, monkeypatch: pytest.MonkeyPatch, engine: str) -> None:
     save(engine, locks(), tmp_path)

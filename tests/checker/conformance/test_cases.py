@@ -78,6 +78,7 @@ def lock_mapping(log: str) -> str:
     return Path("Lock.trace.toml").read_text().replace("[log]", f"[log]\n{log}")
 
 
+@pytest.mark.slow(quick=4)
 @pytest.mark.parametrize(("folder", "arguments", "code", "text"), CASES, ids=[" ".join(case[:2]) for case in CASES])
 def test_a_file_and_a_followed_stream_get_the_right_verdict(enter, folder, arguments, code, text) -> None:
     enter(folder)

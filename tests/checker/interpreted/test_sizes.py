@@ -16,6 +16,7 @@ MODULES = "Integers, FiniteSets, FiniteSetsExt, Sequences, SequencesExt, TLC"
 HUGE = r"SUBSET SUBSET (1..36)"
 
 
+@pytest.mark.slow(quick=1)
 @pytest.mark.parametrize(
     "formula",
     [
@@ -42,6 +43,7 @@ def test_expanding_a_huge_set_is_refused(tmp_path: Path, formula: str) -> None:
     )
 
 
+@pytest.mark.slow(quick=1)
 @pytest.mark.parametrize(
     "formula",
     [

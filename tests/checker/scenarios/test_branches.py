@@ -39,6 +39,8 @@ def played(path, without=(), **options):
     return [list(map(str, one.steps)) for one in comitia.scenarios(path, without=without).generate(**options)]
 
 
+@pytest.mark.slow(quick=3)
+@pytest.mark.sampled(2)
 @pytest.mark.filterwarnings("error")
 @pytest.mark.parametrize("seed", range(30))
 def test_each_edge_of_a_random_chain_has_the_name_of_its_action(write, seed):

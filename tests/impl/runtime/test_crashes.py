@@ -27,6 +27,7 @@ def test_members_are_killed_under_load(tmp_path, request, protocol, members):
     assert len(history.own) > 10 * rounds and len(history.shared) == SHARED_KEYS
 
 
+@pytest.mark.slow
 @pytest.mark.skipif(not hasattr(resource, "prlimit"), reason="the system cannot limit a process that runs")
 def test_a_member_whose_disk_is_full_stops_and_comes_back(tmp_path):
     """The limit on the size of its files stands for the full disk: the system refuses the write."""

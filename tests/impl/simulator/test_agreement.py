@@ -46,6 +46,7 @@ def test_every_attack_has_its_behaviours() -> None:
     assert set(TENDERMINT_BEHAVIOURS) == set(HOTSTUFF_BEHAVIOURS) == set(Attack)
 
 
+@pytest.mark.slow(quick=1)
 @pytest.mark.parametrize("protocol", PROTOCOLS, ids=NAMES)
 def test_forgeries_are_refused(protocol: ModuleType) -> None:
     refusals = sum(
@@ -90,6 +91,7 @@ def find_fork(protocol: ModuleType, first_seed: int, *, across_rounds: bool = Fa
     raise AssertionError("no run has a fork")
 
 
+@pytest.mark.slow
 def test_beyond_f_hotstuff_replicas_disagree_and_the_guilty_are_known() -> None:
     run = find_fork(hotstuff, 70010)
     scenario, (one, other) = run.scenario, run.forks[0]

@@ -26,6 +26,7 @@ def test_a_value_belongs_to_its_type(value: Any) -> None:
     assert belongs(value, exact_type(value))
 
 
+@pytest.mark.slow
 @many
 @given(TAGGED_VALUES, TAGGED_VALUES)
 def test_an_exact_value_is_the_only_one(value: Any, other: Any) -> None:
@@ -64,6 +65,7 @@ def test_join_absorbs_an_included_type(a: Type, b: Type) -> None:
     assert join(joined, a) is joined
 
 
+@pytest.mark.slow
 @many
 @given(TYPES, TYPES, TYPES)
 def test_join_is_associative_up_to_order(a: Type, b: Type, c: Type) -> None:
@@ -71,6 +73,7 @@ def test_join_is_associative_up_to_order(a: Type, b: Type, c: Type) -> None:
     assert leq(left, right) and leq(right, left)
 
 
+@pytest.mark.slow
 @many
 @given(TYPES, TYPES, TYPES)
 def test_join_is_monotone(a: Type, b: Type, c: Type) -> None:
@@ -86,6 +89,7 @@ def test_inclusion_is_sound(values: list[Any], a: Type, b: Type) -> None:
             assert all(belongs(value, larger) for value in values if belongs(value, a))
 
 
+@pytest.mark.slow
 @many
 @given(TYPES, TYPES, TYPES)
 def test_inclusion_is_transitive(a: Type, b: Type, c: Type) -> None:
@@ -105,6 +109,7 @@ def test_meet_contains_the_common_values(values: list[Any], a: Type, b: Type) ->
     assert leq(both, a) or leq(both, b)
 
 
+@pytest.mark.slow
 @many
 @given(VALUE_LISTS, TYPES)
 def test_without_keeps_the_other_values(values: list[Any], t: Type) -> None:
@@ -115,6 +120,7 @@ def test_without_keeps_the_other_values(values: list[Any], t: Type) -> None:
     assert leq(left, t)
 
 
+@pytest.mark.slow
 @many
 @given(st.lists(TYPES, min_size=1, max_size=8))
 def test_widening_is_an_upper_bound(types: list[Type]) -> None:
@@ -136,6 +142,7 @@ def test_a_counter_is_widened_threshold_by_threshold() -> None:
     assert seen == ["0..3", "0..7", "Nat"]
 
 
+@pytest.mark.slow
 @many
 @given(VALUE_LISTS, st.integers(0, 3))
 def test_a_depth_limit_loses_no_values(values: list[Any], depth: int) -> None:
@@ -143,6 +150,7 @@ def test_a_depth_limit_loses_no_values(values: list[Any], depth: int) -> None:
     assert leq(t, limit_depth(t, depth, Reason("deep")))
 
 
+@pytest.mark.slow
 @many
 @given(VALUE_LISTS)
 def test_a_universe_is_complete(values: list[Any]) -> None:
@@ -154,6 +162,7 @@ def test_a_universe_is_complete(values: list[Any]) -> None:
         assert all(belongs(value, t) for value in every)
 
 
+@pytest.mark.slow
 @many
 @given(VALUE_LISTS)
 def test_tagged_parts_have_distinct_tags(values: list[Any]) -> None:

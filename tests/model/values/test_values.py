@@ -232,6 +232,7 @@ def test_printing(value: object, text: str) -> None:
     assert show(value) == text
 
 
+@pytest.mark.slow
 @given(st.lists(st.frozensets(st.lists(st.integers(0, 3), max_size=3).map(sequence))))
 def test_a_union_is_sorted_even_if_its_parts_interleave(parts: list[frozenset[Value]]) -> None:
     assert united(parts) == sort(frozenset().union(*parts))

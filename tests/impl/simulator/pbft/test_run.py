@@ -76,6 +76,7 @@ def test_an_attack_does_what_it_says_and_is_refused(attack: Attack) -> None:
     raise AssertionError(f"{SEEDS} seeds without {expected}")
 
 
+@pytest.mark.slow
 def test_runs_reach_every_step_of_the_protocol() -> None:
     actions: Counter[str] = Counter()
     views = 0
@@ -125,6 +126,7 @@ def test_with_more_faulty_replicas_than_tolerated_agreement_breaks(replicas: int
             raise AssertionError(f"100 seeds of {attack.value} with {scenario.faulty} faulty replicas agree")
 
 
+@pytest.mark.slow(quick=1)
 @pytest.mark.parametrize("replicas", [5, 7])
 def test_other_sizes_are_safe_and_live(replicas: int) -> None:
     for seed in range(2):
