@@ -19,8 +19,8 @@ from .obligations import Encoding, Task
 from .search import Query
 from .terms import not_, or_
 
-SHARES = (4000, 1000, 200)
-"""A query is resumed with these fractions of the resource limit: 1/4000, then 1/1000, then 1/200.
+SHARES = (4000, 1000, 100)
+"""A query is resumed with these fractions of the resource limit: 1/4000, then 1/1000, then 1/100.
 
 The limit is meant for SAT solving, which spends resources much faster. Once an obligation is left open, the others do
 not get the last share.
