@@ -37,7 +37,7 @@ def _termination_warnings(problem: Problem, config: Source) -> list[str]:
     from ..model.pluscal.options import asks_for_termination
 
     is_checked = any(one.name == "Termination" for one in read_config(config).properties)
-    if is_checked or not asks_for_termination(problem.module.definitions["Termination"].span.source):
+    if is_checked or not asks_for_termination(problem.module.definitions["Termination"].span):
         return []
     return [f"the PlusCal option `termination` is not checked: add `PROPERTY Termination` to {config.name}"]
 

@@ -108,7 +108,7 @@ def default_configuration(name: str, module: ResolvedModule) -> Source:
     if not module.variables:
         return Source(name, "")
     termination = module.definitions.get("Termination")
-    if termination is not None and asks_for_termination(termination.span.source):
+    if termination is not None and asks_for_termination(termination.span):
         return Source(name, "SPECIFICATION Spec\nPROPERTY Termination\n")
     return Source(name, "SPECIFICATION Spec\n" if "Spec" in module.definitions else "INIT Init\nNEXT Next\n")
 

@@ -65,10 +65,11 @@ def read_options(source: Source) -> Options:
     return Options(**fields)
 
 
-def asks_for_termination(source: Source) -> bool:
-    """Test whether a file has an algorithm with the option `termination`, even if it has invalid options too."""
-    is_stated = any(word.removeprefix("-") == "termination" for word, _ in _words(source))
-    return is_stated and find_algorithm(source) is not None
+def asks_for_termination(place: Span | None) -> bool:
+    """Test whether the file of `place` has an algorithm with the option `termination`, even among invalid options."""
+    if place is None or find_algorithm(place.source) is None:
+        return False
+    return any(word.removeprefix("-") == "termination" for word, _ in _words(place.source))
 
 
 def _words(source: Source) -> Iterator[tuple[str, Span]]:
