@@ -16,6 +16,8 @@ from comitia.checker.seeded_bugs import dropped_guards, seeded_bugs
 from comitia.checker.symbolic.results import Answer, Obligation
 
 EXPLICIT_STATES = 1_000
+LARGER_SECONDS = 600
+"""The time allowed for a seeded bug that needs a larger bound than its proof has."""
 
 
 class Refuted(BaseException):
@@ -25,6 +27,11 @@ class Refuted(BaseException):
 def stop_if_refuted(obligation: Obligation) -> None:
     if obligation.answer is Answer.REFUTED:
         raise Refuted(obligation.lemma, obligation.action)
+
+
+def skip_if_too_long(seconds: int, config: pytest.Config) -> None:
+    if seconds > config.getoption("--proof-seconds"):
+        pytest.skip(f"needs --proof-seconds {seconds}")
 
 
 def name_of(entry: CatalogProof | CatalogModel) -> str:
@@ -56,9 +63,8 @@ def bugs_against(proof: CatalogProof) -> list[CatalogModel]:
 @pytest.mark.slow
 @pytest.mark.sampled(6)
 @pytest.mark.parametrize("proof", proofs(), ids=name_of)
-def test_a_bundled_proof_succeeds(proof: CatalogProof, request: pytest.FixtureRequest) -> None:
-    if proof.seconds > request.config.getoption("--proof-seconds"):
-        pytest.skip(f"needs --proof-seconds {proof.seconds}")
+def test_a_bundled_proof_succeeds(proof: CatalogProof, pytestconfig: pytest.Config) -> None:
+    skip_if_too_long(proof.seconds, pytestconfig)
     result = comitia.prove_inductive(proof.name)
     assert (result.verdict, result.warnings) == ("proved", ()), result.report
     assert {one["lemma"] for one in result.details["obligations"] if one["goal"] == "implication"} == {*proof.implies}
@@ -69,11 +75,15 @@ def test_a_bundled_proof_succeeds(proof: CatalogProof, request: pytest.FixtureRe
 @pytest.mark.parametrize(
     ("proof", "bug"), [(proof, bug) for proof in first_proofs() for bug in bugs_against(proof)], ids=name_of
 )
-def test_a_seeded_bug_breaks_the_proof(proof: CatalogProof, bug: CatalogModel, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_a_seeded_bug_breaks_the_proof(
+    proof: CatalogProof, bug: CatalogModel, monkeypatch: pytest.MonkeyPatch, pytestconfig: pytest.Config
+) -> None:
     """The proof takes the bug's `constants`, which must name every value that the bug needs and the proof lacks."""
     config = (specs_folder() / proof.config).read_text(encoding="utf-8")
-    shared = DROPPED if proof.any_size else re.findall(r"(\w+) (?:=|<-) ", config)
-    constants = {name: value for name, value in bug.constants.items() if name in shared}
+    own = dict(re.findall(r"(\w+) (?:=|<-) (.*)", config)) | proof.constants
+    constants = {name: value for name, value in bug.constants.items() if name in (DROPPED if proof.any_size else own)}
+    if any(value.isdigit() and int(value) > int(own[name]) for name, value in constants.items()):
+        skip_if_too_long(LARGER_SECONDS, pytestconfig)
     monkeypatch.setattr(induction, "prove_inductive", partial(induction.prove_inductive, on_obligation=stop_if_refuted))
     with suppress(Refuted):
         result = comitia.prove_inductive(proof.name, constants=constants)
