@@ -64,7 +64,8 @@ class Encoding:
         self._typing: set[str] = set()
         """The lemmas that give variables their shape."""
         self._state = self._first_state()
-        self._reads = {one.name: mentioned(problem, [one.expr]) & self._state.keys() for one in self.lemmas}
+        names = {lemma.name: mentioned(problem, [lemma.expr]) for lemma in self.lemmas}
+        self._reads = {lemma: [x for x in self._state if x in used] for lemma, used in names.items()}
         self.tasks: list[Task] = []
         self._known: dict[str, Term] = {}
         """The formula of each lemma in the first state."""
