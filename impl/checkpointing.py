@@ -229,7 +229,8 @@ class CheckpointingReplica(Replica[Position, Message, Decided]):
         needed += [0 for peer in self.others if peer not in self._signed]
         height = max(self.pruned, stable.height - policy.interval)
         lowest = max(self.pruned, min(needed, default=height))
-        budget = max(policy.history_bytes, 2 * stable.offer.checkpoint.size)
+        # A snapshot may be a short reference to a large state, which a replica that is catching up must fetch too.
+        budget = max(policy.history_bytes, 2 * (self._size_of(stable) if self._holds else stable.offer.checkpoint.size))
         while height > lowest:
             budget -= len(self.decisions[height - self.pruned - 1].value) + DECISION_OVERHEAD_BYTES
             if budget < 0:

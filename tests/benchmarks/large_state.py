@@ -9,6 +9,7 @@ from __future__ import annotations
 import argparse
 import asyncio
 import dataclasses
+import math
 import random
 import re
 import sys
@@ -16,15 +17,17 @@ import tempfile
 import time
 from pathlib import Path
 
+from comitia.impl.checkpointing import STATE_BYTES_PER_HISTORY_BYTE
 from comitia.impl.protocols import BYZANTINE
 from comitia.impl.runtime import ServiceError, open_client
 from comitia.impl.runtime.cluster import PROTOCOLS, make_cluster
 from comitia.impl.runtime.keyvalue import KeyValueClient, KeyValueStore
+from comitia.impl.runtime.members.agreements import CHECKPOINTS
 from comitia.impl.runtime.processes import CLUSTER_FILE, Processes, free_addresses
 
 VALUE_BYTES = 50_000
 WRITERS = 16
-"""Tendermint and HotStuff prune only after a history that is comparable to the state, which one writer fills slowly."""
+"""HotStuff prunes only after a history that is comparable to the state, which one writer fills slowly."""
 PATIENCE_SECONDS = 300
 MAX_MEMORY_FACTOR = 3
 _EPOCH_FIELDS = "term", "view", "ballot", "epoch"
@@ -73,6 +76,20 @@ def _leadership(statuses: list[dict]) -> list[tuple]:
     return [tuple(status.get(field) for field in ("leader", *_EPOCH_FIELDS)) for status in statuses]
 
 
+async def _approach_pruning(client, load: Load, name: str, state_bytes: int) -> None:
+    """Let Tendermint decide small writes until just below a height to which one writer's load will make it prune.
+
+    With a member down it decides only about 4 heights a second, so as few as possible are left for that phase.
+    """
+    interval = CHECKPOINTS.interval
+    doublings = (state_bytes // (interval * VALUE_BYTES * STATE_BYTES_PER_HISTORY_BYTE)).bit_length()
+    # All members sign the first checkpoint on the way. History is kept for a member that has signed none.
+    goal = (interval << max(doublings, 2)) - interval - 8
+    while (missing := goal - (await client.status(name))["applied"]) > 0:
+        for _ in range(1 + missing // 4):
+            await load.put(1)
+
+
 async def _measure(processes: Processes, keys: int) -> dict[str, object]:
     names, folder = list(processes.cluster.nodes), processes.folder
     client = open_client(folder / CLUSTER_FILE, timeout=PATIENCE_SECONDS, parallel=WRITERS)
@@ -83,15 +100,24 @@ async def _measure(processes: Processes, keys: int) -> dict[str, object]:
     leader = await client.find_leader()
     away = next(name for name in reversed(names) if name != leader)
     others = [name for name in names if name != away]
+    is_tendermint = processes.cluster.protocol == "tendermint"
+    if is_tendermint:
+        await _approach_pruning(client, load, others[0], keys * VALUE_BYTES)
     before, load.longest = _leadership(await _statuses(client, others)), 0
+    left_at = (await client.status(away))["applied"]
     processes.kill(away)
     begin = time.monotonic()
     # The log must outgrow the entries that members retain. The last checkpoint must begin after that.
     is_byzantine = processes.cluster.protocol in BYZANTINE
     for _ in range(0 if is_byzantine else 1100):
         await load.put(1)
-    while not all(_states(folder / name) for name in others) or (await client.status(others[0])).get("pruned") == 0:
-        await asyncio.gather(*[load.put(VALUE_BYTES) for _ in range(WRITERS)])
+
+    async def has_compacted(name: str) -> bool:
+        return bool(_states(folder / name)) and (await client.status(name)).get("pruned", math.inf) > left_at
+
+    for name in others:
+        while not await has_compacted(name):
+            await asyncio.gather(*[load.put(VALUE_BYTES) for _ in range(1 if is_tendermint else WRITERS)])
     for _ in range(8):
         await load.put(1)
     checkpointed = time.monotonic()

@@ -41,7 +41,7 @@ def protocol(request: pytest.FixtureRequest) -> str:
     return request.param
 
 
-def make_cluster(protocol: str, **settings: int) -> replicas.Cluster:
+def make_cluster(protocol: str, **settings: Any) -> replicas.Cluster:
     make, config = PROTOCOLS[protocol]
     return make(replace(config, checkpoints=replace(POLICY, **settings)))
 
@@ -58,7 +58,7 @@ def run_until(cluster: replicas.Cluster, is_done: Any, ticks: int = 400) -> None
     pytest.fail(f"the heights are {[core.height for core in cluster.cores.values()]}")
 
 
-def with_d_behind(protocol: str, **settings: int) -> replicas.Cluster:
+def with_d_behind(protocol: str, **settings: Any) -> replicas.Cluster:
     """Return a cluster in which d has signed a checkpoint, and the others have since pruned what it lacks."""
     cluster = make_cluster(protocol, **settings)
     run_until(cluster, lambda: cluster.cores["d"].height >= 5)
@@ -213,6 +213,17 @@ def test_history_is_kept_for_a_replica_without_checkpoints(protocol: str) -> Non
     cluster.passes = lambda source, dest, message: True
     run_until(cluster, lambda: has_caught_up(cluster) and cluster.cores["a"].pruned > 0)
     assert cluster.cores["d"].pruned == 0
+
+
+def test_history_for_a_transfer_is_measured_by_the_state_behind_a_reference() -> None:
+    cluster = with_d_behind("tendermint", size_of=lambda state: 5000)
+    cluster.passes = lambda source, dest, message: "d" not in (source, dest)
+    core = cluster.cores["a"]
+    held = core.snapshot.height
+    while core.snapshot.height < held + 8:
+        cluster.give("a", keys("d").sign(PartRequest(held, 0)))
+        cluster.run(1)
+    assert core.pruned == held
 
 
 def test_replicas_whose_saved_states_differ_prune_nothing(protocol: str) -> None:
