@@ -45,6 +45,7 @@ from .snapshots.keeper import StateKeeper
 from .storage.disk import DiskStorage
 from .storage.interface import Notebook, Recovered, Storage
 from .storage.roster import MANUAL, Origin, Roster, listed, machine_of, note_machine, require_machine
+from .versions import Version
 
 TICK_SECONDS = 0.05
 MAX_TICKS_A_ROUND = 100
@@ -134,6 +135,7 @@ class Replica(Receiver):
         self._states = StateFiles(home, traits.large_state_bytes)
         limit = Limit("state bytes", traits.max_state_bytes, self.log)
         self._checked = CheckedMachine(as_machine(machine), limit, self._states)
+        self._version = Version(type(machine))
         self._exports = Exports(self._checked)
         self._listen_at = listen or nodes[name]
         self._tick_seconds = tick_seconds
@@ -300,6 +302,7 @@ class Replica(Receiver):
         try:
             recovered = await self._in_writer(self._storage.recover)
             require_machine(self._notebook, self._machine_class, "name its class with --machine MODULE:CLASS")
+            self._version.require(self._notebook, recovered, "Name the code that wrote it with --machine MODULE:CLASS")
             self._make_member(recovered, self.nodes)
             return self._member.salvage(), self._checked.save(), bool(machine_of(self._notebook)), self._member.members
         finally:
@@ -323,12 +326,14 @@ class Replica(Receiver):
         traits, state, is_new = self._protocol.traits, self._initial_state, recovered == Recovered()
         notebook = self._notebook
         is_owner = check_owner(notebook, type(self.machine), recovered)
+        self._version.require(notebook, recovered)
         if not is_owner:
             probate(notebook, type(self.machine), self._checked, self._stop)
         origin = Origin(
             {} if traits.is_joining else self.nodes,
             "" if state is None else hashlib.sha256(state).hexdigest(),
             is_certain=traits.has_fixed_members or (is_new and notebook is not None),
+            commands=self._version.signatures,
         )
         roster = self._roster = Roster(notebook, origin, is_new=is_new)
         if roster.origin.state != origin.state:
@@ -347,6 +352,7 @@ class Replica(Receiver):
         self._peers = Peers(self.name, self.nodes, self._member, roster, self._repair, self._stop, self._seal)
         self._seal.restore(notebook, self._member.signer)
         roster.begin_run()
+        self._version.record(notebook)
         if is_owner:
             note_machine(notebook, self._machine_class)
         logged_bytes = sum(map(len, recovered.records))

@@ -42,7 +42,8 @@ class _Type:
     def __init__(self, annotation: Any, place: str) -> None:
         self.decode = msgspec.msgpack.Decoder(annotation).decode
         self._place = place
-        described = repr(msgspec.inspect.type_info(annotation))
+        self.info = msgspec.inspect.type_info(annotation)
+        described = repr(self.info)
         if "CustomType(" in described:
             raise TypeError(f"{place}: {annotation!r} cannot be encoded; use built-in types and dataclasses")
         self._has_sets = "SetType(" in described
@@ -110,13 +111,13 @@ class Method:
         self.contexts = [one.name for one in parameters if hints[one.name] is Context]
         if self.contexts and self.is_query:
             raise TypeError(f"{name}: only a command has a context")
-        self._signature = inspect.Signature([one for one in parameters if one.name not in self.contexts])
-        self.arguments = {one: _Type(hints[one], f"{name}({one})") for one in self._signature.parameters}
+        self.signature = inspect.Signature([one for one in parameters if one.name not in self.contexts])
+        self.arguments = {one: _Type(hints[one], f"{name}({one})") for one in self.signature.parameters}
         self.result = _Type(hints["return"], f"the result of {name}")
 
     def encode_call(self, *args: object, **kwargs: object) -> bytes:
         """Return the command or query for a call. Raises TypeError."""
-        given = self._signature.bind(*args, **kwargs).arguments
+        given = self.signature.bind(*args, **kwargs).arguments
         encoded = {name: msgspec.Raw(self.arguments[name].encode(given[name], is_exact=True)) for name in given}
         return _encode((self.name, encoded))
 
@@ -155,7 +156,8 @@ class Service:
         takes_context = any(method.contexts for method in self._methods.values())
         self.apply: Callable[..., bytes] = self._apply_in_context if takes_context else self._apply
         # This refuses a state that cannot be saved, and copies any default that instances share through their class.
-        self.load(self.save())
+        self._first_state = self.save()
+        self.load(self._first_state)
 
     def _apply(self, command: bytes) -> bytes:
         return self._call(command, None, is_query=False)
@@ -200,9 +202,11 @@ class Service:
         return save_objects(self.instance, self._fields)
 
     def load(self, state: bytes) -> None:
-        for name, value in load_objects(self.instance, state).items():
-            if name not in self._fields:
-                raise TypeError(f"the saved state has the attribute {name!r}, which the class lacks")
+        attributes = load_objects(self.instance, state)
+        if attributes.keys() != self._fields.keys():
+            # A new attribute starts alike on a member that has just started and on one that fetches this state.
+            attributes = load_objects(self.instance, self._first_state) | attributes
+        for name, value in attributes.items():
             setattr(self.instance, name, value)
 
 

@@ -9,13 +9,15 @@ from __future__ import annotations
 import dataclasses
 import inspect
 import sys
+import types
 import typing
 from collections import Counter, OrderedDict, defaultdict, deque
 from collections.abc import Callable, Iterable, Iterator, Sequence
 from datetime import date, datetime, time, timedelta, timezone
 from decimal import Decimal
-from enum import Enum
-from operator import attrgetter
+from enum import Enum, Flag
+from functools import reduce
+from operator import attrgetter, or_
 from typing import Any, NamedTuple
 from uuid import UUID
 from zoneinfo import ZoneInfo
@@ -46,7 +48,7 @@ IMMUTABLES: dict[type, Immutable] = {
     Decimal: Immutable(lambda number: [str(number)], Decimal),
     UUID: Immutable(lambda value: [str(value)], UUID),
 }
-_BUILT_IN: frozenset[type] = ATOMS | CONTAINERS | frozenset(IMMUTABLES)
+BUILT_IN: frozenset[type] = ATOMS | CONTAINERS | frozenset(IMMUTABLES)
 SUPPORTED = "use built-in types, collections, dataclasses and enumerations (see docs/services.md)"
 
 
@@ -55,24 +57,30 @@ def classes_of(service: type) -> dict[str, type]:
 
     They are the built-in ones, the records and enumerations in its annotations or its module, and their subclasses.
     """
-    found = {f"<{kind.__name__}>": kind for kind in _BUILT_IN}
+    found = {f"<{kind.__name__}>": kind for kind in BUILT_IN}
     seen = {service}
-    pending = deque(_annotated_in(service))
+    pending = deque(_places_in(service))
     pending += [(kind, "") for kind in vars(sys.modules.get(service.__module__, typing)).values() if _is_own(kind)]
     while pending:
         kind, place = pending.popleft()
-        if kind in seen or kind in _BUILT_IN:
+        if kind in seen or kind in BUILT_IN:
             continue
         if not _is_own(kind):
-            if place and not _is_abstract(kind):
+            if place and not is_abstract(kind):
                 raise TypeError(f"{place}: {kind.__name__} cannot be saved; {SUPPORTED}")
             continue
         seen.add(kind)
-        # The module is omitted if possible, because a program's own module is `__main__` in some processes.
-        found.setdefault(f"{kind.__module__}.{kind.__name__}" if kind.__name__ in found else kind.__name__, kind)
-        pending += [(inner, place and where) for inner, where in _annotated_in(kind, is_required=bool(place))]
+        name = _name_of(kind, service)
+        if found.setdefault(name, kind) is not kind and place:
+            raise TypeError(f"{place}: two classes have the name {name}, so a saved state could not tell them apart")
+        pending += [(inner, place and where) for inner, where in _places_in(kind, is_required=bool(place))]
         pending += [(subclass, "") for subclass in _subclasses(kind)]
     return found
+
+
+def _name_of(kind: type, service: type) -> str:
+    """Return the name of a class in a saved state. The service's module is omitted: it may be `__main__` at times."""
+    return kind.__qualname__ if kind.__module__ == service.__module__ else f"{kind.__module__}:{kind.__qualname__}"
 
 
 def _subclasses(kind: type) -> list[type]:
@@ -80,23 +88,31 @@ def _subclasses(kind: type) -> list[type]:
     return list({(one.__module__, one.__qualname__): one for one in type.__subclasses__(kind)}.values())
 
 
-def _annotated_in(kind: type, *, is_required: bool = True) -> Iterator[tuple[type, str]]:
-    """Yield each class in the annotations of `kind`, with the attribute that mentions it."""
+def _places_in(kind: type, *, is_required: bool = True) -> list[tuple[type, str]]:
+    """Return each class in the annotations of `kind`, with the attribute that mentions it."""
+    annotated = annotations_of(kind, is_required=is_required)
+    return [(inner, f"{kind.__name__}.{name}") for name, classes in annotated.items() for inner in classes]
+
+
+def annotations_of(kind: type, *, is_required: bool = False) -> dict[str, list[type]]:
+    """Return the classes that each annotation of `kind` mentions."""
     try:
         hints = typing.get_type_hints(kind)
     except (NameError, TypeError):
         # An unrelated class in the module may have annotations that only a type checker can resolve.
         if is_required:
             raise
-        return
-    for name, hint in hints.items():
-        pending = [] if typing.get_origin(hint) is typing.ClassVar else [hint]
-        while pending:
-            one = pending.pop()
-            origin = typing.get_origin(one) or one
-            if isinstance(origin, type):
-                yield origin, f"{kind.__name__}.{name}"
-            pending += [type(item) if origin is typing.Literal else item for item in typing.get_args(one)]
+        return {}
+    hints = {name: hint for name, hint in hints.items() if (typing.get_origin(hint) or hint) is not typing.ClassVar}
+    return {name: list(_classes_in(hint)) for name, hint in hints.items()}
+
+
+def _classes_in(hint: Any) -> Iterator[type]:
+    origin = typing.get_origin(hint) or hint
+    if isinstance(origin, type) and origin is not types.UnionType:
+        yield origin
+    for item in typing.get_args(hint):
+        yield from _classes_in(type(item) if origin is typing.Literal else item)
 
 
 def _is_own(kind: object) -> bool:
@@ -108,10 +124,10 @@ def _is_own(kind: object) -> bool:
         return not hasattr(kind, "__post_init__")
     if issubclass(kind, tuple):
         return hasattr(kind, "_fields")
-    return issubclass(kind, Enum) or (dataclasses.is_dataclass(kind) and _BUILT_IN.isdisjoint(kind.__mro__))
+    return issubclass(kind, Enum) or (dataclasses.is_dataclass(kind) and BUILT_IN.isdisjoint(kind.__mro__))
 
 
-def _is_abstract(kind: type) -> bool:
+def is_abstract(kind: type) -> bool:
     """Return True for an annotation whose values have other classes."""
     is_interface = inspect.isabstract(kind) or typing.is_typeddict(kind) or getattr(kind, "_is_protocol", False)
     return is_interface or kind is object or kind.__module__ in ("typing", "types", "enum", "msgspec")
@@ -119,16 +135,37 @@ def _is_abstract(kind: type) -> bool:
 
 def immutable_of(kind: type) -> Immutable | None:
     """Return the functions for a class whose instances have no identity, or None if they are mutable."""
-    if kind in _BUILT_IN:
+    if kind in BUILT_IN:
         return IMMUTABLES.get(kind)
     if issubclass(kind, Enum):
-        return Immutable(lambda member: [member.value], kind)
+        return Immutable(_split_member, lambda *items: _join_member(kind, *items))
     if issubclass(kind, tuple):
-        return Immutable(iter, lambda *items: tuple.__new__(kind, items))
+        return Immutable(lambda row: [*row._fields, *row], lambda *items: _join_row(kind, dict(pairs_in(items))))
     options: Any = getattr(kind, "__struct_config__", None) or getattr(kind, "__dataclass_params__", None)
     if options.frozen and options.eq:
         return Immutable(attributes_of, lambda *items: fill_record(new_instance(kind), dict(pairs_in(items))))
     return None
+
+
+def _split_member(member: Enum) -> list[Any]:
+    """Return the part of a value that has no name, and the names. Values may shift when members are added."""
+    if isinstance(member, Flag):
+        named: list[Any] = list(member)
+        return [member.value - sum(one.value for one in named), *sorted(one.name for one in named)]
+    return [None, member.name] if member.name in type(member).__members__ else [member.value]
+
+
+def _join_member(kind: type[Enum], unnamed: Any, *names: str) -> Enum:
+    for name in names:
+        if name not in kind.__members__:
+            raise TypeError(f"the saved state has {kind.__name__}.{name}; define it again, if only as an alias")
+    if issubclass(kind, Flag):
+        return kind(reduce(or_, [kind[name].value for name in names], unnamed))
+    return kind[names[0]] if names else kind(unnamed)
+
+
+def _join_row(kind: Any, attributes: dict[str, Any]) -> Any:
+    return tuple.__new__(kind, [attributes[name] for name in kind._fields])
 
 
 def attributes_of(record: Any) -> list[Any]:
@@ -157,19 +194,24 @@ def pairs_in(items: Sequence[Any]) -> Iterator[tuple[Any, Any]]:
     return zip(items[:half], items[half:], strict=True)
 
 
+def fields_of(kind: Any) -> dict[str, Callable[[], Any] | None]:
+    """Return the fields of a record or named tuple, each with a function that makes its default, or None."""
+    if issubclass(kind, tuple):
+        row: Any = kind
+        defaults = {name: lambda value=value: value for name, value in row._field_defaults.items()}
+        return {name: defaults.get(name) for name in row._fields}
+    is_struct = issubclass(kind, msgspec.Struct)
+    missing = msgspec.NODEFAULT if is_struct else dataclasses.MISSING
+    found: dict[str, Any] = {}
+    for field in msgspec.structs.fields(kind) if is_struct else dataclasses.fields(kind):
+        factory = None if field.default_factory is missing else field.default_factory
+        found[field.name] = factory if field.default is missing else lambda value=field.default: value
+    return found
+
+
 def fill_record(record: Any, attributes: dict[str, Any]) -> Any:
-    """Set the attributes of a record, and return it. A field that is new in its class gets its default."""
-    is_struct = isinstance(record, msgspec.Struct)
-    names = record.__struct_fields__ if is_struct else record.__dataclass_fields__
-    if not all(map(attributes.__contains__, names)):
-        missing = msgspec.NODEFAULT if is_struct else dataclasses.MISSING
-        fields: Any = msgspec.structs.fields(record) if is_struct else dataclasses.fields(record)
-        for field in fields:
-            if field.name in attributes or not getattr(field, "init", True):
-                continue
-            if field.default is missing and field.default_factory is missing:
-                raise TypeError(f"{type(record).__name__}.{field.name} is new, so it needs a default")
-            attributes[field.name] = field.default_factory() if field.default is missing else field.default
+    """Set the attributes of a record, and return it."""
+    slots = getattr(record, "__struct_fields__", ())
     for name, value in attributes.items():
-        (msgspec.structs.force_setattr if is_struct and name in names else object.__setattr__)(record, name, value)
+        (msgspec.structs.force_setattr if name in slots else object.__setattr__)(record, name, value)
     return record

@@ -1,6 +1,7 @@
 """Saves the state of a service class as it is: with each value's actual class, and with shared objects still shared.
 
-The saved form is one flat MessagePack array. It has the format's number, and then a node for each mutable object:
+The saved form is one flat MessagePack array. It has the format's number, the `layouts` of its classes, and then a node
+for each mutable object:
 
     the name of its class, the number of items, the items
 
@@ -22,30 +23,17 @@ from .classes import (
     CONTAINERS,
     MAPPINGS,
     SUPPORTED,
-    Immutable,
     attributes_of,
-    classes_of,
     fill_record,
-    immutable_of,
     new_instance,
     pairs_in,
 )
+from .layouts import SERVICE, Classes, Layout
 from .parts import encode_slices, merge_slices
 
-FORMAT = 1
+FORMAT = 2
 _CLASS, _LONG_INT, _RAW_TEXT = "<class>", "<long int>", "<raw text>"
 """The names of items for the factory of a `defaultdict`, and for plain values that MessagePack cannot hold."""
-
-
-class _Classes:
-    """The classes for the state of `service`. Each save and load looks for new subclasses."""
-
-    def __init__(self, service: type) -> None:
-        self.by_name = classes_of(service)
-        self.names = {kind: name for name, kind in self.by_name.items()}
-        self.immutables: dict[type, Immutable] = {
-            kind: found for kind in self.names if (found := immutable_of(kind)) is not None
-        }
 
 
 def save_objects(service: object, fields: Collection[str]) -> Iterator[bytes]:
@@ -59,25 +47,27 @@ def load_objects(service: object, state: bytes) -> dict[str, Any]:
     return _Builder(service).build(msgspec.msgpack.decode(state, type=list))
 
 
-class _Flattener(_Classes):
+class _Flattener(Classes):
     def __init__(self, service: object) -> None:
         super().__init__(type(service))
-        self._service = service
+        self._instance = service
+        self._used: set[type] = set()
         self._references = {id(service): (0,)}
         # The objects that have a number, but no node yet, each with the attribute that leads to it.
         self._pending: deque[tuple[Any, str]] = deque()
         self._place = ""
 
     def flatten(self, fields: Collection[str]) -> list[Any]:
-        flat: list[Any] = [FORMAT, "", 2 * len(fields), *fields]
+        flat: list[Any] = [FORMAT, None, SERVICE, 2 * len(fields), *fields]
         for name in fields:
-            self._place = f"{type(self._service).__name__}.{name}"
-            flat.append(self._item(getattr(self._service, name)))
+            self._place = f"{self._service.__name__}.{name}"
+            flat.append(self._item(getattr(self._instance, name)))
         while self._pending:
             value, self._place = self._pending.popleft()
             items = self._content(value)
             flat += self.names[type(value)], len(items)
             flat += items
+        flat[1] = self.layouts(self._used)
         return flat
 
     def _content(self, value: Any) -> list[Any]:
@@ -104,7 +94,7 @@ class _Flattener(_Classes):
             return value
         if kind in self.immutables:
             items = self._items(self.immutables[kind].split(value))
-            return None, self.names[kind], *(sorted(items, key=repr) if kind is frozenset else items)
+            return None, self._name(kind), *(sorted(items, key=repr) if kind is frozenset else items)
         reference = self._references.get(id(value))
         if reference is None:
             self._name(kind)
@@ -115,6 +105,7 @@ class _Flattener(_Classes):
     def _name(self, kind: Any) -> str:
         if kind not in self.names:
             raise TypeError(f"{self._place}: {getattr(kind, '__name__', kind)} cannot be saved; {SUPPORTED}")
+        self._used.add(kind)
         return self.names[kind]
 
 
@@ -137,7 +128,7 @@ def _escaped(item: Any) -> Any:
     return item
 
 
-class _Builder(_Classes):
+class _Builder(Classes):
     def __init__(self, service: object) -> None:
         super().__init__(type(service))
         self._objects: list[Any] = [service]
@@ -145,16 +136,17 @@ class _Builder(_Classes):
     def build(self, flat: list[Any]) -> dict[str, Any]:
         if flat[:1] != [FORMAT]:
             raise ValueError(f"this is not a state of format {FORMAT}")
-        at, nodes = 1, list[tuple[str, slice]]()
+        self.adopt(msgspec.convert(flat[1], list[Layout]))
+        at, nodes = 2, list[tuple[str, slice]]()
         while at < len(flat):
             end = at + 2 + flat[at + 1]
             nodes.append((flat[at], slice(at + 2, end)))
             at = end
-        self._objects += [new_instance(self._class(name)) for name, _ in nodes[1:]]
-        contents = [(value, items) for value, (_, items) in zip(self._objects, nodes, strict=True)]
+        self._objects += [new_instance(self.find(name)) for name, _ in nodes[1:]]
+        contents = list(zip(self._objects, nodes, strict=True))
         # A record that is a key must have its attributes before it is hashed.
-        for value, items in sorted(contents[1:], key=lambda one: type(one[0]) in CONTAINERS):
-            _fill(value, self._values(flat[items]))
+        for value, (name, items) in sorted(contents[1:], key=lambda one: type(one[0]) in CONTAINERS):
+            _fill(value, self.complete(name, self._values(flat[items])))
         return dict(pairs_in(self._values(flat[nodes[0][1]])))
 
     def _values(self, items: list[Any]) -> list[Any]:
@@ -165,17 +157,12 @@ class _Builder(_Classes):
             return self._objects[item[0]]
         _, name, *items = item
         if name == _CLASS:
-            return self._class(items[0])
+            return self.find(items[0])
         if name == _LONG_INT:
             return int(items[0], 16)
         if name == _RAW_TEXT:
             return items[0].decode(errors="surrogatepass")
-        return self.immutables[self._class(name)].join(*self._values(items))
-
-    def _class(self, name: str) -> type:
-        if name not in self.by_name:
-            raise TypeError(f"the saved state has an instance of {name}, which the service's module does not define")
-        return self.by_name[name]
+        return self.immutables[self.find(name)].join(*self.complete(name, self._values(items)))
 
 
 def _fill(value: Any, items: list[Any]) -> None:

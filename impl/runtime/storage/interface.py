@@ -12,9 +12,9 @@ from dataclasses import dataclass
 from pathlib import Path
 from typing import Protocol, runtime_checkable
 
-NOTES = "member.json", "location", "stopped", "replaced", "sealed", "upgraded", "machine"
+NOTES = "member.json", "location", "stopped", "replaced", "sealed", "upgraded", "machine", "bodies"
 """The names of all notes; see `Notebook`."""
-MEMBER, LOCATION, STOPPED, REPLACED, SEALED, UPGRADED, MACHINE = NOTES
+MEMBER, LOCATION, STOPPED, REPLACED, SEALED, UPGRADED, MACHINE, BODIES = NOTES
 
 
 @dataclass(frozen=True, slots=True)

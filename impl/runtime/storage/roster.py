@@ -4,6 +4,7 @@
     location      identifies the folder's files, so that a copy is noticed
     upgraded      exists once every member has run a version that has these notes
     machine       the class of the state machine, so that no command replays the log on another
+    bodies        digests of the bodies of a service class's commands; see `versions`
     stopped       the reason why the member must not start again
     replaced      the same, if the reason is that another cluster has taken the place of this one
 
@@ -28,17 +29,21 @@ class Origin(msgspec.Struct, frozen=True):
     """The start of a cluster: its first members with their addresses, and a digest of its initial state, if any.
 
     A Raft member that joined later has no `founders`. Without `is_certain` they were taken from the node list of a
-    later start, which may include members that joined.
+    later start, which may include members that joined. `commands` has the signatures of a service class; see
+    `versions`.
     """
 
     founders: dict[str, str]
     state: str = ""
     is_certain: bool = True
+    commands: dict[str, str] = {}
 
     def difference(self, other: Origin) -> str | None:
         """Return why a member with the origin `other` is not of this cluster, or None."""
         if self.state != other.state:
             return "it began with another initial state"
+        if differing := {name for name, _ in self.commands.items() ^ other.commands.items()}:
+            return f"its class differs in the commands {listed(differing)}, and all members need the same"
         is_known = all(one.founders and one.is_certain for one in (self, other))
         if is_known and self.founders.keys() != other.founders.keys():
             return f"it began with the members {listed(other.founders)}, not {listed(self.founders)}"
@@ -178,6 +183,12 @@ class Roster:
 def listed(names: Collection[str]) -> str:
     """Return names in alphabetical order, for a message."""
     return ", ".join(sorted(names))
+
+
+def commands_of(notebook: Notebook) -> dict[str, str]:
+    """Return the signatures of the commands for which a folder's log was written."""
+    note = _read(notebook)
+    return {} if note is None else note.origin.commands
 
 
 def machine_of(notebook: Notebook | None) -> str:

@@ -18,6 +18,7 @@ from comitia.impl.runtime import (
     ClusterReplaced,
     CommandFailed,
     HistoryGone,
+    NotUpgraded,
     ServiceError,
     back_up,
     command,
@@ -33,7 +34,7 @@ from comitia.impl.runtime.keyvalue import KeyValueStore
 from comitia.impl.runtime.members.sessions import apply_command
 
 from .deployment import PATIENCE_SECONDS, deployed
-from .harness import run
+from .harness import Counter, run
 
 
 @dataclass
@@ -80,6 +81,54 @@ def test_recover_needs_the_class_of_the_service(tmp_path, protocol, compact_byte
             await cluster.start()
             async with connect_async(cluster.file, Jobs, timeout=PATIENCE_SECONDS) as service:
                 assert await service.all() == ["a"]
+
+    run(main)
+
+
+def test_recover_blames_no_class_for_an_early_lease_and_names_a_cluster_that_never_ran(tmp_path):
+    async def main():
+        async with deployed(tmp_path, "raft", machine=KeyValueStore, started=("n1", "n2")) as cluster:
+            async with connect_async(cluster.file, timeout=PATIENCE_SECONDS) as store:
+                with pytest.raises(NotUpgraded):
+                    await store.grant(5)
+            await back_up(cluster.file, tmp_path / "backup")
+            await cluster.stop()
+            assert "commands raised" not in str(await survey(cluster.file))
+            await restore(tmp_path / "backup", cluster.file, in_place=True)
+            code, output = await invoke("recover", "--cluster", cluster.file)
+            assert code == 255 and "if it has never run, just start its members" in output
+
+    run(main)
+
+
+def test_recover_says_that_the_log_has_other_members_than_the_file(tmp_path):
+    async def main():
+        async with deployed(tmp_path, "raft") as cluster:
+            await cluster.client.submit(b"1")
+            await cluster.level(1)
+            await cluster.stop()
+            assert "has the members" not in str(await survey(cluster.file, Counter))
+            await cluster.start()
+            await cluster.client.remove_member("n3")
+            await cluster.stop()
+            assert f"has the members n1, n2, but {cluster.file} lists n1, n2, n3" in str(
+                await survey(cluster.file, Counter)
+            )
+
+    run(main)
+
+
+def test_recover_blames_a_class_that_cannot_save_and_not_the_folder(tmp_path):
+    class Unsavable(Counter):
+        def save(self):
+            raise KeyError
+
+    async def main():
+        async with deployed(tmp_path, "raft", size=1, machine=Unsavable) as cluster:
+            await cluster.client.submit(b"1")
+            await cluster.stop()
+            with pytest.raises(ServiceError, match="the data is intact, so correct the class"):
+                await survey(cluster.file, Unsavable)
 
     run(main)
 

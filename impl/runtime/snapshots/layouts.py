@@ -1,0 +1,114 @@
+"""Describes the classes in a saved state, so that a changed program either reads it correctly or refuses it."""
+
+from __future__ import annotations
+
+import sys
+from collections.abc import Callable, Collection, Iterable
+from enum import Enum, Flag
+from typing import Any, NamedTuple
+
+from .classes import BUILT_IN, Immutable, annotations_of, classes_of, fields_of, immutable_of, is_abstract, pairs_in
+
+SERVICE = ""
+"""The name of the service's own class."""
+
+
+class Layout(NamedTuple):
+    """The `form` of the class `name`, and the names of the classes that the annotation of each field mentions."""
+
+    name: str
+    form: str
+    fields: list[tuple[str, list[str]]]
+
+
+class Classes:
+    """The classes for the state of `service`. Each save and load looks for new subclasses."""
+
+    def __init__(self, service: type) -> None:
+        self._service = service
+        self._by_name = classes_of(service)
+        self.names = {kind: name for name, kind in self._by_name.items()}
+        self.immutables: dict[type, Immutable] = {
+            kind: found for kind in self.names if (found := immutable_of(kind)) is not None
+        }
+        # The fields of each record that the adopted layouts lack, with the functions that make their defaults.
+        self._new_fields: dict[str, dict[str, Callable[[], Any]]] = {}
+
+    def layouts(self, used: Collection[type]) -> list[Layout]:
+        """Describe the service and the `used` classes, which have instances in the state."""
+        names = {kind: name for kind, name in self.names.items() if kind in used or kind in BUILT_IN}
+        described = {SERVICE: self._service} | {name: kind for kind, name in names.items() if kind not in BUILT_IN}
+        found: list[Layout] = []
+        for name, kind in sorted(described.items()):
+            fields = self._fields(kind).items()
+            mentions = [(field, sorted({names[one] for one in classes if one in names})) for field, classes in fields]
+            found.append(Layout(name, self._form(kind), mentions))
+        return found
+
+    def adopt(self, layouts: Collection[Layout]) -> None:
+        """Prepare to load a state with these layouts. Raises TypeError if a class has changed too much."""
+        self._by_name |= {one.name: self.find(one.name) for one in layouts if one.name != SERVICE}
+        for name, form, saved in layouts:
+            kind = self._service if name == SERVICE else self._by_name[name]
+            if form != self._form(kind):
+                raise TypeError(f"{kind.__name__} was {form} when the state was saved, and must remain so")
+            fields = self._fields(kind)
+            for field, mentioned in saved:
+                self._check_field(f"{kind.__name__}.{field}", mentioned, fields.pop(field, None))
+            if fields and name != SERVICE:
+                self._new_fields[name] = _defaults(kind, fields)
+
+    def find(self, name: str) -> type:
+        """Return the class that has the saved `name`, or has it as an alias. Raises TypeError."""
+        if name in self._by_name:
+            return self._by_name[name]
+        module, _, path = name.rpartition(":")
+        module = module or self._service.__module__
+        found: Any = sys.modules.get(module)
+        for part in path.split("."):
+            found = getattr(found, "__dict__", {}).get(part)
+        if not isinstance(found, type) or found not in self.names:
+            raise TypeError(
+                f"the saved state has an instance of {path} from the module {module}. Import that module, keep the name"
+                f" in it (`{path} = NewName` will do), and keep the class in the annotations"
+            )
+        return found
+
+    def complete(self, name: str, items: list[Any]) -> list[Any]:
+        """Return the saved names and values of an instance of the class `name`, with the defaults of new fields."""
+        if name not in self._new_fields:
+            return items
+        found = {field: make() for field, make in self._new_fields[name].items()} | dict(pairs_in(items))
+        # The order is that of a new instance, so that members save the same bytes however they got the instance.
+        ordered = {field: found[field] for field in fields_of(self._by_name[name]) if field in found} | found
+        return [*ordered, *ordered.values()]
+
+    def _form(self, kind: type) -> str:
+        if issubclass(kind, Enum):
+            return "a flag" if issubclass(kind, Flag) else "an enumeration"
+        return "frozen" if kind in self.immutables else "mutable"
+
+    def _fields(self, kind: type) -> dict[str, list[type]]:
+        annotated = annotations_of(kind)
+        if kind is self._service:
+            return annotated
+        return {} if issubclass(kind, Enum) else {name: annotated.get(name, []) for name in fields_of(kind)}
+
+    def _check_field(self, place: str, mentioned: Iterable[str], classes: list[type] | None) -> None:
+        """Raise TypeError unless a field that is now annotated with `classes` admits those that it did."""
+        if classes is None:
+            raise TypeError(f"the saved state has {place}, whose data would be lost; declare it again")
+        if not classes or any(map(is_abstract, classes)):
+            return
+        admitted = (*classes, int) if float in classes else tuple(classes)
+        for name in mentioned:
+            if not issubclass(self.find(name), admitted):
+                raise TypeError(f"{place} was saved with the type {name.strip('<>')}; keep that in its annotation")
+
+
+def _defaults(kind: type, new_fields: Collection[str]) -> dict[str, Callable[[], Any]]:
+    defaults = {name: make for name, make in fields_of(kind).items() if name in new_fields and make is not None}
+    for name in new_fields:
+        if name not in defaults:
+            raise TypeError(f"{kind.__name__}.{name} is new, so it needs a default")
+    return defaults

@@ -1,0 +1,256 @@
+"""A service's code changes while its data stays: the member reads the data correctly, or refuses it with the reason.
+
+Each version is a real module, made by editing the text of the first. Tests that restart the same class cannot see this.
+"""
+
+from __future__ import annotations
+
+import asyncio
+import importlib.util
+import itertools
+import sys
+
+import msgspec
+import pytest
+from comitia.impl.runtime import CommandFailed, ServiceError, back_up, connect_async, restore, survey
+from comitia.impl.runtime.cluster import PROTOCOLS
+from comitia.impl.runtime.service import Service
+from comitia.impl.runtime.versions import Version
+
+from .deployment import PATIENCE_SECONDS, deployed
+from .harness import run, until
+
+ENTRY = """
+from dataclasses import dataclass
+@dataclass
+class Entry:
+    qty: int
+    def cost(self): return self.qty * {}
+"""
+SHOP = """
+from dataclasses import dataclass, field
+from enum import Enum, Flag, auto
+from typing import NamedTuple
+from comitia.impl.runtime import command, query
+import billing, shipping
+class Status(Enum):
+    OPEN = auto()
+    PAID = auto()
+class Care(Flag):
+    COLD = auto()
+    FRAGILE = auto()
+class Line(NamedTuple):
+    sku: str
+    qty: int
+@dataclass(frozen=True)
+class Price:
+    cents: int
+@dataclass
+class Order:
+    line: Line
+    price: Price
+    status: Status = Status.PAID
+    care: Care = Care.FRAGILE
+    #field
+#alias
+@dataclass
+class Shop:
+    orders: list[Order] = field(default_factory=list)
+    #attribute
+    bills: list[billing.Entry] = field(default_factory=list)
+    def price(self, qty):
+        return Price(110 * qty)
+    @command
+    def order(self, sku: str, qty: int = 1) -> int:
+        self.orders.append(Order(Line(sku=sku, qty=qty), self.price(qty)))
+        self.bills.append(billing.Entry(qty))
+        return len(self.orders)
+    @command
+    def amend(self, line: Line, status: Status) -> None: ...
+    @query
+    def count(self) -> int:
+        return len(self.orders)
+"""
+RENAMED_PARAMETER = {"qty: int = 1) -> int:": "quantity: int = 1) -> int:\n        qty = quantity"}
+RENAMED_CLASS = {"class Order:": "class Purchase:", "[Order]": "[Purchase]"}
+
+
+@pytest.fixture
+def shop(tmp_path, monkeypatch):
+    """Return a function that imports the module `shop` with some replacements, and returns its service class."""
+    numbers = itertools.count()
+
+    def load(name, text):
+        path = tmp_path / f"{name}{next(numbers)}.py"
+        path.write_text(text, encoding="utf-8")
+        spec = importlib.util.spec_from_file_location(name, path)
+        monkeypatch.setitem(sys.modules, name, module := importlib.util.module_from_spec(spec))
+        spec.loader.exec_module(module)
+        return module
+
+    def version(edits=None):
+        text = SHOP
+        for old, new in (edits or {}).items():
+            assert old in text
+            text = text.replace(old, new)
+        load("billing", ENTRY.format(1))
+        load("shipping", ENTRY.format(100))
+        load("records", "from dataclasses import dataclass\n@dataclass(frozen=True)\nclass Cost:\n    cents: int")
+        return load("shop", text).Shop
+
+    return version
+
+
+def reloaded(shop, edits):
+    """Return the edited service, with the state that the first version has saved after one order."""
+    first = Service(shop()())
+    first.instance.order("a", 2)
+    state, later = first.save(), Service(shop(edits)())
+    later.load(state)
+    return later
+
+
+@pytest.mark.parametrize(
+    ("edits", "expected"),
+    [
+        ({"#attribute": "parcels: list[shipping.Entry] = field(default_factory=list)"}, "shop.parcels == []"),
+        ({"    qty: int\n": "    qty: int\n    discount: int = 3\n"}, "order.line.discount == 3"),
+        ({"    sku: str\n    qty: int\n": "    qty: int\n    sku: str\n"}, "order.line == (2, 'a')"),
+        ({"#field": "tags: list[str] = field(default_factory=list, init=False)"}, "order.tags == []"),
+        ({"    care:": "    note: str = 'x'\n    care:"}, "order.note == 'x'"),
+        (RENAMED_CLASS | {"#alias": "Order = Purchase"}, "type(order).__name__ == 'Purchase'"),
+        ({"@dataclass(frozen=True)\nclass Price:\n    cents: int": "from records import Cost as Price"}, "True"),
+        ({"    OPEN =": "    NEW = auto()\n    OPEN =", "    COLD =": "    DRY = auto()\n    COLD ="}, "True"),
+        ({"cents: int": "cents: float | None"}, "True"),
+    ],
+)
+def test_a_compatible_class_reads_the_saved_state(shop, edits, expected):
+    service = reloaded(shop, edits)
+    order = service.instance.orders[0]
+    assert (order.line.sku, order.price.cents, order.status.name, order.care.name) == ("a", 220, "PAID", "FRAGILE")
+    assert service.instance.bills[0].cost() == 2 and eval(expected, {"shop": service.instance, "order": order})
+    # Byzantine members need the same bytes, whether they have loaded the order or applied it.
+    applied = Service(type(service.instance)())
+    applied.instance.order("a", 2)
+    assert applied.save() == service.save()
+
+
+@pytest.mark.parametrize(
+    ("edits", "message"),
+    [
+        (RENAMED_CLASS, "an instance of Order from the module shop.*Order = NewName"),
+        (
+            RENAMED_CLASS | {"#alias": "@dataclass\nclass Order(object): ..."},
+            "Shop.orders was saved with the type Order",
+        ),
+        ({"list[billing.Entry]": "list[shipping.Entry]"}, "an instance of Entry from the module billing"),
+        ({"frozen=True": ""}, "Price was frozen when the state was saved"),
+        ({"@dataclass\nclass Order": "@dataclass(frozen=True)\nclass Order"}, "Order was mutable"),
+        ({"    status: Status =": "    state: Status ="}, "Order.status, whose data would be lost"),
+        ({"    qty: int\n": "    amount: int = 0\n"}, "Line.qty, whose data would be lost"),
+        ({"    bills:": "    invoices:"}, "Shop.bills, whose data would be lost"),
+        ({"cents: int": "cents: str"}, "Price.cents was saved with the type int"),
+        ({"PAID": "SETTLED"}, "Status.PAID; define it again"),
+        ({"#field": "total: int = field(init=False)"}, "Order.total is new, so it needs a default"),
+    ],
+)
+def test_an_incompatible_class_refuses_the_saved_state(shop, edits, message):
+    with pytest.raises(TypeError, match=message):
+        reloaded(shop, edits)
+
+
+def test_a_new_attribute_is_reset_by_a_state_that_lacks_it(shop):
+    state, service = Service(shop()()).save(), Service(shop({"#attribute": "visits: int = 0"})())
+    service.instance.visits = 5
+    service.load(state)
+    assert service.instance.visits == 0
+
+
+async def place_orders(cluster, kind, count):
+    async with connect_async(cluster.file, kind, timeout=PATIENCE_SECONDS) as service:
+        return [await service.order("a", 2) for _ in range(count)]
+
+
+def test_changed_commands_are_refused_and_leave_the_folder_intact(tmp_path, shop):
+    async def main():
+        async with deployed(tmp_path / "site", "raft", size=1, machine=shop()) as cluster:
+            await place_orders(cluster, cluster.machine, 2)
+            await cluster.stop()
+            before = {path: path.read_bytes() for path in (cluster.folder / "n1").iterdir()}
+            for edits, message in [
+                (RENAMED_PARAMETER, "other parameters or result: order"),
+                ({"sku: str, qty: int": "sku: str, qty: float"}, "other parameters or result: order"),
+                ({"int = 1": "int = 2"}, "other parameters or result: order"),
+                ({"    qty: int\n": "    qty: int\n    discount: int = 0\n"}, "other parameters or result: amend"),
+                ({"    OPEN =": "    NEW = auto()\n    OPEN ="}, "other parameters or result: amend"),
+                ({"def order": "def buy"}, "removed: order; added: buy"),
+                ({"@query": "@command"}, "added: count"),
+                ({"@command": "@query"}, "removed: amend, order"),
+                ({"110": "120"}, "the body of order has changed"),
+            ]:
+                with pytest.raises(ServiceError, match=f"{message}.*comitia backup"):
+                    await cluster.start(machine=shop(edits))
+                with pytest.raises(ServiceError, match=message):
+                    await survey(cluster.file, shop(edits))
+                # Opening a log appends a mark to it.
+                assert all(path.read_bytes().startswith(before[path]) for path in (cluster.folder / "n1").iterdir())
+            harmless = {
+                "#attribute": "visits: int = 0",
+                "def count": "def size",
+                "1) -> int:": '1) -> int:\n        "Buy."',
+            }
+            await cluster.start(machine=shop(harmless))
+            assert await place_orders(cluster, cluster.machine, 1) == [3]
+            await cluster.stop()
+            (cluster.folder / "n1" / "bodies").unlink()
+            await cluster.start(machine=shop({"110": "120"}))
+            assert await place_orders(cluster, cluster.machine, 1) == [4]
+            assert cluster.replicas["n1"].machine.orders[0].price.cents == 240
+
+    run(main)
+
+
+@pytest.mark.slow(quick=1)
+@pytest.mark.parametrize("protocol", PROTOCOLS)
+def test_a_wrong_call_stops_no_member_and_new_commands_start_from_a_backup(tmp_path, shop, protocol):
+    edits = RENAMED_PARAMETER | {"110": "120"}
+
+    async def main():
+        async with deployed(tmp_path / "site", protocol, size=1, machine=shop()) as cluster:
+            await place_orders(cluster, cluster.machine, 2)
+            for call in (("order", {"sku": "a", "quantity": 2}), ("order", {"sku": 1}), ("buy", {}), 5):
+                with pytest.raises(CommandFailed):
+                    await cluster.client.submit(msgspec.msgpack.encode(call))
+            await cluster.stop()
+            await cluster.start()
+            await back_up(cluster.file, tmp_path / "backup")
+            await cluster.stop()
+            with pytest.raises(ServiceError, match="was written for other commands"):
+                await cluster.start(machine=shop(edits))
+            await restore(tmp_path / "backup", cluster.file, in_place=True)
+            await cluster.start(machine=(later := shop(edits)))
+            assert await place_orders(cluster, later, 1) == [3]
+            assert [one.price.cents for one in cluster.replicas["n1"].machine.orders] == [220, 220, 240]
+
+    run(main)
+
+
+def test_an_empty_member_with_other_commands_gets_no_log(tmp_path, shop, caplog):
+    async def main():
+        async with deployed(tmp_path / "site", "raft", machine=shop(), started=("n1", "n2")) as cluster:
+            await place_orders(cluster, cluster.machine, 2)
+            await cluster.start("n3", machine=shop(RENAMED_PARAMETER))
+            await until(lambda: any("differs in the commands order" in repr(vars(one)) for one in caplog.records))
+            await asyncio.sleep(0.2)
+            assert cluster.replicas["n3"].status()["applied"] == 0
+            await cluster.stop("n3")
+            await cluster.start("n3", machine=shop())
+            await until(lambda: len(cluster.replicas["n3"].machine.orders) == 2)
+
+    run(main)
+
+
+def test_a_signature_ignores_the_names_of_classes_and_may_be_recursive(shop):
+    recursive = {"line: Line, status": "line: Order | None, status", "#field": "parts: 'list[Order]' = None"}
+    renamed = recursive | {"Order": "Purchase"}
+    assert Version(shop(recursive)).signatures == Version(shop(renamed)).signatures != Version(shop()).signatures
