@@ -43,13 +43,18 @@ class Version:
         """Raise ServiceError with `advice` if the data of a folder was written under other commands."""
         if notebook is None or recovered == Recovered():
             return
-        path, before = notebook.path_of_note(BODIES), commands_of(notebook)
+        path, note = notebook.path_of_note(BODIES), notebook.read_note(BODIES)
+        if note is None and not self.signatures:
+            return
+        before = commands_of(notebook)
+        if before is None:
+            # A folder without either note is of release 2dbf04e, which has only plain state machines.
+            before = {} if note is None else self.signatures
         if changes := _changes(before, self.signatures):
             raise ServiceError(
                 f"the log in {path.parent} was written for other commands ({changes}), so this code could misread"
                 f" acknowledged writes. {advice}; {MANUAL}"
             )
-        note = notebook.read_note(BODIES)
         lines = (note or b"").decode(errors="replace").splitlines()
         changed = [name for name, digest in self._bodies.items() if f"{name} {digest}" not in lines]
         if note is not None and changed:

@@ -185,10 +185,10 @@ def listed(names: Collection[str]) -> str:
     return ", ".join(sorted(names))
 
 
-def commands_of(notebook: Notebook) -> dict[str, str]:
-    """Return the signatures of the commands for which a folder's log was written."""
+def commands_of(notebook: Notebook) -> dict[str, str] | None:
+    """Return the signatures of the commands for which a folder's log was written, or None if that note is missing."""
     note = _read(notebook)
-    return {} if note is None else note.origin.commands
+    return None if note is None else note.origin.commands
 
 
 def machine_of(notebook: Notebook | None) -> str:

@@ -235,6 +235,21 @@ def test_a_wrong_call_stops_no_member_and_new_commands_start_from_a_backup(tmp_p
     run(main)
 
 
+def test_a_damaged_note_does_not_prevent_recovery_and_a_released_folder_is_refused(tmp_path, shop):
+    async def main():
+        async with deployed(tmp_path / "site", "raft", size=1) as cluster:
+            await cluster.client.submit(b"5")
+            await cluster.stop()
+            (cluster.folder / "n1" / "member.json").write_bytes(b"{")
+            assert (await survey(cluster.file, cluster.machine)).state == b"5"
+            for name in ("member.json", "machine"):
+                (cluster.folder / "n1" / name).unlink()
+            with pytest.raises(ServiceError, match="added: amend, order"):
+                await cluster.start(machine=shop())
+
+    run(main)
+
+
 def test_an_empty_member_with_other_commands_gets_no_log(tmp_path, shop, caplog):
     async def main():
         async with deployed(tmp_path / "site", "raft", machine=shop(), started=("n1", "n2")) as cluster:
