@@ -61,6 +61,12 @@ class Attempt:
     votes: set[str] = field(default_factory=set)
 
 
+def _tolerated_crashes(servers: int) -> tuple[int, int]:
+    """Return the crashes f that the protocol tolerates, and e for the fast path, with n >= max(2e + f - 1, 2f + 1)."""
+    faults = (servers - 1) // 2
+    return faults, min(faults, (servers + 1 - faults) // 2)
+
+
 class Replica:
     """The state of one server, and the operations that all parts of the protocol share."""
 
@@ -83,10 +89,7 @@ class Replica:
         self.members = tuple(sorted([node_id, *peers]))
         self.place = self.members.index(node_id)
         servers = len(self.members)
-        # The protocol tolerates f = `faults` crashes, and the fast path e = `fast_faults`, with n >= max(2e + f - 1, 2f
-        # + 1).
-        self.faults = (servers - 1) // 2
-        self.fast_faults = min(self.faults, (servers + 1 - self.faults) // 2)
+        self.faults, self.fast_faults = _tolerated_crashes(servers)
         self.quorum = servers - self.faults
         self.fast_quorum = servers - self.fast_faults
         self.steps: list[Step] = []
@@ -135,8 +138,7 @@ class Replica:
         # The commands that every server executes before the last barrier that this one has executed.
         self._stable = self.log.floor
         # Each server's last command that this server knows to exist, and the last that has been given a timer.
-        self._mentioned = list(self.log.base)
-        self._timed = list(self.log.base)
+        self._mentioned, self._timed = list(self.log.base), list(self.log.base)
         self._reload_commands()
 
     def _reload_commands(self) -> None:
