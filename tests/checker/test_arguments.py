@@ -58,10 +58,10 @@ def test_the_step_that_closes_a_loop_has_its_arguments(tmp_path: Path) -> None:
     assert "by Move(" in last.plain
 
 
-def test_an_impure_next_is_not_evaluated_again(tmp_path: Path, capfd: pytest.CaptureFixture[str]) -> None:
+def test_naming_the_arguments_of_a_step_prints_nothing(tmp_path: Path, capfd: pytest.CaptureFixture[str]) -> None:
     text = MODULE.replace("balance[from] > 0", 'balance[from] > 0 /\\ PrintT("once")')
     result = checked(tmp_path, "interpreted", text, invariants=('balance["b"] < 2',))
-    assert calls(result) == ["Move()"]
+    assert calls(result) == ['Move("a", "b")']
     assert capfd.readouterr().err.count("once") == 2, "once for each of two steps"
 
 

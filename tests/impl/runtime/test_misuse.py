@@ -242,9 +242,11 @@ def test_no_log_record_has_a_value(tmp_path, caplog):
             connect_async(cluster.file, Jobs, timeout=PATIENCE_SECONDS) as service,
         ):
             await service.add("hunter2")
-            while "cannot write checkpoints" not in caplog.text:
+            while True:
                 with pytest.raises(CommandFailed, match="hunter2"):
                     await service.refuse("hunter2")
+                if "cannot write checkpoints" in caplog.text:
+                    break
 
     caplog.set_level(logging.DEBUG, "comitia.runtime")
     early = coordination.Transaction({}, {"password": b"hunter2"}, [], [], None, None)
