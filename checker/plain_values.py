@@ -9,9 +9,9 @@ from __future__ import annotations
 from collections.abc import Collection, Mapping, Sequence, Set
 from typing import Any
 
-from ..model.values import Bool, LazyFunction, LazySet, ModelValue, Value, boolean, function, model_value, ordered
+from ..model.values import Bool, LazyFunction, LazySet, ModelValue, Value, boolean, function, model_value
 from ..model.values.core import sequence
-from ..model.values.order import ranked
+from ..model.values.order import display_order, ranked
 
 SUFFIX = " (model value)"
 """Added to the model values of a set or domain that also has a string of the same name."""
@@ -66,7 +66,7 @@ class Converter:
             return HashableDict(zip(self._distinct(domain.keys_in_order, suffix), items, strict=True))
         if isinstance(value, LazySet) and not value.is_finite():
             return _InfiniteSet(value.describe())
-        return frozenset(self._distinct(ordered(value), suffix))
+        return frozenset(self._distinct(display_order(value), suffix))
 
     def plain_fields(self, values: Mapping[str, Value]) -> dict[str, Any]:
         """Convert a state, or the arguments of an action."""

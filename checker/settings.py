@@ -226,11 +226,11 @@ def defined_by_option(problem: Problem, option: str, text: str, most: Level) -> 
     level = problem.levels.definition_level(definition)
     if level > most:
         raise ConfigError(
-            f"`{text}` cannot be an invariant",
+            f"`{text}` cannot be an invariant" if option == "--invariant" else f"{option} cannot take `{text}`",
             tree.span,
             expected=LEVELS_UP_TO[most],
             got=LEVEL_NAMES[level],
-            hint="use --property" if most is Level.STATE else None,
+            hint="`comitia check --property` checks such a formula" if most is Level.STATE else None,
         )
     problem.sources.append(source)
     problem.strings += [string for string in strings_in(definition.body) if string not in problem.strings]

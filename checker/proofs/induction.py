@@ -21,7 +21,8 @@ from ..symbolic.solver import SolverOptions
 from .generators import expand_generators, find_generator
 
 COUNTEREXAMPLE_RESOURCES = 20_000_000
-"""The solver's limit for each query of the search that follows a failed proof for any size."""
+"""The solver's limit for each query of the search that follows a proof for any size."""
+KINDS = "every operand is of the right kind"
 
 
 @dataclass(frozen=True)
@@ -42,7 +43,9 @@ class Claim:
         return NamedExpr(" /\\ ".join(one.name for one in self.invariants), conjunction) if others else first
 
 
-def prove(problem: Problem, claim: Claim, bounds: Bounds, options: SolverOptions) -> ProofResult:
+def prove(
+    problem: Problem, claim: Claim, bounds: Bounds, options: SolverOptions, *, only_evaluation: bool = False
+) -> ProofResult:
     """Prove a claim for the constants of the model. Raise SpecError for a construct that cannot be encoded."""
     with prepared(problem) as program:
         predicates = filter(None, (*claim.invariants, *claim.implied, *claim.assumed, problem.constant_init))
@@ -51,7 +54,13 @@ def prove(problem: Problem, claim: Claim, bounds: Bounds, options: SolverOptions
             raise UnsupportedError("a proof can use Gen only in Init and Next", call.span, hint=hint)
         generated = expand_generators(program)
     proof = prove_inductive(
-        problem, claim.invariant, implies=claim.implied, assume=claim.assumed, bounds=bounds, options=options
+        problem,
+        claim.invariant,
+        implies=claim.implied,
+        assume=claim.assumed,
+        bounds=bounds,
+        options=options,
+        only_evaluation=only_evaluation,
     )
     proof = dataclasses.replace(
         proof, bounds=(*proof.bounds, *generated), warnings=(*problem.warnings, *proof.warnings)
@@ -62,27 +71,36 @@ def prove(problem: Problem, claim: Claim, bounds: Bounds, options: SolverOptions
 def prove_any_size(
     problem: Problem, claim: Claim, keep: Sequence[str], bounds: Bounds, options: SolverOptions
 ) -> ProofResult:
-    """Prove a claim for generalised constants. If that fails, look for a counterexample with the model's constants.
+    """Prove a claim for generalised constants, and then examine it for the model's constants.
 
-    Only such a counterexample refutes the claim. `bounds` applies to this second search alone.
+    If the proof fails, that search looks for a counterexample, which alone refutes the claim. Otherwise it looks only
+    for evaluation errors, because the proof does not notice operands of the wrong kind. `bounds` applies to it alone.
     """
     from ..symbolic.anysize.proof import prove_for_any_size
 
     proof = prove_for_any_size(problem, claim.invariant, implies=claim.implied, keep=keep, options=options)
     proof = dataclasses.replace(proof, warnings=(*problem.warnings, *proof.warnings))
-    if proof.answer is not Answer.UNDECIDED:
+    if proof.answer not in (Answer.PROVED, Answer.UNDECIDED):
         return proof
+    is_proved, options = proof.answer is Answer.PROVED, dataclasses.replace(options, resources=COUNTEREXAMPLE_RESOURCES)
     try:
-        finite = prove(problem, claim, bounds, dataclasses.replace(options, resources=COUNTEREXAMPLE_RESOURCES))
+        finite = prove(problem, claim, bounds, options, only_evaluation=is_proved)
     except UnsupportedError as error:
+        checked = f"not checked: {error.message}"
         outcome = f"no counterexample could be sought for the model's constants: {error.message}"
     else:
+        spent = {"queries": proof.queries + finite.queries, "seconds": proof.seconds + finite.seconds}
         if finite.answer in (Answer.REFUTED, Answer.ERROR):
-            return dataclasses.replace(
-                finite, queries=proof.queries + finite.queries, seconds=proof.seconds + finite.seconds
-            )
+            return dataclasses.replace(finite, **spent)
+        proof = dataclasses.replace(proof, **spent)
+        checked = f"checked for the model's constants{', within bounds' if finite.bounds else ''}"
+        checked = f"not fully checked: {finite.failures[0].reason}" if finite.failures else checked
         outcome = "no counterexample was found for the model's constants; other sizes may have one"
-    return dataclasses.replace(proof, warnings=(*proof.warnings, outcome))
+    if not is_proved:
+        return dataclasses.replace(proof, warnings=(*proof.warnings, outcome))
+    assert proof.generality is not None
+    premises = [*proof.generality.premises, f"{KINDS} ({checked})"]
+    return dataclasses.replace(proof, generality=dataclasses.replace(proof.generality, premises=premises))
 
 
 def explained(problem: Problem, claim: Claim, proof: ProofResult) -> ProofResult:

@@ -66,6 +66,7 @@ def _scope(generality: Generality) -> Iterator[str]:
     yield from (f"generalised: {', '.join(group)}: {values}" for values, group in names.items())
     lists = {"kept": generality.kept, "abstracted": generality.abstracted, "derived": generality.derived}
     yield from (f"{label}: {'; '.join(phrases)}" for label, phrases in lists.items() if phrases)
+    yield from (f"premise: {premise}" for premise in generality.premises)
 
 
 def headline(proof: ProofResult) -> str:

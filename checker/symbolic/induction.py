@@ -43,21 +43,23 @@ def prove_inductive(
     bounds: Bounds | None = None,
     options: SolverOptions | None = None,
     on_obligation: Callable[[Obligation], None] | None = None,
+    only_evaluation: bool = False,
 ) -> ProofResult:
     """Check that `invariant` is inductive, and that it implies each predicate in `implies`.
 
     The predicates in `assume` restrict the first state of a step, and are not proved. `on_obligation` is called with
-    each obligation as soon as it is answered. Raises UnsupportedError for a construct that cannot be encoded.
+    each obligation as soon as it is answered. `only_evaluation` only looks for evaluation errors, for a claim that has
+    been proved otherwise. Raises UnsupportedError for a construct that cannot be encoded.
     """
     if problem.init is None or problem.next is None:
         raise InputError("the model has no behaviour", hint="name a SPECIFICATION, or INIT and NEXT")
     started = time.monotonic()
     with prepared(problem) as program:
-        proof = _Proof(Encoder(program, bounds), lemmas_of(problem, invariant), options)
+        proof = _Proof(Encoder(program, bounds), lemmas_of(problem, invariant), options, only_evaluation)
         actions = actions_of(problem, problem.next)
         chosen = [] if problem.constant_init is None else [problem.constant_init]
         obligations: list[Obligation] = []
-        for obligation in proof.obligations(problem.init, actions, implies, [*chosen, *assume]):
+        for obligation in proof.obligations(problem.init, actions, implies, chosen, assume):
             obligations.append(obligation)
             if on_obligation is not None:
                 on_obligation(obligation)
@@ -66,7 +68,7 @@ def prove_inductive(
             tuple(lemma.name for lemma in proof.lemmas),
             tuple(action.name for action in actions),
             tuple(obligations),
-            (*proof.encoder.bounds_used, *(f"the first state of each step satisfies {one.name}" for one in assume)),
+            proof.bounds(assume),
             (*model_assumptions(problem), *(f"the other constants satisfy {one.name}" for one in chosen)),
             tuple(proof.warnings),
             proof.queries,
@@ -139,37 +141,59 @@ class _Path:
 
 
 class _Proof:
-    def __init__(self, encoder: Encoder, lemmas: Sequence[NamedExpr], options: SolverOptions | None) -> None:
+    def __init__(
+        self, encoder: Encoder, lemmas: Sequence[NamedExpr], options: SolverOptions | None, only_evaluation: bool
+    ) -> None:
         self.encoder = encoder
         self.circuit = encoder.circuit
         self.lemmas = lemmas
         self.options = options
+        self.only_evaluation = only_evaluation
         self.warnings: list[str] = []
         self.queries = self.counterexamples = 0
+        self._cut: dict[str, Sequence[str]] = {}
+        """The bounds that restrict Init and each action, by name."""
+
+    def bounds(self, assume: Sequence[NamedExpr]) -> tuple[str, ...]:
+        """List what restricts the states of the proof, and then what restricts its initial states and steps."""
+        return (
+            *self.encoder.bounds_used,
+            *(f"the first state of each step satisfies {one.name}" for one in assume),
+            *(f"{name} is checked only for choices in which {one}" for name, cut in self._cut.items() for one in cut),
+        )
 
     def obligations(
-        self, init: ir.Expr, actions: Sequence[NamedExpr], implies: Sequence[NamedExpr], assume: Sequence[NamedExpr]
+        self,
+        init: ir.Expr,
+        actions: Sequence[NamedExpr],
+        implies: Sequence[NamedExpr],
+        chosen: Sequence[NamedExpr],
+        assume: Sequence[NamedExpr],
     ) -> Iterator[Obligation]:
         if (assumption := false_assumption(self.encoder.program)) is not None:
             reason = f"the assumption at {assumption.span.place} is FALSE"
             yield Obligation(Goal.SATISFIABILITY, None, None, Answer.VACUOUS, reason=reason)
             return
         # Draw the first state before any query, so that an invariant that cannot be encoded is refused at once.
-        hypotheses = [*assume, *self.lemmas]
+        hypotheses = [*chosen, *assume, *self.lemmas]
         first = self.encoder.satisfying([one.expr for one in hypotheses])
-        yield from self._initiation(init)
+        initial = self.encoder.initial(init)
+        initiation = list(self._initiation(init, initial))
+        yield from initiation
         conjunction = ir.Junction(hypotheses[-1].expr.span, True, tuple(one.expr for one in hypotheses))
         path = _Path(self, conjunction, first)
         if failures := self._assume(path, hypotheses):
             yield from failures
             return
+        if (first.bounds or assume) and all(one.answer is Answer.PROVED for one in initiation):
+            yield from self._excluded_start(path.branch(), initial)
         for action in actions:
             yield from self._consecution(path.branch(), action)
         for conclusion in implies:
             yield from self._conclusions(path, Goal.IMPLICATION, [conclusion])
 
-    def _initiation(self, init: ir.Expr) -> Iterator[Obligation]:
-        initial = self.encoder.initial(init)
+    def _initiation(self, init: ir.Expr, initial: Transition) -> Iterator[Obligation]:
+        self._cut["Init"] = initial.bounds
         path = _Path(self, init, initial)
         yield from self._undefined_start(path, "Init", lambda program: program.compile_init(init)(lambda _: None))
         yield from self._unsatisfiable(path, "Init")
@@ -195,6 +219,7 @@ class _Proof:
 
     def _consecution(self, path: _Path, action: NamedExpr) -> Iterator[Obligation]:
         step = self.encoder.successor(action.expr, path.transitions[0].state or ())
+        self._cut[action.name] = step.bounds
         undecided = Obligation(Goal.EVALUATION, None, action.name, Answer.UNDECIDED, reason=GAVE_UP)
         if found := path.check(step.fault.lit):
             assignment = path.solution(step.fault.lit)
@@ -207,6 +232,8 @@ class _Proof:
             yield self._failure(undecided, cause, path.replayed(assignment), attempt if step.is_enumerable else None)
         elif found is None:
             yield undecided
+        if self.only_evaluation:
+            return
         path.extend(action, step)
         if path.check() is False:
             if not found:
@@ -227,7 +254,7 @@ class _Proof:
 
     def _conclusion(self, path: _Path, proved: Obligation, expr: ir.Expr, formula: Formula, earlier: Lit) -> Obligation:
         violated = (-formula.holds, -formula.fault.lit)
-        if is_violated := path.check(*violated):
+        if is_violated := (not self.only_evaluation and path.check(*violated)):
             steps = path.replayed(path.solution(*violated))
             confirm(Replay(self.encoder.program, {}).truth(expr, Scope.at(steps)) is False, "the violation")
             return replace(proved, answer=Answer.REFUTED, counterexample=Counterexample(tuple(steps)))
@@ -248,6 +275,17 @@ class _Proof:
             yield Obligation(Goal.SATISFIABILITY, None, None, Answer.UNDECIDED, reason=reason)
         elif not found:
             reason = f"no state satisfies {name}{' within the bounds' if self.encoder.bounds_used else ''}"
+            yield Obligation(Goal.SATISFIABILITY, None, None, Answer.VACUOUS, reason=reason)
+
+    def _excluded_start(self, path: _Path, initial: Transition) -> Iterator[Obligation]:
+        """Check that some initial state is within the bounds. Otherwise the proof covers no step of any behaviour."""
+        pairs = zip(initial.state or (), path.transitions[0].state or (), strict=True)
+        same = self.encoder.space.capture(lambda: self.circuit.all(self.encoder.space.same(*pair) for pair in pairs))
+        if (found := path.check(initial.holds, same.value or NO)) is None:
+            reason = f"{GAVE_UP} before it found an initial state within the bounds"
+            yield Obligation(Goal.SATISFIABILITY, None, None, Answer.UNDECIDED, reason=reason)
+        elif not found:
+            reason = "the bounds exclude every initial state, so the proof covers no step of any behaviour"
             yield Obligation(Goal.SATISFIABILITY, None, None, Answer.VACUOUS, reason=reason)
 
     def _undefined_start(

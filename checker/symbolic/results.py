@@ -65,6 +65,8 @@ class Generality:
     """The facts about quorums that were proved from their definition and the ASSUMEs."""
     abstracted: list[str]
     """The variables and constructs that were treated as unknown values. Their evaluation is not shown to succeed."""
+    premises: list[str]
+    """The facts that the proof takes for granted, besides the ASSUMEs."""
 
 
 @dataclass(frozen=True)

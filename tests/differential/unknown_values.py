@@ -21,6 +21,7 @@ from comitia.checker.symbolic.finite import Bounds, Encoder, State, Transition, 
 from comitia.model.diagnostics import UnsupportedError
 from comitia.model.values import show
 from comitia.model.values.core import written_out
+from comitia.model.values.order import sort_key
 
 from ..checker.interpreted.harness import problem_of
 from .generator.unguarded import Generator, Scope, Type
@@ -83,8 +84,16 @@ TEMPLATES: dict[Type, tuple[str, ...]] = {
     PAIR: (r"(CHOOSE z \in M \cup {$m} : z.a >= $i)", "Last(w)", r"(CHOOSE z \in {n, $m} : TRUE)"),
 }  # fmt: skip
 """Expressions that the general generator lacks. `$x` stands for any expression with the type of the variable x."""
+MIXTURES = (
+    "{X, Y}", r"{X} \cup {Y}", "<<{X, Y}>>", "(X = Y)", r"(X \in {Y})", r"({X} \subseteq {X, Y})", "({X, Y} = {X})",
+    "Cardinality({X, Y})", r"({X} \cap {Y})", r"({X} \ {Y})", "(X :> 1 @@ Y :> 2)", "SetToSeq({X, Y})",
+    r"(\E z \in {X, Y} : TRUE)", r"(\E z \in [a : {X}] \cup [a : {Y}] : TRUE)", "IsInjective(<<X, Y>>)",
+    "[(X :> 1) EXCEPT ![Y] = 2]", "SetToBag({X, Y})", r"Cardinality(SUBSET {X, Y})", "UNION {{X}, {Y}}",
+)  # fmt: skip
+"""Expressions that compare or collect X and Y, which have the same form but may hold values of different kinds."""
+WRAPPERS = ("{@}", "<<@>>", "<<k, @>>", "[a |-> @, b |-> t]", "(i :> @)", "(@ :> 1)", "(IF p THEN {@} ELSE {})")
 SCOPE: Scope = tuple((name, type_) for name, (type_, _) in VARIABLES.items())
-EXPRESSIONS, SAMPLES = 30, 12
+EXPRESSIONS, MIXED, SAMPLES = 30, 10, 12
 
 
 class OverVariables(Generator):
@@ -111,16 +120,25 @@ class OverVariables(Generator):
         return super().expr(want, scope, depth)
 
 
+def _mixture(random: Random) -> str:
+    form = "@"
+    for _ in range(random.randrange(4)):
+        form = random.choice(WRAPPERS).replace("@", form)
+    x, y = (form.replace("@", leaf) for leaf in random.sample(["i", "j", "t", "p", "S", "T", "m", "n", "q", "1"], 2))
+    return re.sub(r"\b[XY]\b", lambda name: x if name[0] == "X" else y, random.choice(MIXTURES))
+
+
 def comparisons(seed: int, folder: Path) -> Iterator[tuple[str, str]]:
     """Yield an outcome and a description for each expression and each sampled state.
 
     The outcomes are "value" and "error" for agreement, "refused" and "limit" if the encoder gives up, "kinds" for an
-    error about values of different kinds that only one side reports, and "wrong".
+    error about values of different kinds that only the encoder reports, and "wrong".
     """
     random = Random(seed)
     generator = OverVariables(random, 10**9 if seed % 4 < 2 else 40, all_of_tlc=seed % 3 == 2)
     types = [type_ for _, type_ in SCOPE[:-1]]
     texts = [generator.expr(random.choice([*types, generator.type()]), SCOPE, 3) for _ in range(EXPRESSIONS)]
+    texts += [_mixture(random) for _ in range(MIXED)]
     names = ", ".join(VARIABLES)
     body = [
         "EXTENDS Integers, Sequences, FiniteSets, TLC, Bags, SequencesExt, FiniteSetsExt, Functions, Apalache",
@@ -168,9 +186,10 @@ def _compare(
         return "limit", cause.message
     try:
         expected = written_out(evaluate(state))
+        sort_key(expected)  # a state cannot hold a set of incomparable values
     except EVALUATION_FAILURES as error:
         message = str(getattr(error, "message", error))
-        return "error" if cause else "kinds" if "cannot compare" in message else "wrong", f"no fault for: {message}"
+        return "error" if cause else "wrong", f"no fault for: {message}"
     if cause is not None:
         return "kinds" if re.search(
             "kind|expected a set", cause.message

@@ -76,7 +76,45 @@ def test_the_verdict_says_what_it_covers(election):
         "kept": ["None = None", "Slack = 0"],
         "derived": [f"any two sets with `{TWO_THIRDS} + Slack` share an element outside Faulty"],
         "abstracted": [],
+        "premises": [
+            "Node does not contain None",
+            "every operand is of the right kind (checked for the model's constants)",
+        ],
     }
+
+
+@pytest.mark.parametrize("guard", ["x[n] = 1 => x + 1 > 0", 'Assert(x[n] < 1, "bad")', 'Cardinality({x[n], "a"}) > 0'])
+def test_an_evaluation_error_of_the_model_is_not_hidden(tmp_path, guard):
+    result = comitia.prove_inductive(counters(tmp_path, guard), r"x \in [Node -> Nat]", any_size=True)
+    assert result.verdict == "error", result.report
+
+
+def test_an_assertion_must_hold_for_every_size(tmp_path):
+    few = r'Assert(\A a, b, c \in Node : a = b \/ a = c \/ b = c, "many")'
+    for guard, verdict in (('Assert(x[n] >= 0, "negative")', "proved"), (few, "undecided")):
+        assert (
+            comitia.prove_inductive(counters(tmp_path, guard), r"x \in [Node -> Nat]", any_size=True).verdict == verdict
+        )
+
+
+def test_the_verdict_names_the_sets_that_are_disjoint(tmp_path):
+    result = comitia.prove_inductive(
+        counters(tmp_path, "TRUE"), r"x \in [Node -> Nat] /\ V \cap Node = {}", any_size=True
+    )
+    assert result and "premise: the sets Node, V are disjoint" in result.report
+
+
+def counters(folder, guard):
+    (folder / "Counters.cfg").write_text("CONSTANT Node = {n1, n2} V = {v} INIT Init NEXT Next", encoding="utf-8")
+    text = rf"""---- MODULE Counters ----
+EXTENDS Integers, FiniteSets, TLC
+CONSTANTS Node, V
+VARIABLE x
+Init == x = [n \in Node |-> 0]
+Next == \E n \in Node : x' = [x EXCEPT ![n] = @ + 1] /\ ({guard})
+===="""
+    (folder / "Counters.tla").write_text(text, encoding="utf-8")
+    return folder / "Counters.tla"
 
 
 def test_a_size_that_is_no_threshold_is_listed_as_abstracted(election):

@@ -121,6 +121,26 @@ def test_evaluation_errors_are_located(write, action, invariant, code):
     assert result.exit_code == code and "M.tla:" in result.error and result.trace
 
 
+@pytest.mark.parametrize(
+    "step",
+    [
+        r"""x' = x \cup {"a"}""",
+        """x' = [a |-> {<<1>>, <<"a">>}]""",
+        r"""x' \in [a : x] \cup [a : {"a"}]""",
+        """x' = (1 :> 0 @@ "a" :> 0)""",
+        r"""x' = x /\ <<x>> \notin {<<{"a"}>>}""",
+    ],
+)
+def test_values_of_different_kinds_in_a_set_are_an_error(write, step):
+    module = write(f"VARIABLE x\nInit == x = {{1}}\nNext == {step}")
+    assert check(module, 2).exit_code == comitia.check(module, engine="interpreted").exit_code == 75
+
+
+def test_a_set_may_hold_values_that_differ_before_their_kinds_do(write):
+    step = r"""\E n \in Nat : x' = x \cup {<<"number", n>>, <<"text", "a">>, <<"empty">>}"""
+    assert check(write(f"VARIABLE x\nInit == x = {{}}\nNext == {step}", "CHECK_DEADLOCK FALSE")).verdict == "incomplete"
+
+
 def test_a_counterexample_that_the_interpreter_rejects_is_not_reported(write, monkeypatch):
     monkeypatch.setattr(Encoder, "decode", lambda *_: (7,))
     result = run(write(COUNTER, "INVARIANT Small"), "--max-depth", "5")

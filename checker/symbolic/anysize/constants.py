@@ -115,6 +115,16 @@ class Constants:
                 groups.append((name, value))
         return {x: name for name, members in groups if not members & kept for x in members}
 
+    def premises(self) -> list[str]:
+        """State the disjointness on which a proof may rely, for the constants that have been used."""
+        used = {x for name in self._values for x in _model_values(self._given[name])}
+        sorts = sorted({self._sorts[x] for x in used if x in self._sorts})
+        others = sorted(x.name for x in used if x not in self._sorts)
+        found = [f"the sets {', '.join(sorts)} are disjoint"] if len(sorts) > 1 else []
+        if sorts and others:
+            found.append(f"{' and '.join(sorts)} {'do' if len(sorts) > 1 else 'does'} not contain {', '.join(others)}")
+        return found
+
     def __contains__(self, name: object) -> bool:
         return name in self._given
 

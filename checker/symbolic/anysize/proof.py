@@ -86,6 +86,7 @@ def _generality(encoding: Encoding) -> Generality:
         list(translator.constants.kept.values()),
         [fact.text for fact in encoding.search.facts if fact.text],
         [*encoding.untyped, *(f"{construct} at {span.place}" for construct, span in translator.abstracted.items())],
+        translator.constants.premises(),
     )
 
 

@@ -246,6 +246,9 @@ class Translator:
         if name == "=>":
             premise = self.formula(operands[0], context)
             return TRUE if premise is FALSE else implies(premise, self.formula(operands[1], context.assuming(premise)))
+        if name == "Assert":
+            context.require(self.formula(operands[0], context), expr.span, "the assertion may fail")
+            return TRUE
         if name not in OPERATORS:
             return self._abstract(f"`{name}`", expr, context)
         args = [self.value(operand, context) for operand in operands]

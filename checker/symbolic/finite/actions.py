@@ -53,6 +53,8 @@ class Evaluator(Expressions):
         r"""The elements tried for each `\E` whose set may be too large for a replay, by the bound's span."""
         self.is_enumerable = True
         """False once an element has been picked from a set that the interpreter could not list."""
+        self.checks_assignments = True
+        """False while a state is drawn from an invariant, whose sets the interpreter would not enumerate."""
         self._may_pick = True
 
     def enabled(self, node: ir.Enabled, scope: Scope) -> Lit:
@@ -270,7 +272,11 @@ class Evaluator(Expressions):
                 space.narrowed(value, frozenset) if name == r"\in" else sets.Subsets(space, value), 1
             )
         expanded = [(guard, space.under(guard, space.expanded, item)) for guard, item in options]
-        return [Way(guard, _with(_assigned(scope), index, item)) for guard, item in expanded if item is not None]
+        expanded = [(guard, item) for guard, item in expanded if item is not None]
+        if self.checks_assignments:
+            for guard, item in expanded if name == "=" else [(YES, value), *expanded]:
+                space.under(guard, comparison.require_sortable, space, item)
+        return [Way(guard, _with(_assigned(scope), index, item)) for guard, item in expanded]
 
     def _unchanged(self, node: ir.Expr, scope: Scope) -> list[Way]:
         if scope.next is not None:

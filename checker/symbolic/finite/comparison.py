@@ -1,22 +1,36 @@
 """Compares symbolic values as the interpreter does: with an error for values of different kinds, and in TLC's order.
 
-Kinds are checked for the compared values themselves, for the fields of compared functions, and for the elements of
-compared sets. Deeper inside the elements of a set, values of different kinds count as unequal.
+Whether the interpreter meets two incomparable values can depend on the order in which it looks. The conditions here
+cover every order, and the interpreter then confirms the error or leaves the answer undecided.
 """
 
 from __future__ import annotations
 
 import itertools
-from collections.abc import Iterable
+from collections.abc import Iterable, Sequence
 
+from ....model.diagnostics import EvaluationError
 from ....model.values.core import Bool, ModelValue, Value, comparison_class
-from ....model.values.order import display_order
+from ....model.values.order import display_order, ordered
 from ....model.values.sets import is_member
 from ...interpreted import runtime
 from ..circuit import NO, YES, Lit
 from . import integers
-from .space import Space
-from .values import Choice, Guarded, LazySet, Mixed, Symbolic, Table, alternatives, kind_of, make_set
+from .outlines import element_outline, is_mixed, outline_of
+from .space import MAX_ELEMENTS, Space
+from .values import (
+    Choice,
+    Guarded,
+    LazyFunction,
+    LazySet,
+    Mixed,
+    Outline,
+    Symbolic,
+    Table,
+    alternatives,
+    kind_of,
+    make_set,
+)
 
 Classes = dict[object, Lit]
 """For each class of mutually comparable values, the condition that some value belongs to it.
@@ -46,26 +60,69 @@ def _united(space: Space, items: Iterable[Guarded]) -> Classes:
     return {name: space.circuit.any(lits) for name, lits in found.items()}
 
 
-def element_classes(space: Space, values: Value) -> Classes:
-    values = space.as_set(values)
-    if values.element_classes is None:
-        values.element_classes = _united(space, [*values.constants(), *values.listed])
-    return values.element_classes
-
-
 def _differ(space: Space, a: Classes, b: Classes) -> Lit:
     return space.circuit.any(space.circuit.both(g, h) for x, g in a.items() for y, h in b.items() if x != y)
 
 
-def require_comparable(space: Space, values: Value) -> None:
-    """Fail if a set whose elements are to be sorted or counted has elements of different kinds."""
-    if not isinstance(values, LazySet) and len(classes := element_classes(space, values)) > 1:
-        space.fail(_differ(space, classes, classes), INCOMPARABLE)
+def require_sortable(space: Space, value: Value) -> None:
+    """Fail if a set or a function's domain, at any depth within a value, has incomparable elements."""
+    space.fail(_disorder(space, value), INCOMPARABLE)
+
+
+def _disorder(space: Space, value: Value) -> Lit:
+    """Return the condition under which `require_sortable` fails."""
+    if kind_of(value) not in (frozenset, tuple, None) or not is_mixed(outline_of(space, value)):
+        return NO
+    if value not in space.disorders:
+        space.disorders[value] = space.capture(_find_disorder, space, value).value or NO
+    return space.disorders[value]
+
+
+def _find_disorder(space: Space, value: Value) -> Lit:
+    if type(value) is LazyFunction or (isinstance(value, LazySet) and value.size() > MAX_ELEMENTS):
+        return NO  # the parts that are used are checked on their own
+    own = NO
+    if type(value) is Mixed:
+        parts = value.parts
+    elif kind_of(value) is tuple:
+        table = space.table(value)
+        parts = [(YES, domain(space, table)), *((guard, item) for guard, _, item in table.entries())]
+    else:
+        values = space.as_set(space.explicit(value))
+        parts = _guarded_elements(space, values)
+        own = _any_clash(space, values.listed if _is_sortable(frozenset(values.bits)) else parts, parts)
+    return space.circuit.any([own, *(space.circuit.both(guard, _disorder(space, part)) for guard, part in parts)])
+
+
+def _is_sortable(constants: Value) -> bool:
+    try:
+        ordered(constants)
+    except EvaluationError:
+        return False
+    return True
+
+
+def _any_clash(space: Space, left: Sequence[Guarded], right: Sequence[Guarded]) -> Lit:
+    """Return the condition that a present value on the left cannot be compared with one on the right."""
+    circuit, lits = space.circuit, []
+    for (a, xs), (b, ys) in itertools.product(_by_outline(space, left), _by_outline(space, right)):
+        if is_mixed(a | b):
+            for (g, x), (h, y) in itertools.product(xs, ys):
+                if (clash := _clash(space, x, y)) != NO:
+                    lits.append(circuit.all((g, h, clash, -space.same(x, y))))
+    return circuit.any(lits)
+
+
+def _by_outline(space: Space, items: Sequence[Guarded]) -> Iterable[tuple[Outline, list[Guarded]]]:
+    groups: dict[Outline, list[Guarded]] = {}
+    for item in items:
+        groups.setdefault(outline_of(space, item[1]), []).append(item)
+    return groups.items()
 
 
 def _clash(space: Space, a: Value, b: Value) -> Lit:
     """Return the condition that the interpreter cannot compare two values that are unequal."""
-    if a is b:
+    if a is b or not is_mixed(outline_of(space, a) | outline_of(space, b)):
         return NO
     lits = [_differ(space, classes_of(space, a), classes_of(space, b))]
     for (g, x), (h, y) in itertools.product(alternatives(a), alternatives(b)):
@@ -76,16 +133,29 @@ def _clash(space: Space, a: Value, b: Value) -> Lit:
     return space.circuit.any(lits)
 
 
+def _guarded_elements(space: Space, values: Value) -> list[Guarded]:
+    values = space.as_set(values)
+    return [*values.constants(), *values.listed]
+
+
 def _set_clash(space: Space, a: Value, b: Value) -> Lit:
-    differ = _differ(space, element_classes(space, a), element_classes(space, b))
-    if differ == NO:
-        return NO
-    return space.circuit.both(differ, space.same(integers.cardinality(space, a), integers.cardinality(space, b)))
+    """Sort both sets, and compare their elements if their sizes are equal."""
+    circuit = space.circuit
+    clash = _any_clash(space, _guarded_elements(space, a), _guarded_elements(space, b))
+    if clash != NO:
+        clash = circuit.both(clash, space.same(*(_size(space, values) for values in (a, b))))
+    return circuit.any((clash, _disorder(space, a), _disorder(space, b)))
+
+
+def _size(space: Space, values: Value) -> Value:
+    return len(values) if type(values) is frozenset else integers.cardinality(space, values)
 
 
 def _function_clash(space: Space, a: Table, b: Table) -> Lit:
     """Compare the domains, and then the values in order: the first difference decides."""
     circuit = space.circuit
+    if a.listed or b.listed:
+        return _unordered_clash(space, a, b)
     lits = [NO if a.fields.keys() == b.fields.keys() else _set_clash(space, domain(space, a), domain(space, b))]
     keys = display_order(frozenset(a.fields.keys() & b.fields.keys()))
     clashes = [_clash(space, a.fields[key][1], b.fields[key][1]) for key in keys]
@@ -97,6 +167,16 @@ def _function_clash(space: Space, a: Table, b: Table) -> Lit:
             lits.append(circuit.all((reached, -equal, clash)))
             reached = circuit.both(reached, equal)
     return circuit.any(lits)
+
+
+def _unordered_clash(space: Space, a: Table, b: Table) -> Lit:
+    """Compare functions with unknown keys. Their order is not known, so any key may be the first that differs."""
+    circuit, domains = space.circuit, (domain(space, a), domain(space, b))
+    clashes = (
+        circuit.all((space.same(k, j), _any_clash(space, [(g, x)], [(h, y)])))
+        for (g, k, x), (h, j, y) in itertools.product(a.entries(), b.entries())
+    )
+    return circuit.either(_set_clash(space, *domains), circuit.both(space.same(*domains), circuit.any(clashes)))
 
 
 def domain(space: Space, table: Table) -> Value:
@@ -123,14 +203,19 @@ def member(space: Space, element: Value, values: Value) -> Lit:
     if type(values) is frozenset and not isinstance(element, Symbolic):
         return YES if space.native(is_member, element, values) else NO
     found = space.has(values, element)
-    if found != YES and (classes := classes_of(space, element)):
-        space.fail(space.circuit.both(-found, _differ(space, classes, element_classes(space, values))), INCOMPARABLE)
+    if found != YES and is_mixed(outline_of(space, element) | element_outline(space, values)):
+        clash = _any_clash(space, [(YES, element)], _guarded_elements(space, values))
+        space.fail(space.circuit.both(-found, clash), INCOMPARABLE)
     return found
 
 
 def subset(space: Space, a: Value, b: Value) -> Lit:
     r"""Evaluate `a \subseteq b`."""
-    return space.every(space.elements(a), lambda element: member(space, element, b))
+    elements = space.elements(a)
+    require_sortable(space, a)
+    if not isinstance(b, LazySet) and (disorder := _disorder(space, b)) != NO:
+        space.fail(space.circuit.both(disorder, space.circuit.any(guard for guard, _ in elements)), INCOMPARABLE)
+    return space.every(elements, lambda element: member(space, element, b))
 
 
 def precedes(space: Space, a: Value, b: Value) -> Lit:

@@ -61,6 +61,8 @@ class Transition:
     fault: Fault
     is_enumerable: bool
     """False if some element was picked from a set that is too large for the interpreter to list."""
+    bounds: tuple[str, ...]
+    """The bounds that exclude some of the states that the formula allows, as phrases."""
     _space: Space
     _picked: Mapping[Span, list[Guarded]]
 
@@ -122,9 +124,17 @@ class Encoder:
     def _transition(self, expr: ir.Expr, scope: Scope) -> Transition:
         picked = self._evaluator.witnesses = {}
         self._evaluator.is_enumerable = True
-        outcome = self._evaluate(self._complete_way, expr, scope)
+        outcome, bounds = self._with_bounds(lambda: self._evaluate(self._complete_way, expr, scope))
         guard, state = outcome.value or (NO, None)
-        return Transition(state, guard, outcome.fault, self._evaluator.is_enumerable, self.space, picked)
+        return Transition(state, guard, outcome.fault, self._evaluator.is_enumerable, bounds, self.space, picked)
+
+    def _with_bounds(self, compute: Callable[[], Outcome]) -> tuple[Outcome, tuple[str, ...]]:
+        """Run an evaluation, and return its outcome with the bounds that it has used."""
+        earlier, self.space.bounds_used = self.space.bounds_used, {}
+        try:
+            return compute(), self.bounds_used
+        finally:
+            self.space.bounds_used = earlier | self.space.bounds_used
 
     def _complete_way(self, expr: ir.Expr, scope: Scope) -> Way | None:
         complete = []
@@ -146,13 +156,13 @@ class Encoder:
         `holds` covers only those conjuncts, so the caller must still assume the predicates.
         """
         conjuncts = [_as_subset(one) for expr in predicates for one in conjuncts_of(self.program.problem, expr)]
-        self.space.bounds = self._bounds
+        self.space.bounds, self._evaluator.checks_assignments = self._bounds, False
         try:
-            outcome = self.space.capture(self._drawn, conjuncts)
+            outcome, bounds = self._with_bounds(lambda: self.space.capture(self._drawn, conjuncts))
         finally:
-            self.space.bounds = replace(self._bounds, max_integer=None)
+            self.space.bounds, self._evaluator.checks_assignments = replace(self._bounds, max_integer=None), True
         guard, state = outcome.value or (NO, None)
-        return Transition(state, guard, outcome.fault, False, self.space, {})
+        return Transition(state, guard, outcome.fault, False, bounds, self.space, {})
 
     def _drawn(self, conjuncts: list[ir.Expr]) -> Way | None:
         way = Way(YES, self._blank)

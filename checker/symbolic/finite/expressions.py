@@ -171,7 +171,7 @@ class Expressions(Calls):
         values = self.value(bound.set, scope)
         self.space.span = bound.set.span
         values = self.space.narrowed(values, frozenset)
-        comparison.require_comparable(self.space, values)
+        comparison.require_sortable(self.space, values)
         return values
 
     def _ranges(self, bounds: Sequence[ir.Bound], scope: Scope) -> Ranges:

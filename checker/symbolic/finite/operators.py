@@ -15,9 +15,9 @@ from ....model.values.core import BOOLEANS, FALSE, TRUE, Value
 from ...operators import Key
 from ..circuit import NO, YES, Lit
 from . import functions, integers, sets
-from .comparison import equal, in_order, member, require_comparable, subset
+from .comparison import equal, in_order, member, require_sortable, subset
 from .space import Space
-from .values import Guarded, LazySet, boolean
+from .values import Guarded, LazySet, boolean, kind_of
 
 Operator = Callable[..., Value]
 
@@ -53,12 +53,6 @@ def _is_finite(space: Space, values: Value) -> Value:
     if isinstance(values, LazySet) and values.size() == math.inf:
         space.refuse("IsFiniteSet of a set that may be infinite")
     return TRUE
-
-
-def _cardinality(space: Space, values: Value) -> Value:
-    values = space.explicit(values)
-    require_comparable(space, values)
-    return integers.cardinality(space, values)
 
 
 def _assert(space: Space, condition: Value, _message: Value) -> Value:
@@ -106,7 +100,9 @@ def _range(space: Space, function: Value) -> Value:
 
 
 def _is_injective(space: Space, function: Value) -> Value:
-    sizes = (integers.cardinality(space, one) for one in (functions.domain(space, function), _range(space, function)))
+    image = _range(space, function)
+    require_sortable(space, image)
+    sizes = (integers.cardinality(space, one) for one in (functions.domain(space, function), image))
     return boolean(space.same(*sizes))
 
 
@@ -206,7 +202,7 @@ _MODULES: Final[dict[str | None, dict[str, Operator]]] = {
         "SubSeq": functions.subsequence,
         "SelectSeq": functions.select,
     },
-    "FiniteSets": {"IsFiniteSet": _is_finite, "Cardinality": _cardinality},
+    "FiniteSets": {"IsFiniteSet": _is_finite, "Cardinality": integers.cardinality},
     "Bags": {
         "BagToSet": functions.domain,
         "SetToBag": lambda space, values: space.tabulate(values, lambda _: 1),
@@ -266,7 +262,30 @@ _MODULES: Final[dict[str | None, dict[str, Operator]]] = {
     },
 }
 
+_UNSORTED: Final = frozenset({r"\cup", "UNION", "SUBSET", "FunctionSet", "Seq", "IsFiniteSet"})
+"""The operators that accept a set of incomparable elements."""
+_NEW_DOMAIN: Final = frozenset({":>", "@@", "(+)", "BagOfAll"})
+"""The operators that build a function whose domain is none of their operands."""
+
+
+def _checked(name: str, operator: Operator) -> Operator:
+    """Make an operator fail where the interpreter could not sort an operand that is a set, or the result's domain."""
+
+    def apply(space: Space, *operands: Value) -> Value:
+        for operand in operands:
+            if kind_of(operand) in (frozenset, None):
+                require_sortable(space, operand)
+        result = operator(space, *operands)
+        if name in _NEW_DOMAIN:
+            require_sortable(space, functions.domain(space, result))
+        return result
+
+    return operator if name in _UNSORTED else apply
+
+
 OPERATORS: Final[dict[Key, Operator]] = {
     **{key: lambda space, *args, test=test: boolean(test(space, *args)) for key, test in TESTS.items()},
-    **{(module, name): operator for module, rows in _MODULES.items() for name, operator in rows.items()},
+    **{
+        (module, name): _checked(name, operator) for module, rows in _MODULES.items() for name, operator in rows.items()
+    },
 }

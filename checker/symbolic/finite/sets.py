@@ -9,10 +9,10 @@ from ....model.values.core import FALSE, ModelValue, Value, is_sequence
 from ....model.values.order import display_order
 from ...interpreted.runtime import pairs_of
 from ..circuit import NO, YES, Lit
-from . import functions, integers
+from . import functions, integers, outlines
 from .comparison import classes_of, domain, member, subset
 from .space import Space
-from .values import Guarded, Integer, LazySet, Set, Symbolic, kind_of, make_function, make_set, make_table
+from .values import Guarded, Integer, LazySet, Outline, Set, Symbolic, kind_of, make_function, make_set, make_table
 
 MAX_INTERVAL = 64
 """An interval with more elements than this is lazy, and an unknown element of it is left to the solver's arithmetic."""
@@ -133,6 +133,9 @@ class Strings(_Rule):
     def size(self) -> float:
         return math.inf
 
+    def element_outline(self) -> Outline:
+        return outlines.plain(str)
+
     def contains(self, value: Value) -> Lit:
         return YES if _is_of_kind(self.space, value, str) else NO
 
@@ -154,6 +157,9 @@ class Interval(_Rule):
 
     def size(self) -> float:
         return max(0, self.greatest - self.least + 1)
+
+    def element_outline(self) -> Outline:
+        return outlines.plain(int)
 
     def contains(self, value: Value) -> Lit:
         space = self.space
@@ -205,6 +211,9 @@ class Union(_Rule):
     def size(self) -> float:
         return sum(size(part) for _, part in self.parts)
 
+    def element_outline(self) -> Outline:
+        return frozenset().union(*(outlines.element_outline(self.space, part) for _, part in self.parts))
+
     def contains(self, value: Value) -> Lit:
         return self.space.some(self.parts, lambda part: member(self.space, value, part))
 
@@ -247,6 +256,9 @@ class Filter(_Rule):
     def size(self) -> float:
         return size(self.base)
 
+    def element_outline(self) -> Outline:
+        return outlines.element_outline(self.space, self.base)
+
     def contains(self, value: Value) -> Lit:
         return self._kept(member(self.space, value, self.base), value)[0]
 
@@ -287,6 +299,9 @@ class Subsets(_Rule):
         count = size(self.base)
         return count if count == math.inf else 2.0 ** min(count, 300)
 
+    def element_outline(self) -> Outline:
+        return outlines.outline_of(self.space, self.base)
+
     def contains(self, value: Value) -> Lit:
         return subset(self.space, value, self.base) if _is_of_kind(self.space, value, frozenset) else NO
 
@@ -321,6 +336,13 @@ class Functions(_Rule):
         if isinstance(self.keys, LazySet) and self.keys.size() > MAX_BITS:
             return math.inf
         return _product([size(values) + (guard != YES) for guard, _, values in self._ranges()])
+
+    def element_outline(self) -> Outline:
+        space = self.space
+        if size(self.keys) > MAX_BITS or (listed := space.capture(space.explicit, self.keys).value) is None:
+            return outlines.UNKNOWN
+        keys = outlines.possible_elements(space, listed)
+        return outlines.function_outline(space, ((k, outlines.element_outline(space, self.range_at(k))) for k in keys))
 
     def contains(self, value: Value) -> Lit:
         space = self.space
@@ -387,6 +409,10 @@ class Sequences(_Rule):
         if self.longest is None:
             return math.inf
         return sum(_product([size(self.base)] * length) for length in range(self.longest + 1))
+
+    def element_outline(self) -> Outline:
+        item = outlines.element_outline(self.space, self.base)
+        return outlines.function_outline(self.space, ((index, item) for index in (0, *outlines.INDICES)))
 
     def contains(self, value: Value) -> Lit:
         space = self.space

@@ -20,6 +20,7 @@ from .values import (
     LazyFunction,
     LazySet,
     Mixed,
+    Outline,
     Set,
     Symbolic,
     Table,
@@ -52,6 +53,10 @@ class Space(Faults):
         self.bounds = bounds
         self.bounds_used: dict[str, None] = {}
         """The bounds that have cut off some value, as phrases, in the order of their first use."""
+        self.outlines: dict[Value, Outline] = {}
+        """A cache for `outlines.outline_of`."""
+        self.disorders: dict[Value, Lit] = {}
+        """A cache for `comparison._disorder`."""
         self._constant_sets: dict[Value, Set] = {}
 
     def use_bound(self, phrase: str) -> None:

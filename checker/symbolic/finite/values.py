@@ -18,6 +18,8 @@ Guarded = tuple[Lit, Value]
 """A value and the condition under which it is present or chosen."""
 Entry = tuple[Lit, Value, Value]
 """The condition that a key is in a function's domain, the key, and the function's value there."""
+Outline = frozenset[tuple[tuple[object, ...], object]]
+"""The kinds of value that can occur within a value, each with the path to its position. See `outlines`."""
 State = tuple[Value, ...]
 """The value of each variable, by index. In a state under construction, None marks a variable without a value."""
 
@@ -89,7 +91,7 @@ class Set(Symbolic):
     A listed element may equal another element.
     """
 
-    __slots__ = ("bits", "element_classes", "elements", "listed", "width")
+    __slots__ = ("bits", "element_outline", "elements", "listed", "width")
     kind = frozenset
 
     def __init__(self, bits: dict[Value, Lit], listed: Sequence[Guarded]) -> None:
@@ -100,8 +102,8 @@ class Set(Symbolic):
         self.width = math.inf if listed or free > 60 else 2**free
         self.elements: list[Guarded] | None = None
         """A cache for `Space.elements`."""
-        self.element_classes: dict[object, Lit] | None = None
-        """A cache for `comparison.element_classes`."""
+        self.element_outline: Outline | None = None
+        """A cache for `outlines.element_outline`."""
 
     def constants(self) -> list[Guarded]:
         return [(guard, element) for element, guard in self.bits.items()]
@@ -145,6 +147,10 @@ class LazySet(Symbolic):
 
     def elements(self) -> list[Guarded]:
         """List all elements, in any order and possibly with repetitions."""
+        raise NotImplementedError
+
+    def element_outline(self) -> Outline:
+        """Return an outline that covers all elements."""
         raise NotImplementedError
 
     def pick(self) -> Guarded:

@@ -57,6 +57,8 @@ CASES = {
     "an undefined lemma is not assumed": ("x = 1", "x' = 1", r"x \in 1..2 /\ <<TRUE>>[x]", ERROR),
     "no arm of CASE": ("x = 1", "x' = CASE x = 1 -> 1", r"x \in 1..2", ERROR),
     "an assertion": ("x = 1", r'Assert(x = 1, "no") /\ UNCHANGED x', r"x \in 1..2", ERROR),
+    "sets of two kinds": ("x = {{1}}", r"""x' = x \cup {{"a"}}""", r"x \in {{{1}}}", ERROR),
+    "no initial state is short": ("x = <<1, 1, 1, 1>>", "x' = x", r"x \in Seq({1})", Answer.VACUOUS),
     "an unassigned variable": ("x = 1", "x' = x \\/ x = 2", r"x \in 1..2", ERROR),
     "an unused argument": ("x = 0", r"x' = First(x, 1 \div x)", r"x \in Nat", PROVED),
     "a primed parameter": ("x = 0", "Bump(x)", r"x \in 0..5", REFUTED),
@@ -140,6 +142,17 @@ def test_bounds_and_assumptions_are_listed_only_if_used(prove):
     assert result.answer is PROVED
     assert [[word for word in phrase.split() if word.isdigit()] for phrase in result.bounds] == [["1"], ["2"], []]
     assert (result.assumptions, result.bounds[2]) == (("N = 7",), "the first state of each step satisfies Small")
+
+
+def test_a_bound_on_the_choices_of_init_or_an_action_is_named(prove):
+    result = prove(r"x \in Seq({1})", r"x' \in Seq({1})", r"x \in Seq({1}) /\ Len(x) < 5")
+    assert [phrase.partition(" is checked only")[0] for phrase in result.bounds[1:]] == ["Init", "Next"]
+
+
+def test_a_proof_that_excludes_every_initial_state_is_vacuous(prove):
+    spec = ("x = 9", "x' = x", r"x \in Nat", "Small == x < 5")
+    assert prove(*spec, bounds=Bounds(max_integer=9)).answer is PROVED
+    assert prove(*spec, bounds=Bounds(max_integer=8)).answer is prove(*spec, assume=["Small"]).answer is Answer.VACUOUS
 
 
 def test_the_integer_bound_does_not_apply_to_the_step(prove):

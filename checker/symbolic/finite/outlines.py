@@ -1,0 +1,96 @@
+"""Summarises which kinds of value can occur at which positions within a value.
+
+Values can be incomparable only if two kinds can occur at one position. Most specifications have no such position, so
+this test spares them the circuit for the exact condition.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterable
+from functools import lru_cache
+
+from ....model.values.core import Value, comparison_class
+from .space import Space
+from .values import Choice, Integer, LazyFunction, LazySet, Mixed, Outline, Symbolic, alternatives
+
+ELEMENT, KEY, OTHER = ("element",), ("key",), ("other",)
+"""The path steps to a set's elements, to a function's keys, and to its values at keys without a step of their own."""
+INDICES = range(1, 9)
+"""The integer keys that have a step of their own, as all strings do."""
+UNKNOWN: Outline = frozenset({((), tuple), ((), None)})
+"""The outline of a function that is not examined. It always counts as mixed."""
+
+
+def plain(kind: object) -> Outline:
+    return frozenset({((), kind)})
+
+
+@lru_cache(maxsize=4096)
+def nested(kind: type, step: object, inner: Outline) -> Outline:
+    """Return the outline of a set or function that has values with the outline `inner` at `step`."""
+    return plain(kind) | {((step, *path), found) for path, found in inner}
+
+
+@lru_cache(maxsize=4096)
+def is_mixed(outline: Outline) -> bool:
+    """Test whether two kinds can occur at one position."""
+    return len({path for path, _ in outline}) < len(outline)
+
+
+def outline_of(space: Space, value: Value) -> Outline:
+    if (outline := space.outlines.get(value)) is None:
+        outline = space.outlines[value] = _computed(space, value)
+    return outline
+
+
+def _computed(space: Space, value: Value) -> Outline:
+    if type(value) is LazyFunction:
+        return UNKNOWN
+    if type(value) is Integer:
+        return plain(int)
+    if type(value) is Choice:
+        return united(space, value.cases)
+    if type(value) is Mixed:
+        return united(space, (part for _, part in value.parts))
+    kind = value.kind if isinstance(value, Symbolic) else comparison_class(value)
+    if kind is frozenset:
+        return nested(frozenset, ELEMENT, element_outline(space, value))
+    if kind is tuple:
+        entries = space.table(value).entries()
+        return function_outline(space, ((key, outline_of(space, item)) for _, key, item in entries))
+    return frozenset() if kind is None else plain(kind)
+
+
+def united(space: Space, values: Iterable[Value]) -> Outline:
+    return frozenset().union(*{outline_of(space, value) for value in values})
+
+
+def possible_elements(space: Space, values: Value) -> list[Value]:
+    """List the possible elements of a frozenset or a `Set`, in any order."""
+    values = space.as_set(values)
+    return [*values.bits, *(element for _, element in values.listed)]
+
+
+def element_outline(space: Space, values: Value) -> Outline:
+    if isinstance(values, LazySet):
+        return values.element_outline()
+    values = space.as_set(values)
+    if values.element_outline is None:
+        values.element_outline = united(space, possible_elements(space, values))
+    return values.element_outline
+
+
+def function_outline(space: Space, entries: Iterable[tuple[Value, Outline]]) -> Outline:
+    """Return the outline of a function, given each possible key with the outline of the value there."""
+    parts: set[Outline] = set()
+    for key, item in entries:
+        parts.add(nested(tuple, KEY, outline_of(space, key)))
+        parts.update(nested(tuple, step, item) for _, part in alternatives(key) for step in _steps(part))
+    return plain(tuple).union(*parts)
+
+
+def _steps(key: Value) -> Iterable[object]:
+    if type(key) is Integer:
+        return [*INDICES, OTHER]
+    cases = key.cases if type(key) is Choice else [key]
+    return [case if type(case) is str or (type(case) is int and case in INDICES) else OTHER for case in cases]
