@@ -3,19 +3,21 @@
 from __future__ import annotations
 
 import dataclasses
+import math
 import time
 from collections.abc import Sequence
 
+from ...model.diagnostics import EvaluationError, SpecError
 from ...model.problem import NamedExpr, Problem
 from ...model.structs import replace
 from ..engine import Limits
 from ..explain.violations import explain_violation
 from ..interpreted.program import Program
-from ..result import Violation
+from ..result import Counterexample
 from ..symbolic.finite import Bounds
 from ..symbolic.inference.given import GivenAtom
 from ..symbolic.inference.infer import Inference, infer_lemmas
-from ..symbolic.results import Answer
+from ..symbolic.results import Answer, Goal, Obligation
 from ..symbolic.solver import SolverOptions
 from .bounded import check_bounded
 
@@ -32,9 +34,15 @@ def infer(
     bounds: Bounds,
     options: SolverOptions,
 ) -> Inference:
-    """Find lemmas that make the invariants inductive, or a violation. Raise SpecError as `infer_lemmas` does."""
+    """Find lemmas that make the invariants inductive, or a violation or an evaluation error in a reachable state.
+
+    Raise SpecError for a construct that cannot be encoded.
+    """
     started = time.monotonic()
-    found = infer_lemmas(problem, invariants, atoms=atoms, bounds=bounds, options=options)
+    try:
+        found = infer_lemmas(problem, invariants, atoms=atoms, bounds=bounds, options=options)
+    except EvaluationError as error:
+        found = _failed(Inference(Answer.ERROR, " /\\ ".join(one.name for one in invariants), tuple(invariants)), error)
     safety = replace(
         problem,
         invariants=list(found.goals),
@@ -49,8 +57,11 @@ def infer(
     violation = found.violation
     if violation is not None:
         violation = replace(violation, explanation=explain_violation(Program(safety), violation))
-    elif found.answer is Answer.UNDECIDED and (options.deadline is None or time.monotonic() < options.deadline):
-        violation = _bounded_violation(safety, options)
+    elif found.answer in (Answer.UNDECIDED, Answer.ERROR) and time.monotonic() < (options.deadline or math.inf):
+        result = check_bounded(safety, Limits(max_depth=DEPTH), None, dataclasses.replace(options, resources=RESOURCES))
+        violation = next(iter(result.violations), None)
+        if result.error is not None and result.counterexample is not None:
+            found = _failed(found, result.error, result.counterexample)
     if violation is not None:
         found = dataclasses.replace(
             found, answer=Answer.REFUTED, violation=violation, text=None, proof=None, reason=None, obstacle=None
@@ -58,9 +69,7 @@ def infer(
     return dataclasses.replace(found, warnings=(*problem.warnings, *found.warnings), seconds=time.monotonic() - started)
 
 
-def _bounded_violation(problem: Problem, options: SolverOptions) -> Violation | None:
-    options = dataclasses.replace(options, resources=RESOURCES)
-    result = check_bounded(problem, Limits(max_depth=DEPTH), None, options=options)
-    if result.error is not None and result.counterexample is not None:
-        raise result.error
-    return next(iter(result.violations), None)
+def _failed(found: Inference, error: SpecError, behaviour: Counterexample | None = None) -> Inference:
+    obstacle = Obligation(Goal.EVALUATION, None, None, Answer.ERROR, behaviour, error=error)
+    reason = "an expression cannot be evaluated"
+    return dataclasses.replace(found, answer=Answer.ERROR, text=None, proof=None, reason=reason, obstacle=obstacle)

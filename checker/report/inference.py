@@ -46,7 +46,11 @@ def print_inference(stream: TextIO, found: Inference, model: str) -> None:
     if found.violation is not None:
         print_counterexample(printer, found.violation.counterexample, False, width)
         print_explanation(printer, found.violation.explanation, width)
-    if (obstacle := found.obstacle) is not None:
+    if (obstacle := found.obstacle) is not None and found.answer is Answer.ERROR:
+        printer.print(str(obstacle.error))
+        print_counterexample(printer, obstacle.counterexample, False, width)
+        return
+    if obstacle is not None:
         printer.print(f"\n{failure_text(obstacle, found.invariant)}")
         if obstacle.reason is not None:
             printer.print(f"  {obstacle.reason}")

@@ -120,7 +120,7 @@ class OverVariables(Generator):
         return super().expr(want, scope, depth)
 
 
-def _mixture(random: Random) -> str:
+def mixture(random: Random) -> str:
     form = "@"
     for _ in range(random.randrange(4)):
         form = random.choice(WRAPPERS).replace("@", form)
@@ -138,7 +138,7 @@ def comparisons(seed: int, folder: Path) -> Iterator[tuple[str, str]]:
     generator = OverVariables(random, 10**9 if seed % 4 < 2 else 40, all_of_tlc=seed % 3 == 2)
     types = [type_ for _, type_ in SCOPE[:-1]]
     texts = [generator.expr(random.choice([*types, generator.type()]), SCOPE, 3) for _ in range(EXPRESSIONS)]
-    texts += [_mixture(random) for _ in range(MIXED)]
+    texts += [mixture(random) for _ in range(MIXED)]
     names = ", ".join(VARIABLES)
     body = [
         "EXTENDS Integers, Sequences, FiniteSets, TLC, Bags, SequencesExt, FiniteSetsExt, Functions, Apalache",

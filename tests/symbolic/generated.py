@@ -1,8 +1,9 @@
 """Compares bounded checks and inductive proofs with the interpreter on generated specs.
 
-Run `python -m tests.symbolic.generated`. Each seed gives two cases. The bounded check must end as the explicit search
+Run `python -m tests.symbolic.generated`. Each seed gives three cases. The bounded check must end as the explicit search
 to the same depth does. For the proof, the interpreter starts from every state that satisfies a candidate invariant, and
-must find the same lemmas violated.
+must find the same lemmas violated. The third spec mixes kinds of value: no prover may pass it if the
+interpreter fails.
 """
 
 from __future__ import annotations
@@ -16,6 +17,7 @@ from random import Random
 import comitia
 
 from ..differential.generator.specs import Spec, generate
+from ..differential.unknown_values import mixture
 from .campaigns import AGREES, REFUSED, UNDECIDED, WRONG, Outcome, parser_of, run_cases
 
 FOCUSES = ("invariant", "invariant", "action", "counts", "liveness")
@@ -190,16 +192,47 @@ def _compare_proofs(spec: Spec, module: Path, random: Random) -> Outcome:
     return (AGREES, proof.verdict) if is_same else (WRONG, f"{lemmas}\nexplicit: {expected}\n{proof.report}")
 
 
+MISTYPED = r"""---- MODULE Mistyped ----
+EXTENDS Integers, Sequences, FiniteSets, TLC, Bags, SequencesExt, Functions
+CONSTANT Node
+VARIABLES i, p
+j == 1  k == 2  t == "a"  S == {i}  T == {t}  m == [a |-> i]  n == <<p>>  q == <<i>>
+Init == i = 0 /\ p = FALSE
+Next == \E node \in Node : i' = 1 - i /\ p' = ~p /\ GUARD
+Inv == i \in 0..1 /\ p \in BOOLEAN
+===="""
+
+
+def mistyped_outcome(seed: int) -> Outcome:
+    random = Random(seed)
+    guard = random.choice(["Cardinality({@, @, {}}) > 0", "Cardinality({@}) > 0", 'Assert(@ = @ /\\ i = 0, "i")'])
+    with tempfile.TemporaryDirectory() as folder:
+        module = Path(folder, "Mistyped.tla")
+        module.write_text(MISTYPED.replace("GUARD", guard.replace("@", mixture(random))), encoding="utf-8")
+        module.with_suffix(".cfg").write_text("CONSTANT Node = {a, b} INIT Init NEXT Next", encoding="utf-8")
+        if (explicit := comitia.check(module, engine="interpreted")).verdict == "pass":
+            return AGREES, explicit.verdict
+        if (bounded := comitia.check(module, engine="symbolic", max_depth=DEPTH)).error is None:
+            return WRONG, f"explicit: {explicit.report}\nsymbolic: {bounded.report}"
+        for any_size in (False, True):
+            if proof := comitia.prove_inductive(module, "Inv", any_size=any_size):
+                return WRONG, f"explicit: {explicit.report}\n{proof.report}"
+    return AGREES, explicit.verdict
+
+
+OUTCOMES = {"bounded": bounded_outcome, "inductive": inductive_outcome, "mistyped": mistyped_outcome}
+
+
 def main() -> int:
     parser = parser_of(__doc__, 10)
     parser.add_argument("--first", type=int, default=0)
     parser.add_argument("--count", type=int, default=500)
-    parser.add_argument("--only", choices=("bounded", "inductive"))
+    parser.add_argument("--only", choices=OUTCOMES)
     options = parser.parse_args()
     cases = {
         f"{kind} {seed}": partial(outcome, seed)
         for seed in range(options.first, options.first + options.count)
-        for kind, outcome in (("bounded", bounded_outcome), ("inductive", inductive_outcome))
+        for kind, outcome in OUTCOMES.items()
         if options.only in (None, kind)
     }
     return run_cases(cases, options)

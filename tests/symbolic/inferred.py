@@ -41,6 +41,11 @@ def outcome(seed: int) -> Outcome:
             if explicit.verdict in ("incomplete", "error"):
                 return NO_ORACLE, explicit.verdict
             is_same = explicit.verdict == "invariant"
+        elif found.verdict == "error":
+            explicit = search(invariants=["Inv"])
+            if explicit.verdict == "incomplete":
+                return NO_ORACLE, explicit.verdict
+            is_same = explicit.verdict != "pass"
         else:
             return UNDECIDED, found.report
     return (AGREES, found.verdict) if is_same else (WRONG, f"explicit: {explicit.report}\n{found.report}")

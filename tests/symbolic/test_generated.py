@@ -5,13 +5,13 @@ import pytest
 from comitia.checker.catalog import find_target
 
 from .campaigns import AGREES
-from .generated import bounded_outcome, inductive_outcome
+from .generated import OUTCOMES
 
 
 @pytest.mark.slow
 @pytest.mark.sampled(2)
 @pytest.mark.parametrize("seed", [0, 1, 3, 4, 5, 6, 7, 8, 9, 12])
-@pytest.mark.parametrize("outcome", [bounded_outcome, inductive_outcome])
+@pytest.mark.parametrize("outcome", OUTCOMES.values())
 def test_a_generated_spec_gets_the_answer_of_the_interpreter(outcome, seed):
     result, details = outcome(seed)
     assert result == AGREES, details

@@ -122,10 +122,9 @@ Next == IF full THEN queue' = Tail(queue) /\ full' = FALSE ELSE queue' = Append(
 TypeOK == queue \in Seq({1}) /\ full \in BOOLEAN"""
     found = comitia.prove_infer(write(body), "TypeOK")
     assert found and found.details["lemmas"] == 1 and "within the bounds" in found.report
-    with pytest.raises(comitia.SpecError, match="Tail"):
-        comitia.prove_infer(write(body.replace(r"/\ full = FALSE", r"/\ full = TRUE")), "TypeOK")
-    with pytest.raises(comitia.SpecError, match="Tail"):
-        comitia.prove_infer(write(body.replace("queue = <<>>", "queue = Tail(<<>>)")), "TypeOK")
+    for change, length in (((r"/\ full = FALSE", r"/\ full = TRUE"), 1), (("queue = <<>>", "queue = Tail(<<>>)"), 0)):
+        found = comitia.prove_infer(write(body.replace(*change)), "TypeOK")
+        assert (found.verdict, found.exit_code, len(found.trace)) == ("error", 1, length) and "Tail" in found.report
 
 
 @pytest.mark.parametrize("change", [("x = 0", "x = 0 /\\ x = 1"), ("VARIABLE", "ASSUME 1 = 2\nVARIABLE")])

@@ -80,7 +80,7 @@ class Inference:
     reason: str | None = None
     """Why the search ended without lemmas."""
     obstacle: Obligation | None = None
-    """The counterexample to induction at which the search ended."""
+    """The counterexample to induction at which the search ended, or the evaluation error if the answer is ERROR."""
     warnings: tuple[str, ...] = ()
     atoms: int = 0
     states: int = 0
