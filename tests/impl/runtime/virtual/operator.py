@@ -155,26 +155,30 @@ class Operator:
             # A moved folder waits for the others, and could not be confirmed once one of them is lost.
             hosts = cluster.hosts.values()
             await until(lambda: all(one.status() and "waits_for" not in one.status() for one in hosts), 30)
-            async with self._stopped(host):
-                host.swap_folder(None, host.home / "lost")
-                if cluster.protocol == "raft":
-                    host.options["is_joining"] = True
-                    edit_nodes(host.file, cluster.hosts)
-                    host.start()
-                await self._wait(0.2, 1)
-                try:
-                    await replace_member(cluster.file, host.name)
-                except ServiceError as error:
-                    # The command has only seconds for each step, and a cluster may need longer after the accidents.
-                    if "The cluster goes on" not in str(error):
-                        raise
-                    await asyncio.sleep(30)
-                    await replace_member(cluster.file, host.name)
-                self._world.count("member replaced", host.name)
-                if cluster.protocol != "raft":
-                    await self._stop_all()
-                    await self._start_successor()
-            await cluster.await_contact()
+            await self._replace_folder(host)
+
+    async def _replace_folder(self, host: Host) -> None:
+        cluster = self._cluster
+        async with self._stopped(host):
+            host.swap_folder(None, host.home / "lost")
+            if cluster.protocol == "raft":
+                host.options["is_joining"] = True
+                edit_nodes(host.file, cluster.hosts)
+                host.start()
+            await self._wait(0.2, 1)
+            try:
+                await replace_member(cluster.file, host.name)
+            except ServiceError as error:
+                # The command has only seconds for each step, and a cluster may need longer after the accidents.
+                if "The cluster goes on" not in str(error):
+                    raise
+                await asyncio.sleep(30)
+                await replace_member(cluster.file, host.name)
+            self._world.count("member replaced", host.name)
+            if cluster.protocol != "raft":
+                await self._stop_all()
+                await self._start_successor()
+        await cluster.await_contact()
 
     # Disasters -------------------------------------------------------------------------------------------------------
 
@@ -263,9 +267,14 @@ class Operator:
             is_refused = await until(lambda: host.error, 2 if copy else 3)
             if is_refused:
                 self._world.count("folder refused", host.name)
-                async with self._stopped(host):
-                    host.swap_folder(aside, host.home / "refused")
-                    host.vouch_for_folder()
+                note = copy and copy / "location"
+                if note and note.exists() and note.read_bytes() != (host.folder / "location").read_bytes():
+                    # The copy was confirmed and has taken part, so the original is out of date too.
+                    await self._replace_folder(host)
+                else:
+                    async with self._stopped(host):
+                        host.swap_folder(aside, host.home / "refused")
+                        host.vouch_for_folder()
             host.may_refuse = False
 
     async def _shorten_list(self) -> None:
