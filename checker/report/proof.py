@@ -28,6 +28,7 @@ STYLES: dict[Answer, Style] = {
 }
 INITIAL_COLUMN = "Init"
 ARBITRARY = "a state that satisfies the invariant"
+MAX_ABSTRACTED = 10
 UNREACHABLE_HINT = "hint: state 1 need not be reachable. If it is not, add a lemma that excludes it"
 
 
@@ -64,7 +65,9 @@ def _scope(generality: Generality) -> Iterator[str]:
     for name, values in generality.generalised.items():
         names.setdefault(values, []).append(name)
     yield from (f"generalised: {', '.join(group)}: {values}" for values, group in names.items())
-    lists = {"kept": generality.kept, "abstracted": generality.abstracted, "derived": generality.derived}
+    abstracted, rest = generality.abstracted[:MAX_ABSTRACTED], generality.abstracted[MAX_ABSTRACTED:]
+    abstracted += [f"and {len(rest)} more, which --json lists"] if rest else []
+    lists = {"kept": generality.kept, "abstracted": abstracted, "derived": generality.derived}
     yield from (f"{label}: {'; '.join(phrases)}" for label, phrases in lists.items() if phrases)
     yield from (f"premise: {premise}" for premise in generality.premises)
 

@@ -13,10 +13,11 @@ import time
 from collections.abc import Callable, Iterator, Sequence
 from dataclasses import replace
 
-from ...model.diagnostics import EvaluationError, InputError
+from ...model.diagnostics import EvaluationError, InputError, UnsupportedError
 from ...model.problem import NamedExpr, Problem
 from ...model.semantics import ir
 from ...model.values.text import brief
+from ..analysis.reachable import nodes_of
 from ..explain.evaluator import Scope
 from ..interpreted.failures import false_assumption
 from ..interpreted.program import Program
@@ -30,6 +31,7 @@ from .results import Answer, Goal, Obligation, ProofResult
 from .solver import Solver, SolverOptions
 
 GAVE_UP = "the solver reached its limit"
+ORDER_OF_CHOOSE = "CHOOSE and folds take elements in the order of the explicit engines"
 MAX_SHRUNK = 10
 """Only this many counterexamples of one proof are made small, because that takes many queries."""
 
@@ -63,13 +65,17 @@ def prove_inductive(
             obligations.append(obligation)
             if on_obligation is not None:
                 on_obligation(obligation)
+        assumptions = [*model_assumptions(problem), *(f"the other constants satisfy {one.name}" for one in chosen)]
+        roots = (problem.init, problem.next, *(one.expr for one in (invariant, *implies, *assume, *chosen)))
+        if any(isinstance(node, ir.Choose) for node in nodes_of(program, *roots)):
+            assumptions.append(ORDER_OF_CHOOSE)
         return ProofResult(
             invariant.name,
             tuple(lemma.name for lemma in proof.lemmas),
             tuple(action.name for action in actions),
             tuple(obligations),
             proof.bounds(assume),
-            (*model_assumptions(problem), *(f"the other constants satisfy {one.name}" for one in chosen)),
+            tuple(assumptions),
             tuple(proof.warnings),
             proof.queries,
             time.monotonic() - started,
@@ -176,21 +182,44 @@ class _Proof:
             return
         # Draw the first state before any query, so that an invariant that cannot be encoded is refused at once.
         hypotheses = [*chosen, *assume, *self.lemmas]
-        first = self.encoder.satisfying([one.expr for one in hypotheses])
+        path = self._start(hypotheses)
         initial = self.encoder.initial(init)
         initiation = list(self._initiation(init, initial))
         yield from initiation
-        conjunction = ir.Junction(hypotheses[-1].expr.span, True, tuple(one.expr for one in hypotheses))
-        path = _Path(self, conjunction, first)
         if failures := self._assume(path, hypotheses):
             yield from failures
             return
-        if (first.bounds or assume) and all(one.answer is Answer.PROVED for one in initiation):
+        if (path.transitions[0].bounds or assume) and all(one.answer is Answer.PROVED for one in initiation):
             yield from self._excluded_start(path.branch(), initial)
         for action in actions:
             yield from self._consecution(path.branch(), action)
+        if implies and assume:
+            yield from self._unrestricted_implications([*chosen, *self.lemmas], implies)
+        else:
+            yield from self._implications(path, implies)
+
+    def _start(self, hypotheses: Sequence[NamedExpr]) -> _Path:
+        """Draw a first state that can be any state that satisfies the hypotheses. They are not assumed yet."""
+        predicates = tuple(one.expr for one in hypotheses)
+        return _Path(self, ir.Junction(predicates[-1].span, True, predicates), self.encoder.satisfying(predicates))
+
+    def _implications(self, path: _Path, implies: Sequence[NamedExpr]) -> Iterator[Obligation]:
         for conclusion in implies:
             yield from self._conclusions(path, Goal.IMPLICATION, [conclusion])
+
+    def _unrestricted_implications(
+        self, hypotheses: Sequence[NamedExpr], implies: Sequence[NamedExpr]
+    ) -> Iterator[Obligation]:
+        """Check the implications in a state of their own, because a step may end where `assume` does not hold."""
+        try:
+            path = self._start(hypotheses)
+        except UnsupportedError as error:
+            reason = f"--assume is no premise of --implies, and without it {error.message}"
+            yield from (
+                Obligation(Goal.IMPLICATION, one.name, None, Answer.UNDECIDED, reason=reason) for one in implies
+            )
+        else:
+            yield from self._assume(path, hypotheses) or self._implications(path, implies)
 
     def _initiation(self, init: ir.Expr, initial: Transition) -> Iterator[Obligation]:
         self._cut["Init"] = initial.bounds

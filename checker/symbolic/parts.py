@@ -13,16 +13,31 @@ from ...model.problem import NamedExpr, Problem
 from ...model.semantics import ir
 from ...model.structs import replace
 from ..explain.quoting import source_text
-from ..operators import native_of
+from ..operators import key_of, native_of
 
 NAME = re.compile(r"[\w!]+")
+PLACEHOLDERS = frozenset({("Apalache", "Gen")})
+"""The operators that have no entry in the operator table, although their body is not their meaning."""
+EXACT_BODIES = frozenset({("FiniteSetsExt", "Max"), ("FiniteSetsExt", "Min")})
+"""The overridden operators whose body is known to say what the engines compute."""
+
+
+def is_placeholder(definition: ir.Definition) -> bool:
+    """Test whether a definition stands for many values, so that neither its body nor a function can replace it."""
+    return key_of(definition) in PLACEHOLDERS
+
+
+def is_inlinable(definition: ir.Definition) -> bool:
+    """Test whether a call may be replaced by the definition's body. An overridden body is trusted only if listed."""
+    if definition.is_recursive or is_placeholder(definition):
+        return False
+    return native_of(definition) is None or key_of(definition) in EXACT_BODIES
 
 
 def called(problem: Problem, expr: ir.Expr) -> ir.Definition | None:
     """Return the definition that `expr` calls under the configuration, if its body can be inlined."""
     target = problem.resolve(expr.target) if isinstance(expr, ir.Call) else None
-    is_plain = isinstance(target, ir.Definition) and not target.is_recursive and native_of(target) is None
-    return target if is_plain else None  # type: ignore[return-value]
+    return target if isinstance(target, ir.Definition) and is_inlinable(target) else None
 
 
 def _named(problem: Problem, expr: ir.Expr) -> NamedExpr | None:

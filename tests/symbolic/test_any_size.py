@@ -185,3 +185,93 @@ def test_only_what_is_defined_and_true_for_all_sizes_is_proved(election, claim):
 def test_what_is_proved_of_a_generated_specification_holds_for_small_sizes(seed):
     result, details = generated_outcome(seed)
     assert result == AGREES, details
+
+
+def small(folder, invariant, *, init="x = 0", step="UNCHANGED x", definitions=""):
+    """Prove an invariant of one variable for any size. The model's constants cause no evaluation error."""
+    (folder / "Small.cfg").write_text("CONSTANT Node = {a} N = 2 INIT Init NEXT Next", encoding="utf-8")
+    text = rf"""---- MODULE Small ----
+EXTENDS Integers, FiniteSetsExt, Sequences, Apalache, Statistics, SVG
+CONSTANTS Node, N
+ASSUME N \in Nat
+VARIABLE x
+{definitions}
+Init == {init}
+Next == {step}
+Inv == {invariant}
+===="""
+    (folder / "Small.tla").write_text(text, encoding="utf-8")
+    return run(folder / "Small.tla", "--any-size", "--json", "-")
+
+
+@pytest.mark.slow(quick=1)
+@pytest.mark.parametrize("is_copied", [False, True])
+@pytest.mark.parametrize("value", ["Gen(2)", "Twice(Gen)", "Deep(1)", "LET A == INSTANCE Apalache IN A!Gen(2)"])
+def test_the_placeholder_of_gen_is_never_used(tmp_path, value, is_copied):
+    if is_copied:
+        (tmp_path / "Apalache.tla").write_text("---- MODULE Apalache ----\nGen(n) == {}\n====", encoding="utf-8")
+    definitions = "Twice(F(_)) == F(2)\nRECURSIVE Deep(_)\nDeep(k) == IF k = 0 THEN Gen(2) ELSE Deep(k - 1)"
+    result = small(tmp_path, r"x \subseteq {}", init="x = {}", step=f"x' = {value}", definitions=definitions)
+    assert result.exit_code == 150 and "Gen` is not supported" in result.output
+    finite = run(tmp_path / "Small.tla")
+    assert finite.exit_code == 150 and "Gen" in finite.output
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(
+    ("claim", "is_proved"),
+    [
+        ("NodeOfRingNetwork(0, 0, 9, 1, 4) = NodeOfRingNetwork(0, 0, 9, 2, 4)", False),
+        ('ChiSquare(<<9, 9>>, <<9, 9>>, "0.05") = ChiSquare(<<99, 99>>, <<1, 197>>, "0.05")', False),
+        ("Max(0..N) = N /\\ Min(0..N) = 0", True),
+    ],
+)
+def test_the_body_of_an_overridden_operator_is_used_only_if_it_is_exact(tmp_path, claim, is_proved):
+    assert (small(tmp_path, rf"x \in {{0}} /\ {claim}").exit_code == 0) == is_proved
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("operation", ["Head(x)", "Tail(x)", "SubSeq(x, 1, 2)"])
+def test_a_function_on_an_interval_is_a_sequence(tmp_path, operation):
+    for guard, code in (("TRUE", 3), ("N >= 2", 0)):
+        step = rf"{guard} /\ {operation} = {operation} /\ UNCHANGED x"
+        result = small(tmp_path, r"x \in [1..N -> {0}]", init=r"x = [i \in 1..N |-> 0]", step=step)
+        assert result.exit_code == code and json.loads(result.stdout)["any_size"]["abstracted"] == []
+
+
+@pytest.mark.slow(quick=2)
+@pytest.mark.parametrize(
+    ("value", "operation"),
+    [
+        (r"[n \in S |-> 1]", "F[Node][n]"),
+        ("Cardinality(S)", r"CHOOSE k \in {F[Node]} : k < 3"),
+        ("2 - Cardinality(S)", r"1 \div F[Node]"),
+        ("2 - Cardinality(S)", "1 % F[Node]"),
+        ("<<1>>", "Head(F[Node])"),
+        ("<<1>>", "Tail(F[Node])"),
+        ("<<1>>", "SubSeq(F[Node], 1, 1)"),
+        ("S", "Cardinality(F[Node])"),
+        ("0", r"Len([i \in {1, N} |-> 0])"),
+        ("0", r"Head([i \in {1, N} |-> 0])"),
+    ],
+)
+def test_a_partial_operation_on_an_unknown_value_is_listed(tmp_path, value, operation):
+    step = rf"\E n \in Node : x' = IF ({operation}) = ({operation}) THEN 0 ELSE 1"
+    result = small(tmp_path, r"x \in 0..1", step=step, definitions=rf"F == [S \in SUBSET Node |-> {value}]")
+    assert any(one.startswith(f"`{operation}` at ") for one in json.loads(result.stdout)["any_size"]["abstracted"])
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("invariant", ["Has(x, Node)", "Queue(x)!TypeOK"])
+def test_a_type_is_found_behind_parameters(tmp_path, invariant):
+    queue = "---- MODULE Chan ----\nEXTENDS Sequences\nCONSTANT Node\nVARIABLE c\nTypeOK == c \\in Seq(Node)\n===="
+    (tmp_path / "Chan.tla").write_text(queue, encoding="utf-8")
+    definitions = "Has(s, S) == s \\in Seq(S)\nQueue(c) == INSTANCE Chan"
+    step = r"\E n \in Node : x' = Append(x, n)"
+    result = small(tmp_path, invariant, init="x = <<>>", step=step, definitions=definitions)
+    assert result.exit_code == 0 and json.loads(result.stdout)["any_size"]["abstracted"] == []
+
+
+@pytest.mark.slow
+def test_a_parameter_that_stands_for_a_variable_is_no_type(tmp_path):
+    assert small(tmp_path, r"In(x, {x}) /\ In(x, Nat)", definitions=r"In(e, S) == e \in S").exit_code == 0

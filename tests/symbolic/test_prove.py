@@ -58,6 +58,24 @@ def test_an_implication_is_refuted_by_one_state(module):
     assert [step["x"] for step in pickle.loads(pickle.dumps(proof)).trace] == [4]
 
 
+@pytest.mark.parametrize(
+    ("invariant", "implied", "verdict"),
+    [(r"x \in 0..3", "x # 3", "refuted"), (r"x \in 0..3", "x # 4", "proved"), ("x <= 3", "x # 3", "undecided")],
+)
+def test_an_assumed_predicate_is_no_premise_of_an_implication(module, invariant, implied, verdict):
+    invariants = rf"{invariant} /\ log \in Seq(Nat)"
+    proof = comitia.prove_inductive(
+        module, invariants, implies=[implied], assume=[r"x \in 0..2"], constants={"Step": 1}
+    )
+    assert proof.verdict == verdict, proof.report
+
+
+@pytest.mark.parametrize("zero", ["0", r"CHOOSE k \in 0..1 : TRUE", "ApaFoldSet(LAMBDA a, b : b, 0, {-1, 0})"])
+def test_the_verdict_says_if_it_may_rest_on_the_order_of_choose(module, zero):
+    proof = comitia.prove_inductive(module, "Inv", implies=[f"x >= {zero}"], constants={"Step": 2})
+    assert proof and any("CHOOSE" in one for one in proof.assumptions) == (zero != "0")
+
+
 def test_cinit_covers_all_values_of_the_constants(module):
     proof = comitia.prove_inductive(module, "Inv", cinit="ConstInit")
     assert proof and "ConstInit" in proof.report and proof.details["actions"] == ["Add", "Note"]

@@ -26,7 +26,7 @@ from .values import ELEMENT, Set, Unknown, Value, as_set, enumeration, scalars
 Name = ir.Constant | ir.Definition
 
 
-def typings(problem: Problem, predicate: ir.Expr) -> Iterator[tuple[ir.Expr, ir.Expr, bool]]:
+def _typings(problem: Problem, predicate: ir.Expr) -> Iterator[tuple[ir.Expr, ir.Expr, bool]]:
     r"""Yield `(x, S, is_subset)` for each conjunct `x \in S` or `x \subseteq S` in which S is constant."""
     for conjunct in conjuncts_of(problem, predicate):
         if isinstance(conjunct, ir.Builtin) and conjunct.operator.name in (r"\in", r"\subseteq"):
@@ -92,7 +92,7 @@ class Constants:
         self._types = {
             referent(subject): (bound, is_subset)
             for assumption in reversed(assumptions)
-            for subject, bound, is_subset in typings(problem, assumption)
+            for subject, bound, is_subset in _typings(problem, assumption)
         }
         self._sorts = self._find_sorts()
         self._values: dict[Name, Value | ir.Definition] = {}

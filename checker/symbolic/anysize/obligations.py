@@ -16,8 +16,8 @@ from ..parts import actions_of, lemmas_of
 from ..results import Goal
 from ..solver import SolverOptions
 from . import sets
-from .constants import mentioned, typings
-from .context import Context, Requirement, State
+from .constants import mentioned
+from .context import Argument, Context, Requirement, State
 from .search import Query, Search
 from .steps import Steps
 from .terms import TRUE, Term, and_
@@ -86,19 +86,41 @@ class Encoding:
     def _first_state(self) -> State:
         state: dict[ir.Variable, Value] = {}
         for lemma in self.lemmas:
-            for subject, bound, is_subset in typings(self._problem, lemma.expr):
-                while (inlined := self.translator.inlined(subject, Context())) is not None and not inlined[1].names:
-                    subject = inlined[0]
-                if isinstance(subject, ir.VariableRef) and subject.variable not in state:
-                    elements = self.translator.set(bound, Context())
-                    source = Unknown(f"variable {subject.variable.index}", reads_state=True)
-                    state[subject.variable] = sets.pick(sets.powerset(elements) if is_subset else elements, source)
+            for variable, conjunct, context in self._typings(lemma.expr, Context()):
+                if variable not in state:
+                    bound = conjunct.args[1]
+                    assert isinstance(bound, ir.Expr)
+                    elements = self.translator.set(bound, context)
+                    elements = elements if conjunct.operator.name == r"\in" else sets.powerset(elements)
+                    state[variable] = sets.pick(elements, Unknown(f"variable {variable.index}", reads_state=True))
                     self._typing.add(lemma.name)
         for variable in self._problem.module.variables:
             if variable not in state:
                 state[variable] = Unknown(f"variable {variable.index}", reads_state=True)
                 self.untyped.append(variable.name)
         return state
+
+    def _typings(self, expr: ir.Expr, context: Context) -> Iterator[tuple[ir.Variable, ir.Builtin, Context]]:
+        r"""Yield x, the conjunct and its context for each conjunct `x \in S` or `x \subseteq S` with a constant S."""
+        self.translator.count_step(expr.span)
+        if (inlined := self.translator.inlined(expr, context)) is not None:
+            yield from self._typings(*inlined)
+        elif isinstance(expr, ir.Junction) and expr.is_and:
+            for item in expr.items:
+                yield from self._typings(item, context)
+        elif isinstance(expr, ir.Builtin) and expr.operator.name in (r"\in", r"\subseteq"):
+            (subject, bound), inner = expr.args, context
+            assert isinstance(subject, ir.Expr)
+            while (inlined := self.translator.inlined(subject, inner)) is not None:
+                subject, inner = inlined
+            if isinstance(subject, ir.VariableRef) and not self._reads_state(Argument(bound, context.names)):
+                yield subject.variable, expr, context
+
+    def _reads_state(self, argument: Argument) -> bool:
+        """Test whether an expression mentions a variable, directly or through definitions and parameters."""
+        used = mentioned(self._problem, [argument.node])
+        passed = (one for name, one in argument.names.items() if name in used and isinstance(one, Argument))
+        return any(isinstance(name, ir.Variable) for name in used) or any(map(self._reads_state, passed))
 
     def _types(self) -> tuple[Term, ...]:
         return tuple(formula for name, formula in self._known.items() if name in self._typing)

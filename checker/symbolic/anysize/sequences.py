@@ -34,18 +34,6 @@ def sequence(length: Term, element: Callable[[Term], Value]) -> Function:
     return Function(interval(ONE, length), (Branch((index,), TRUE, tuple_of(index, element(index))),), length)
 
 
-def length_of_domain(domain: Set) -> Term | None:
-    """Return the size of a set of the form 1..n, or None for any other set."""
-    match domain.branches:
-        case [Branch([x], guard, element)] if element is x and x.sort == INT:
-            for atom in terms.operands("and", guard):
-                if atom.is_a("<=") and x not in (n := atom.args[1]).free and guard is and_(le(ONE, x), le(x, n)):
-                    return ite(le(ZERO, n), n, ZERO)
-        case _:
-            pass
-    return None
-
-
 def with_length(value: Value, operation: Callable[[Value, Term], Value], otherwise: Callable[[], Value]) -> Value:
     """Apply an operation to a sequence and its length. Any other value gives `otherwise()`."""
 

@@ -7,7 +7,7 @@ from dataclasses import replace
 from itertools import product
 
 from . import terms
-from .terms import BOOL, FALSE, INT, TRUE, Term, and_, le, or_
+from .terms import BOOL, FALSE, INT, TRUE, Term, and_, le, literal, or_
 from .values import (
     ELEMENT,
     Branch,
@@ -33,8 +33,24 @@ from .values import (
 )
 
 
+def _between(low: Term, x: Term, high: Term) -> Term:
+    return and_(le(low, x), le(x, high))
+
+
 def interval(low: Term, high: Term) -> Set:
-    return scalars(INT, lambda x: and_(le(low, x), le(x, high)), TRUE)
+    return scalars(INT, lambda x: _between(low, x, high), TRUE)
+
+
+def length_of_domain(domain: Set) -> Term | None:
+    """Return the size of a set of the form 1..n, or None for any other set."""
+    match domain.branches:
+        case [Branch([x], guard, element)] if element is x and x.sort == INT:
+            for atom in terms.operands("and", guard):
+                if atom.is_a("<=") and x not in (n := atom.args[1]).free and guard is _between(literal(1), x, n):
+                    return terms.ite(le(literal(0), n), n, literal(0))
+        case _:
+            pass
+    return None
 
 
 def union(left: Set, right: Set) -> Set:
@@ -140,7 +156,7 @@ def functions(domain: Set, results: Set) -> Set:
             replace(one, element=tuple_of(one.element, pick(results, source.part(f"rule {i}", *one.variables))))
             for i, one in enumerate(map(Branch.opened, domain.branches))
         )
-        return Function(domain, tuple(rules))
+        return Function(domain, tuple(rules), length_of_domain(domain))
 
     def test(value: Value) -> Term:
         return and_(has_domain(value, domain), for_all(domain, lambda x: contains(results, apply(value, x))))

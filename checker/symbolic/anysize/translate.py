@@ -1,7 +1,8 @@
 """Translates TLA+ expressions to values over first-order terms.
 
 Partial operations, such as a function application, add a `Requirement` to the context. Their translation is exact
-wherever the requirement holds.
+wherever the requirement holds. If the requirement cannot be stated, because too little is known about an operand, the
+operation gives an `Unknown`. Every operation with such a result is listed as abstracted: see `Translator._listed`.
 """
 
 from __future__ import annotations
@@ -15,13 +16,13 @@ from ....model.semantics import ir
 from ....model.semantics.names import Name, free_names, referent
 from ....model.semantics.operators import Operator
 from ....model.source import Span
-from ...operators import Effect, effect_of, native_of
+from ...operators import Effect, effect_of
+from ..parts import is_inlinable, is_placeholder
 from . import sets, terms, values
 from .constants import Constants
 from .context import Argument, Context, unsupported
 from .counting import Counting, Fact, element_sort
 from .operators import COMPARISONS, OPERATORS, Call
-from .sequences import length_of_domain
 from .terms import FALSE, INT, TRUE, Term, and_, forall, implies, literal, not_, or_
 from .values import Branch, Set, Unknown, Value, as_set, choice, contains, for_some, truth, tuple_of, unknown
 
@@ -75,7 +76,7 @@ class Translator:
             case ir.LocalRef() | ir.Call():
                 return self._name(expr, context)
             case ir.Builtin():
-                return self._builtin(expr, context)
+                return self._listed(self._builtin(expr, context), expr.span, context)
             case ir.Junction():
                 return self._junction(expr, context)
             case ir.Quantifier():
@@ -89,7 +90,7 @@ class Translator:
             case ir.Unchanged():
                 return values.equal(self.value(ir.Prime(expr.span, expr.expr), context), self.value(expr.expr, context))
             case _:
-                return self._constructor(expr, context)
+                return self._listed(self._constructor(expr, context), expr.span, context)
 
     def _constructor(self, expr: ir.Expr, context: Context) -> Value:
         match expr:
@@ -147,7 +148,7 @@ class Translator:
             if not isinstance(target.node, ir.OperatorRef):
                 return target.node, context
             target = self._meaning(target.node.target, context)
-        if isinstance(target, ir.Definition) and _is_inlined(target):
+        if isinstance(target, ir.Definition) and is_inlinable(target):
             return target.body, context.binding(dict(zip(target.params, args, strict=True)))
         if isinstance(target, Operator | ir.Definition) and isinstance(referent(expr), ir.Local):
             params = [ir.Local("argument") for _ in args]
@@ -197,6 +198,13 @@ class Translator:
 
     # --- abstraction --------------------------------------------------------------------------------------------------
 
+    def _listed(self, result: Value, span: Span, context: Context) -> Value:
+        """Return the result of an operation. List the operation as abstracted if the result may be an unknown value."""
+        may_be_unknown = context.requirements is not None and and_(context.path, values.is_unknown(result)) is not FALSE
+        if may_be_unknown and span not in self.abstracted.values():
+            self.abstracted.setdefault(f"`{span.brief()}`", span)
+        return result
+
     def _abstract(self, construct: str, expr: ir.Expr, context: Context) -> Unknown:
         """Return an unknown function of everything that `expr` reads."""
         self.abstracted.setdefault(construct, expr.span)
@@ -231,6 +239,8 @@ class Translator:
             if isinstance(target, Operator | ir.Definition) and effect_of(target) is not Effect.NONE:
                 raise unsupported(f"`{target.name}`", span)
             if isinstance(target, ir.Definition):
+                if is_placeholder(target):
+                    raise unsupported(f"`{target.name}`", span)
                 pending.append((target.body, context))
             elif isinstance(target, Argument):
                 yield from (part, target.node)
@@ -302,7 +312,8 @@ class Translator:
         if not bound.is_tuple:
             return context.binding({bound.locals[0]: element})
         parts = enumerate(bound.locals, 1)
-        return context.binding({local: self._apply(element, literal(i), bound.span, context) for i, local in parts})
+        items = {local: self._apply(element, literal(i), bound.span, context) for i, local in parts}
+        return context.binding({local: self._listed(item, bound.span, context) for local, item in items.items()})
 
     def _quantifier(self, expr: ir.Quantifier, context: Context) -> Term:
         rows = [(row, self.formula(expr.body, inner)) for row, inner in self.rows(expr.bounds, context)]
@@ -368,7 +379,7 @@ class Translator:
         else:
             domain = Set(tuple(row.opened() for row, _ in rows))
         rules = (replace(row, element=tuple_of(row.element, self.value(expr.body, inner))) for row, inner in rows)
-        return values.Function(domain, tuple(rules), length_of_domain(domain))
+        return values.Function(domain, tuple(rules), sets.length_of_domain(domain))
 
     def _apply(self, function: Value, argument: Value, span: Span, context: Context) -> Value:
         if context.requirements is not None:
@@ -381,11 +392,6 @@ class Translator:
         key = self.value(path[0], context)
         inner = context.assuming(values.is_applicable(old, key))
         return values.updated(old, key, self._updated(values.apply(old, key), path[1:], update, inner))
-
-
-def _is_inlined(definition: ir.Definition) -> bool:
-    """Test whether a call means the definition's body. The body of a native operator may be a mere placeholder."""
-    return not definition.is_recursive and (native_of(definition) is None or isinstance(definition.body, ir.Choose))
 
 
 def _summand(definition: ir.Definition) -> tuple[Name, ir.Expr] | None:

@@ -230,6 +230,11 @@ def holds_by_cases(value: Value, test: Callable[[Value], Term]) -> Term:
     return test(value)
 
 
+def is_unknown(value: Value) -> Term:
+    """Return the condition under which a value is an `Unknown`."""
+    return holds_by_cases(value, lambda one: literal(isinstance(one, Unknown)))
+
+
 def truth(value: Value) -> Term:
     """Use a value as a formula."""
     return value if isinstance(value, Term) and value.sort == BOOL else equal(value, TRUE)

@@ -17,6 +17,7 @@ from ...interpreted import library, runtime
 from ...interpreted.program import Program
 from ...operators import INLINE, Effect, Key, Row, Trait, is_shipped, key_of, native_of, row_of
 from ..circuit import NO
+from ..parts import is_placeholder
 from .faults import Outcome
 from .operators import OPERATORS
 from .scopes import Closure, Names, Scope, is_unevaluated
@@ -172,6 +173,8 @@ class Calls:
         if not isinstance(callee, ir.Definition):
             return callee
         is_constant = not any(isinstance(one, Symbolic | Closure | Outcome) for one in bindings)
+        if is_placeholder(callee):
+            self.space.refuse(f"{key_of(callee)[1]} in this position")
         if self.is_native(callee) or (is_constant and native_of(callee) is not None):
             return self.builtin(key_of(callee), native_of(callee), bindings, scope)
         if callee.is_recursive:
@@ -181,6 +184,8 @@ class Calls:
 
     def is_native(self, definition: ir.Definition) -> bool:
         """Test whether a definition has an implementation of its own that must or should replace its body."""
+        if is_placeholder(definition):
+            return True
         row = native_of(definition)
         if key_of(definition) in OPERATORS:
             return row is not None or (is_shipped(definition) and not definition.leading)

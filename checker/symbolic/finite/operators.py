@@ -257,8 +257,6 @@ _MODULES: Final[dict[str | None, dict[str, Operator]]] = {
     "Apalache": {
         "ApaFoldSet": lambda space, op, start, values: _fold(space, op, start, in_order(space, values)),
         "ApaFoldSeqLeft": _fold_left,
-        # The definition of Gen is a placeholder, so evaluating it would hide values.
-        "Gen": lambda space, _: space.refuse("Gen in this position"),
     },
 }
 
