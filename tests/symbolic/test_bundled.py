@@ -95,7 +95,11 @@ def test_a_seeded_bug_breaks_the_proof(
 @pytest.mark.sampled(3)
 @pytest.mark.parametrize("proof", first_proofs(), ids=name_of)
 def test_the_explicit_engine_finds_no_violation_of_the_lemmas(proof: CatalogProof) -> None:
-    result = comitia.check(proof.name, invariants=[proof.invariant], engine="interpreted", max_states=EXPLICIT_STATES)
+    # The lemmas of this proof quantify over all terms, which the explicit engine cannot enumerate.
+    constants = {"Term": "0..4"} if proof.name == "raft/election-safety-any-size" else {}
+    result = comitia.check(
+        proof.name, constants=constants, invariants=[proof.invariant], engine="interpreted", max_states=EXPLICIT_STATES
+    )
     assert result.verdict in ("pass", "incomplete"), result.report
 
 
