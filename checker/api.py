@@ -81,7 +81,7 @@ class Request(Struct, eq=True):
 
 
 class ProofRequest(Struct, eq=True):
-    """What to prove of a model, as names or TLA+ expressions, and how. The fields are options of `prove inductive`."""
+    """The options of `prove inductive`. Predicates are given as names or TLA+ expressions."""
 
     invariants: tuple[str, ...]
     implies: tuple[str, ...] = ()

@@ -16,9 +16,10 @@ SHORT_BOUND_MS = 4200
 @pytest.mark.slow
 @pytest.mark.sampled(2)
 @pytest.mark.parametrize("name", crash.BUGS)
-def test_the_recorded_seed_finds_a_bug_of_a_crash_tolerant_core(name: str) -> None:
+def test_the_recorded_seed_finds_a_bug_of_a_crash_tolerant_core_and_passes_without_it(name: str) -> None:
     bug = crash.BUGS[name]
     assert bug.run(bug.seed).failure == bug.failure
+    assert bug.run(bug.seed, is_fixed=True).failure is None
 
 
 @pytest.mark.slow
