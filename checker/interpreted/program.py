@@ -10,8 +10,9 @@ from __future__ import annotations
 import linecache
 import math
 import warnings
+import weakref
 from collections import Counter
-from collections.abc import Callable, Iterator, Mapping, Sequence
+from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from contextlib import contextmanager
 from types import CodeType, TracebackType
 from typing import Any, NamedTuple
@@ -90,6 +91,7 @@ class Program(Namespace):
             problem, checked=checked, registers=registers, probe=probe, coverage=coverage, optimisations=optimisations
         )
         self._files: dict[str, list[Place]] = {}
+        weakref.finalize(self, _forget_sources, self._files).atexit = False
         self._functions: dict[ir.Definition, Function] = {}
         self._constants: dict[int, tuple[object, Value]] = {}
         """The cached values of constant expressions, keyed by the `id` of the expression's IR node.
@@ -418,6 +420,12 @@ class Program(Namespace):
     def show_state(self, state: State) -> str:
         names = [variable.name for variable in self.problem.module.variables]
         return "\n".join(f"/\\ {name} = {brief(value)}" for name, value in zip(names, state, strict=True))
+
+
+def _forget_sources(files: Iterable[str]) -> None:
+    """Free the generated source that was kept for tracebacks. A process may compile thousands of programs."""
+    for file in files:
+        linecache.cache.pop(file, None)
 
 
 def state_parameters(*, state: bool = True, action: bool = False) -> list[Name]:

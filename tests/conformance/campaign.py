@@ -15,10 +15,11 @@ import sys
 import time
 import traceback
 from collections import Counter
-from collections.abc import Iterable, Iterator, Sequence
+from collections.abc import Container, Iterable, Iterator, Sequence
 from concurrent.futures import ProcessPoolExecutor
-from dataclasses import asdict, dataclass, field
+from dataclasses import asdict, dataclass, field, replace
 from functools import cache, partial
+from itertools import chain
 from pathlib import Path
 from typing import Any
 
@@ -28,13 +29,13 @@ from comitia.impl.protocols import PROTOCOLS
 from comitia.impl.simulator import OracleViolation
 from comitia.impl.simulator.entry import RANDOM, Simulator
 from comitia.impl.simulator.registry import SIMULATORS
-from comitia.impl.simulator.simulation import Run
 from comitia.model.diagnostics import TraceError
 
 from .harness import SPECS, replay
 
 GC_ALLOCATIONS = 500_000
 """The garbage collector's threshold in the workers. With the default, collection takes an eighth of the time."""
+BATCH_SEEDS = 100
 
 
 @dataclass(frozen=True)
@@ -42,7 +43,7 @@ class Outcome:
     """The result of one seed. `failure` is None, the name of an oracle, `exception`, or `trace`.
 
     `counts` has the statistics of the run, and `actions` the number of events of each action. `digest` is a hash
-    of the trace, the duration and the number of messages.
+    of the trace, the duration and the number of messages. `conforms` is False if the trace was not validated.
     """
 
     protocol: str
@@ -53,6 +54,7 @@ class Outcome:
     counts: dict[str, int] = field(default_factory=dict)
     actions: dict[str, int] = field(default_factory=dict)
     digest: str = ""
+    conforms: bool = False
 
 
 @cache
@@ -63,13 +65,12 @@ def validator_of(module: str) -> Validator:
     return load_validator(path)
 
 
-def unexpected_warnings(run: Run, result: Result) -> tuple[str, ...]:
+def unexpected_warnings(actions: Counter[str], result: Result) -> tuple[str, ...]:
     """Return the warnings of trace validation, except those that the run's events account for.
 
     PBFT's client events observe no state. Only a Raft leader with followers has `nextIndex` and `matchIndex`, so
     nothing observes them if no leader ever replicates, as in a cluster of one.
     """
-    actions = Counter(event.action for event in run.recorder.events)
     expected = [f"{actions['SendRequest'] + actions['AcceptReply']} events observe nothing"]
     if not actions["SendAppendEntries"]:
         expected += ["no event observes `nextIndex`", "no event observes `matchIndex`"]
@@ -89,6 +90,12 @@ def run_seed(
 
     A run with `conforming_digest` is not validated again.
     """
+    outcome, lines = _simulate(protocol, seed, scenario, **options)
+    return _validate(outcome, lines, [conforming_digest]) if validate else outcome
+
+
+def _simulate(protocol: Simulator | str, seed: int, scenario: str, **options: Any) -> tuple[Outcome, list[str]]:
+    """Return the outcome of a run, and its trace unless it has failed."""
     simulator = SIMULATORS[protocol] if isinstance(protocol, str) else protocol
     start = time.process_time()
 
@@ -98,22 +105,42 @@ def run_seed(
     try:
         run = simulator.run(seed, scenario, **options)
     except OracleViolation as violation:
-        return outcome(violation.oracle, str(violation))
+        return outcome(violation.oracle, str(violation)), []
     except Exception:  # A core that raises has failed this seed, and the campaign goes on.
-        return outcome("exception", traceback.format_exc())
+        return outcome("exception", traceback.format_exc()), []
     lines = run.trace_lines
     digest = hashlib.sha256(repr((lines, run.time_ms, run.messages)).encode()).hexdigest()[:16]
-    if validate and digest != conforming_digest:
-        validator = validator_of(run.recorder.header.spec)
-        try:
-            result = replay(validator, lines, f"{scenario}-{seed}")
-        except TraceError as error:  # For example, a core that takes no step writes an empty trace.
-            return outcome("trace", str(error))
-        warnings = unexpected_warnings(run, result)
-        if result.verdict is not Verdict.CONFORMS or warnings:
-            return outcome("trace", "\n".join([text_report(result), *warnings]))
     actions = dict(Counter(event.action for event in run.recorder.events))
-    return outcome(None, counts=run.counts, actions=actions, digest=digest)
+    return outcome(None, counts=run.counts, actions=actions, digest=digest), lines
+
+
+def _validate(outcome: Outcome, lines: list[str], conforming: Container[str | None]) -> Outcome:
+    """Validate the trace of a run that has not failed yet, unless its digest is known to conform."""
+    if outcome.failure:
+        return outcome
+    if outcome.digest in conforming:
+        return replace(outcome, conforms=True)
+    start = time.process_time()
+    try:
+        result = replay(validator_of(json.loads(lines[0])["spec"]), lines, f"{outcome.protocol}-{outcome.seed}")
+    except TraceError as error:  # For example, a core that takes no step writes an empty trace.
+        return replace(outcome, failure="trace", detail=str(error))
+    warnings = unexpected_warnings(Counter(outcome.actions), result)
+    if result.verdict is not Verdict.CONFORMS or warnings:
+        return replace(outcome, failure="trace", detail="\n".join([text_report(result), *warnings]))
+    return replace(outcome, conforms=True, seconds=round(outcome.seconds + time.process_time() - start, 3))
+
+
+def _run_batch(batch: tuple[str, list[int]], *, validate: bool, conforming: frozenset[str]) -> list[Outcome]:
+    """Run seeds of one protocol. Traces with equal constants are validated in a row, to share their compiled code."""
+
+    def constants(run: tuple[Outcome, list[str]]) -> list[str]:
+        return [repr((header["spec"], header["constants"])) for header in map(json.loads, run[1][:1])]
+
+    protocol, seeds = batch
+    runs = sorted((_simulate(protocol, seed, RANDOM) for seed in seeds), key=constants)
+    outcomes = [_validate(outcome, lines, conforming) if validate else outcome for outcome, lines in runs]
+    return sorted(outcomes, key=lambda outcome: outcome.seed)
 
 
 def run_seeds(
@@ -157,17 +184,29 @@ def main(words: Sequence[str] | None = None) -> int:
     parser.add_argument("--workers", type=int, default=1, metavar="N", help="number of processes (1)")
     parser.add_argument("--out", type=Path, required=True, metavar="FILE", help="append the results to FILE")
     parser.add_argument("--no-validate", action="store_true", help="only simulate; use a FILE of its own")
+    parser.add_argument(
+        "--validated",
+        type=Path,
+        metavar="FILE",
+        help="after a change to impl/ alone: validate only the traces that differ from those in these earlier results",
+    )
     arguments = parser.parse_args(words)
     protocols = arguments.protocols or list(PROTOCOLS)
     if unknown := set(protocols) - set(SIMULATORS):
         parser.error(f"unknown protocol {min(unknown)!r}")
     results = {(outcome.protocol, outcome.seed): outcome for outcome in _read_results(arguments.out)}
     seeds = range(arguments.first, arguments.first + arguments.runs)
-    missing = [(name, seed) for seed in seeds for name in protocols if (name, seed) not in results]
-    run = partial(run_seed, validate=not arguments.no_validate)
+    batches = [
+        (name, [seed for seed in seeds[start : start + BATCH_SEEDS] if (name, seed) not in results])
+        for start in range(0, len(seeds), BATCH_SEEDS)
+        for name in protocols
+    ]
+    earlier = _read_results(arguments.validated) if arguments.validated else []
+    conforming = frozenset(outcome.digest for outcome in earlier if outcome.conforms)
+    run = partial(_run_batch, validate=not arguments.no_validate, conforming=conforming)
     pool = ProcessPoolExecutor(arguments.workers, initializer=gc.set_threshold, initargs=(GC_ALLOCATIONS,))
     with pool as workers, arguments.out.open("a", encoding="utf-8") as file:
-        for outcome in workers.map(run, [name for name, _ in missing], [seed for _, seed in missing]):
+        for outcome in chain.from_iterable(workers.map(run, batches)):
             results[outcome.protocol, outcome.seed] = outcome
             print(json.dumps(asdict(outcome)), file=file, flush=True)
             if outcome.failure:

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import json
+from collections import Counter
 
 import pytest
 from comitia.impl.simulator.pbft import simulate
@@ -42,7 +43,7 @@ def test_every_step_is_in_the_traces_and_every_event_is_explained() -> None:
         run = simulate(11, name)
         result = replay(validator, run.trace_lines, name)
         assert sum(result.actions.values()) > 0
-        assert not unexpected_warnings(run, result)
+        assert not unexpected_warnings(Counter(event.action for event in run.recorder.events), result)
         actions |= {event.action for event in run.recorder.events}
     assert actions == ACTIONS
 

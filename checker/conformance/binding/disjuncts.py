@@ -55,8 +55,42 @@ class _Found:
     """Position of an action parameter whose value is supplied → the local variable that holds that value."""
 
 
+class CallGraph:
+    """Finds the definitions that an expression may call, so that a search for one action can skip most of Next."""
+
+    def __init__(self, problem: Problem) -> None:
+        self.problem = problem
+        self._callees: dict[ir.Definition, set[ir.Definition]] = {}
+        self._bodies: dict[ir.Definition, set[int]] = {}
+
+    def reaches(self, node: ir.Node, action: ir.Definition) -> bool:
+        """Return True if `node` refers to `action` outside ENABLED, directly or through other definitions."""
+        return any(id(action.body) in self._reachable_bodies(one) for one in self._named_in(node))
+
+    def _reachable_bodies(self, root: ir.Definition) -> set[int]:
+        if root not in self._bodies:
+            seen, pending = {root}, [root]
+            while pending:
+                definition = pending.pop()
+                if definition not in self._callees:
+                    self._callees[definition] = set(self._named_in(definition.body))
+                pending += self._callees[definition] - seen
+                seen |= self._callees[definition]
+            self._bodies[root] = {id(one.body) for one in seen}
+        return self._bodies[root]
+
+    def _named_in(self, root: ir.Node) -> Iterator[ir.Definition]:
+        pending = [root]
+        while pending:
+            node = pending.pop()
+            if isinstance(target := self.problem.resolve(referent(node)), ir.Definition):
+                yield target
+            if not isinstance(node, ir.Enabled):
+                pending += ir.children(node)
+
+
 def occurrences(
-    problem: Problem,
+    calls: CallGraph,
     action: ir.Definition,
     given: tuple[int, ...],
     register: int | None = None,
@@ -75,36 +109,24 @@ def occurrences(
 
     If `within` is set, that part of Next is searched in place of the whole.
     """
-    root = problem.next if within is None else within
+    root = calls.problem.next if within is None else within
     assert root is not None
-    finder = _Finder(problem, action, given, register, restricted)
+    finder = _Finder(calls, action, given, register, restricted)
     return [
         Occurrence(found.expr, tuple(found.inputs[position] for position in given))
         for found in finder.find(root, {}, frozenset())
     ]
 
 
-def unfollowed_call(problem: Problem, action: ir.Definition) -> Span | None:
+def unfollowed_call(calls: CallGraph, action: ir.Definition) -> Span | None:
     """Return the location of a call of the action that is nested in Next in a way `occurrences` does not support.
 
     Return None if there is no such call.
     """
-    assert problem.next is not None
-    finder = _Finder(problem, action, (), None, None)
-    list(finder.find(problem.next, {}, frozenset()))
-    seen: set[ir.Definition] = set()
-    for part in finder.unfollowed:
-        pending: list[ir.Node] = [part]
-        while pending:
-            node = pending.pop()
-            target = problem.resolve(referent(node))
-            if isinstance(target, ir.Definition) and target not in seen:
-                if target.body is action.body:
-                    return part.span
-                seen.add(target)
-                pending.append(target.body)
-            pending += () if isinstance(node, ir.Enabled) else ir.children(node)
-    return None
+    assert calls.problem.next is not None
+    finder = _Finder(calls, action, (), None, None)
+    list(finder.find(calls.problem.next, {}, frozenset()))
+    return next((part.span for part in finder.unfollowed if calls.reaches(part, action)), None)
 
 
 class _Finder:
@@ -117,19 +139,18 @@ class _Finder:
 
     def __init__(
         self,
-        problem: Problem,
+        calls: CallGraph,
         action: ir.Definition,
         given: tuple[int, ...],
         register: int | None,
         restricted: ir.Definition | None,
     ) -> None:
-        self.problem = problem
+        self.calls = calls
+        self.problem = calls.problem
         self.restricted = restricted
         self.register = register
         self.action = action
         self.given = given
-        self.dead_ends: set[ir.Definition] = set()
-        """Definitions that are known not to call the action."""
         self.let_bound: set[ir.Definition] = set()
         self.unfollowed: list[ir.Expr] = []
         """The subexpressions of Next that may call an action, but that the finder does not look into."""
@@ -214,6 +235,8 @@ class _Finder:
     def _call(
         self, expr: ir.Call, names: Mapping[ir.Local, ir.Argument], chosen: frozenset[ir.Local]
     ) -> Iterator[_Found]:
+        if not self.calls.reaches(expr, self.action):
+            return
         definition = called_definition(self.problem, expr)
         if definition is None or definition.is_recursive:
             self.unfollowed.append(expr)
@@ -228,20 +251,14 @@ class _Finder:
             # is passed to the definition as an argument.
             yield from self.find(unfold(expr, definition), names, chosen)
             return
-        if definition in self.dead_ends:
-            return
-        is_dead_end = True
         inner = {**names, **dict(zip(definition.params, expr.args, strict=True))}
         for found in self.find(definition.body, inner, chosen):
-            is_dead_end = False
             # The action's argument values come from outside Next. Add extra parameters to this intermediate definition,
             # so that the values reach the action.
             passed = tuple(local for local in dict.fromkeys(found.inputs.values()) if local not in definition.params)
             narrowed = replace(definition, params=(*definition.params, *passed), body=found.expr)
             args = (*expr.args, *(ir.LocalRef(expr.span, local) for local in passed))
             yield _Found(ir.Call(expr.span, narrowed, args), found.inputs)
-        if is_dead_end:
-            self.dead_ends.add(definition)
 
     def _may_be_action(self, argument: ir.Argument) -> bool:
         return not isinstance(argument, ir.Expr) or self.problem.levels.level_of(argument) >= ir.Level.ACTION

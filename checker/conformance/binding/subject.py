@@ -26,7 +26,7 @@ from ..logs.placeholders import unmarked, with_marks_replaced
 from ..mapping import OBSERVED, Mapping, MappingError
 from ..trace import Trace
 from .constants import Constants, constants_of, model_config, unused_replacements
-from .disjuncts import ARGUMENTS_REGISTER, Occurrence, equality, occurrences, unfollowed_call
+from .disjuncts import ARGUMENTS_REGISTER, CallGraph, Occurrence, equality, occurrences, unfollowed_call
 from .trace_program import TraceProgram
 from .values import INTEGER, NAME, Reading, renamed
 
@@ -114,7 +114,7 @@ class Retry:
     def _compiled(self) -> tuple[list[Callable[..., None]], Callable[..., bool]]:
         program, body = self._program, self._restricted.body
         assert isinstance(body, ir.Junction)
-        calls = occurrences(program.problem, self._action, self._given, register=ARGUMENTS_REGISTER)
+        calls = occurrences(CallGraph(program.problem), self._action, self._given, register=ARGUMENTS_REGISTER)
         parameters = [param for param in self._restricted.params if not param.arity]
         test = program.compile_test(body.items[0], action=True, parameters=parameters)
         return [program.compile_action(call.expr, call.inputs) for call in calls], test
@@ -167,6 +167,7 @@ class Subject:
         create_startup_strings(self.program)
         self._check_assumptions(trace)
         self._beginning: ir.Expr | None = None
+        self._calls = CallGraph(self.problem)
         self._occurrences: dict[tuple[ir.Definition, Given], list[Occurrence]] = {}
         self._unfollowed: dict[str, Span | None] = {}
         self._restricted: dict[tuple[ir.Definition, str, tuple[str, ...]], ir.Definition] = {}
@@ -390,7 +391,7 @@ class Subject:
         """Describe a call of the action in Next that validation cannot follow. Return None if there is none."""
         if name not in self._unfollowed:
             definition = self.module.definitions.get(name)
-            self._unfollowed[name] = None if definition is None else unfollowed_call(self.problem, definition)
+            self._unfollowed[name] = None if definition is None else unfollowed_call(self._calls, definition)
         span = self._unfollowed[name]
         if span is None:
             return None
@@ -402,9 +403,9 @@ class Subject:
         if found is None:
             whole = self._unrestricted.get(action)
             found = self._occurrences[action, given] = (
-                occurrences(self.problem, action, given)
+                occurrences(self._calls, action, given)
                 if whole is None
-                else occurrences(self.problem, whole, given, restricted=action)
+                else occurrences(self._calls, whole, given, restricted=action)
             )
         return found
 

@@ -10,7 +10,7 @@ from ....model.semantics import ir
 from ....model.values import Value, expanded
 from ...interpreted.program import Program, State
 from ...interpreted.runtime import EVALUATION_FAILURES
-from ..binding.disjuncts import ARGUMENTS_REGISTER, Occurrence, occurrences
+from ..binding.disjuncts import ARGUMENTS_REGISTER, CallGraph, Occurrence, occurrences
 
 
 @dataclass(slots=True)
@@ -22,6 +22,11 @@ class Choices:
     _functions: dict[tuple[ir.Definition, ir.Expr | None], list[tuple[Occurrence, Callable[..., None]]]] = field(
         default_factory=dict
     )
+
+    _calls: CallGraph = field(init=False)
+
+    def __post_init__(self) -> None:
+        self._calls = CallGraph(self.problem)
 
     def steps(
         self,
@@ -36,7 +41,7 @@ class Choices:
         only the calls in that part of Next count.
         """
         if (action, within) not in self._functions:
-            calls = occurrences(self.problem, action, (), register=ARGUMENTS_REGISTER, within=within)
+            calls = occurrences(self._calls, action, (), register=ARGUMENTS_REGISTER, within=within)
             self._functions[action, within] = [
                 (call, self.program.compile_action(call.expr, call.inputs)) for call in calls
             ]

@@ -8,7 +8,6 @@ from __future__ import annotations
 from itertools import combinations, product
 
 import pytest
-from comitia.checker.conformance.binding.disjuncts import occurrences
 from comitia.checker.conformance.binding.subject import Subject
 from comitia.checker.conformance.trace import parse_trace
 from comitia.checker.interpreted.program import State
@@ -80,7 +79,7 @@ def test_all_actions_together_are_next(subject: Subject) -> None:
 
 
 def test_an_action_that_next_does_not_take_has_no_steps(subject: Subject) -> None:
-    assert occurrences(subject.problem, subject.module.definitions["Never"], ()) == []
+    assert subject.occurrences(subject.module.definitions["Never"], ()) == []
     assert subject.action("Never") is None
     assert subject.action("Nonesuch") is None
     assert subject.action("Next") is subject.module.definitions["Next"]
