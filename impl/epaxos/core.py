@@ -127,8 +127,10 @@ class EPaxosCore(CatchingUpReplica):
         if message.dest != self.node_id or message.source not in self.peers:
             return
         id = getattr(message, "id", None)
-        if id is not None and id[1] > self._window_end(id[0]):
-            return
+        if id is not None:
+            if id[1] > self._window_end(id[0]):
+                return
+            self._timers.note_message()
         match message:
             case PreAccept():
                 self._on_preaccept(message)

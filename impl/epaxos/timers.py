@@ -6,12 +6,23 @@ from collections.abc import Iterator
 
 from .messages import Id
 
+COMMANDS_PER_SLOWDOWN = 16
+"""On a busy server, the timers take one more timeout for this many uncommitted commands."""
+MAX_SLOWDOWN = 16
+
 
 class Timers:
-    """At most one timer per command. The cost of a tick depends only on the timers that expire in it."""
+    """At most one timer per command. The cost of a tick depends only on the timers that expire in it.
+
+    The messages of many commands queue up. Recoveries that began meanwhile would lengthen the queues, and time out in
+    turn. So the timers run slower while there are many of them and messages keep arriving. `now` counts every tick.
+    """
 
     def __init__(self) -> None:
         self.now = 0
+        self._elapsed = 0
+        self._skipped = 0
+        self._is_busy = False
         self._due: dict[Id, int] = {}
         self._at: dict[int, list[Id]] = {}
 
@@ -23,7 +34,7 @@ class Timers:
 
     def start(self, id: Id, ticks: int) -> None:
         """Start or restart a command's timer, to expire after `ticks` ticks."""
-        due = self.now + max(1, ticks)
+        due = self._elapsed + max(1, ticks)
         self._due[id] = due
         self._at.setdefault(due, []).append(id)
 
@@ -31,10 +42,20 @@ class Timers:
         """Cancel a command's timer, if it has one."""
         self._due.pop(id, None)
 
+    def note_message(self) -> None:
+        """Record that a message about a command has arrived in this tick."""
+        self._is_busy = True
+
     def tick(self) -> list[Id]:
         """Advance by one tick, and return the commands whose timers expire."""
         self.now += 1
-        due = [id for id in dict.fromkeys(self._at.pop(self.now, ())) if self._due.get(id) == self.now]
+        is_busy, self._is_busy = self._is_busy, False
+        if is_busy and self._skipped < min(len(self) // COMMANDS_PER_SLOWDOWN, MAX_SLOWDOWN - 1):
+            self._skipped += 1
+            return []
+        self._skipped = 0
+        self._elapsed += 1
+        due = [id for id in dict.fromkeys(self._at.pop(self._elapsed, ())) if self._due.get(id) == self._elapsed]
         for id in due:
             del self._due[id]
         return due

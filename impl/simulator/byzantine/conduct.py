@@ -70,7 +70,8 @@ class Budget:
         if len(slow) > self.waits:
             return Finding(oracle, f"more than {self.waits} commands take over {fast_ms} ms: {latencies_ms}")
         least_ms, most_ms = self.wait_ticks[0] * tick_ms, self.wait_ticks[1] * tick_ms + fast_ms
-        if not all(least_ms <= latency <= most_ms for latency in slow):
+        # A later command may arrive while a timer is already running, and then waits only for the rest of it.
+        if slow and (slow[0] < least_ms or max(slow) > most_ms):
             return Finding(oracle, f"a timeout should take {least_ms} to {most_ms} ms; commands take {latencies_ms}")
         if messages > self.messages * len(latencies_ms):
             return Finding(oracle, f"{len(latencies_ms)} commands take {messages} messages, not {self.messages} each")

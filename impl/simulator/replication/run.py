@@ -15,6 +15,7 @@ from __future__ import annotations
 from collections.abc import Iterable
 from dataclasses import dataclass
 from functools import partial
+from itertools import permutations
 from random import Random
 from typing import Any
 
@@ -125,6 +126,7 @@ class _ServiceSimulation(Simulation[Any]):
         for server in self._servers.values():
             server.start()
         self.repeat(scenario.pause_interval_ms, self._pause, self.randomness.stream("pauses"))
+        self.repeat(scenario.duel_interval_ms, self._duel, self.randomness.stream("duels"))
         self.clock.run_until(scenario.safety_phase_ms)
         self._quorum = self._faults.end_chaos(lambda members: len(members) >= majority(scenario.nodes))
         for client in self._clients.values():
@@ -209,6 +211,30 @@ class _ServiceSimulation(Simulation[Any]):
     def _pause(self, random: Random) -> None:
         if self.clock.now_ms < self._scenario.safety_phase_ms:
             random.choice(list(self._servers.values())).pause(random.randint(*self._scenario.pause_ms))
+
+    def _duel(self, random: Random) -> None:
+        """Give writes to servers that each reach only one partner. Then cut just the links between the partners.
+
+        Each write is left with one witness, who must finish it without its proposer.
+        """
+        delay_ms = self._scenario.link.delay_ms[1] + 1
+        if self.clock.now_ms + delay_ms >= self._scenario.safety_phase_ms:
+            return
+        names = random.sample(list(self._servers), len(self._servers))
+        pairs = list(zip(names[::2], names[1::2], strict=False))
+        within = {link for pair in pairs for link in permutations(pair)}
+        between = set(permutations(names, 2)) - within
+
+        def connect(working: set[tuple[str, str]], broken: set[tuple[str, str]]) -> None:
+            self.network.heal(working)
+            self.network.cut(broken)
+
+        connect(within, between)
+        pause_ms = random.choice((0, random.randint(*self._scenario.pause_ms)))
+        for proposer, _ in pairs:
+            self._load.request(proposer, 0.0)
+            self.clock.after(delay_ms, partial(self._servers[proposer].pause, pause_ms))
+        self.clock.after(delay_ms, partial(connect, between, within))
 
     # Callbacks from the servers --------------------------------------------------------------------------------------
 

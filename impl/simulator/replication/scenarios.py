@@ -26,6 +26,7 @@ class ReplicationScenario(Scenario):
     In the safety phase, `compaction_share` of the steps take a snapshot regardless of the commands applied. The load
     sends `stray_share` of a server's writes to the registers of other servers. With `has_bad_inputs`, the cores also
     get malformed messages. `checks_contract` switches on the checks of `contract`, and `quiet` adds a quiet phase.
+    After each `duel_interval_ms`, concurrent writes each reach one other server, which then loses touch with the writer.
     """
 
     nodes: int = 3
@@ -49,6 +50,7 @@ class ReplicationScenario(Scenario):
     has_bad_inputs: bool = False
     checks_contract: bool = False
     quiet: QuietBounds | None = None
+    duel_interval_ms: Range | None = None
 
     @property
     def node_ids(self) -> tuple[str, ...]:
@@ -125,7 +127,9 @@ def draw_scenario(protocol: ReplicationProtocol, seed: int) -> ReplicationScenar
     if not protocol.has_leader and random.random() < 0.08:
         return _overloaded(scenario, settings, random)
     if workload.needs_batches:
-        limits = {"max_message_bytes": PART_BYTES, "window": 2**16 if workload.is_heavy else 30}
+        # Under heavy load, the limits must admit the requests that arrive while one lost command is recovered.
+        limits = {"window": 2**16, "max_in_flight": 1024} if workload.is_heavy else {"window": 30}
+        limits["max_message_bytes"] = PART_BYTES
         settings = {name: limits.get(name, value) for name, value in settings.items()}
     elif protocol.read_messages is not None and leaders <= 3 and random.random() < 0.6:
         settings = {name: min(values) for name, values in protocol.settings.items()}
@@ -164,7 +168,22 @@ def _contended(scenario: ReplicationScenario, workload: Workload, random: Random
     workload = replace(workload, chaos_interval_ms=(200, 300))
     # With very different clocks, the same server leads one ballot after the other.
     scenario = replace(scenario, slowest_tick_ms=random.choice((13, 50, 50)))
-    return replace(scenario, nodes=5, safety_phase_ms=1200, timeout_ticks=(3, 7), link=link, workload=workload)
+    scenario = replace(scenario, nodes=5, safety_phase_ms=1200, timeout_ticks=(3, 7), link=link, workload=workload)
+    return _with_duels(scenario, random) if random.random() < 0.5 else scenario
+
+
+def _with_duels(scenario: ReplicationScenario, random: Random) -> ReplicationScenario:
+    """Return `scenario` with duels of conflicting writes in place of its load and its random losses."""
+    return replace(
+        scenario,
+        safety_phase_ms=1500,
+        slowest_tick_ms=random.choice((13, 50)),
+        duel_interval_ms=(200, 300),
+        pause_ms=(20, 80),
+        commutes=False,
+        link=LinkConditions(selective_share=random.choice((0.0, 0.25)), selective_ms=300),
+        workload=replace(scenario.workload, chaos_interval_ms=None),
+    )
 
 
 def _overloaded(scenario: ReplicationScenario, settings: dict[str, int], random: Random) -> ReplicationScenario:

@@ -6,6 +6,7 @@ from collections.abc import Callable
 from typing import Any
 
 from comitia.impl.epaxos import EPaxosCore as EPaxos
+from comitia.impl.epaxos.timers import Timers
 from comitia.impl.multipaxos import MultiPaxosCore as MultiPaxos
 from comitia.impl.paxos import PaxosCore, PaxosLog
 from comitia.impl.raft.flow import Flow
@@ -54,6 +55,9 @@ BUGS = {
     "epaxos-proposes-without-limit": _bug(
         31, "progress", (EPaxos._room, "self._max_in_flight", "self._window"), suits=lambda one: one.workload.flood > 0
     ),
+    "epaxos-collapses-under-recoveries": _bug(
+        42, "progress", (Timers.note_message, "True", "False"), suits=lambda one: one.workload.is_heavy
+    ),
     "multipaxos-obeys-deaf-candidates": _bug(
         19, "progress", (MultiPaxos._on_prepare, "self._has_other_leader(request.source)", "False")
     ),
@@ -92,4 +96,8 @@ BUGS = {
     "epaxos-counts-old-votes": _bug(
         139, "trace", (EPaxos._on_accepted, "attempt.ballot == vote.ballot", "True"), suits=_is_contended
     ),
+    "epaxos-prefers-joined-ballots": _bug(
+        205, "trace", (EPaxos._choose, "entry.voted", "entry.ballot"), suits=_is_contended
+    ),
+    "epaxos-yields-too-early": _bug(40, "trace", (EPaxos._yields, "> most", ">= most"), suits=_has("duel_interval_ms")),
 }
