@@ -32,7 +32,7 @@ from ..encoding import Digest, digest_of
 from ..signing import Authentication, Signed, make_votes
 from ..snapshots import CheckpointMessage, Offer, is_checkpoint_message
 from .config import Config
-from .effects import Application, Choice, Decision, DurableState, Position, Refusal
+from .effects import Application, Choice, Decision, DurableState, Position, Refusal, Send
 from .messages import (
     NEW,
     Certificate,
@@ -416,7 +416,7 @@ class TendermintCore(Rules):
         proposal = Proposal(propose, value, polka)
         self._proposals[round_] = proposal
         self.position = replace(position, proposal=proposal)
-        self._send(proposal, *self.others)
+        self._publish(proposal)
         return True
 
     def _prevote(self) -> bool:
@@ -459,7 +459,11 @@ class TendermintCore(Rules):
         self._ballots.add(vote, self.position.round)
         step = "prevote" if kind is Prevote else "precommit"
         self.position = replace(self.position, step=step, votes=(*self.position.votes, vote))
-        self._send(vote, *self.others)
+        self._publish(vote)
+
+    def _publish(self, message: Message) -> None:
+        """Send a new proposal or vote to all peers. It is listed even without peers, because traces record it."""
+        self._outbox.append(Send(message, self.others))
 
 
 def _choice(polka: Certified) -> Choice:

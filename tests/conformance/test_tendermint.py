@@ -3,10 +3,12 @@
 from __future__ import annotations
 
 import pytest
+from comitia.impl.simulator.registry import SIMULATORS
 from comitia.impl.simulator.tendermint import simulate
 
 from ..impl.tendermint.seeded import SEEDED_BUGS
 from .attacks import assert_all_conform, assert_changes_are_refused, assert_published_seeds_expose
+from .campaign import run_seed
 from .harness import tendermint_validator
 
 RUNS = 100
@@ -28,6 +30,12 @@ def test_under_every_attack_correct_replicas_agree_progress_and_conform(half: in
 @pytest.mark.sampled(2)
 def test_the_seeds_of_the_published_table_show_the_bug(guard: str) -> None:
     assert_published_seeds_expose("tendermint", guard)
+
+
+def test_the_trace_of_a_single_replica_has_its_votes() -> None:
+    assert SIMULATORS["tendermint"].draw(52).replicas == 1
+    outcome = run_seed("tendermint", 52)
+    assert outcome.conforms, outcome.detail
 
 
 def test_a_changed_observation_is_refused_where_it_is_made() -> None:

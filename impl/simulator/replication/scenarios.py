@@ -26,7 +26,7 @@ class ReplicationScenario(Scenario):
     In the safety phase, `compaction_share` of the steps take a snapshot regardless of the commands applied. The load
     sends `stray_share` of a server's writes to the registers of other servers. With `has_bad_inputs`, the cores also
     get malformed messages. `checks_contract` switches on the checks of `contract`, and `quiet` adds a quiet phase.
-    After each `duel_interval_ms`, concurrent writes each reach one other server, which then loses touch with the writer.
+    After each `duel_interval_ms`, concurrent writes each reach one other server, and then that link breaks.
     """
 
     nodes: int = 3
