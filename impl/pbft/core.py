@@ -78,7 +78,7 @@ class PbftCore(NormalCase):
         # The values last persisted, which `_effects` compares with the current ones.
         self._persisted = self._durable_fields()
         self._abandoned_view = -1
-        self._vote_again()
+        self._vote_again(None if durable is None else durable.view_change)
         self._is_recovering = self.executed < self._last_checkpoint or any(slot.is_committed for slot in self.log)
 
     # Inputs ----------------------------------------------------------------------------------------------------------
@@ -389,7 +389,7 @@ class PbftCore(NormalCase):
         has_accepted = any(slot.sequence > self.executed and slot.digest is not None for slot in self.log)
         return has_accepted or bool(self.clients.pending)
 
-    def _vote_again(self) -> None:
+    def _vote_again(self, view_change: Signed[ViewChange] | None) -> None:
         """Rebuild this replica's own votes after a restart. They are resent only in answer to a status."""
         for slot in self.log:
             if slot.digest is not None:
@@ -402,7 +402,8 @@ class PbftCore(NormalCase):
                     # In a cluster of one, no further vote will arrive to complete the quorum.
                     slot.is_committed = self.config.quorum == 1
         if not self.is_active:
-            self._view_changes.add(self._own_view_change())
+            # Earlier releases did not store the message.
+            self._view_changes.add(view_change or self._own_view_change())
         self._outbox.clear()
 
     def _refuse(self, reason: Refusal) -> Effects:
@@ -429,6 +430,7 @@ class PbftCore(NormalCase):
                 None if is_same_stable and state is self._persisted[3] else state,
                 None if self._new_view is self._persisted[4] else self._new_view,
                 self._last_checkpoint,
+                None if self.view == self._persisted[0] else self._view_changes.latest(self.replica_id),
             )
         effects = Effects(persist, tuple(self._outbox), self._restore, self._apply)
         self._persisted = now

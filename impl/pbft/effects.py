@@ -29,6 +29,7 @@ from .messages import (
     ReplicaState,
     Request,
     Signed,
+    ViewChange,
 )
 
 
@@ -109,7 +110,7 @@ class Persist:
 
     `slots` replace the stored slots with the same sequence numbers, and all slots up to `stable` are dropped. None
     means unchanged, except that a new `stable` always replaces `state`. `last_checkpoint` is the sequence number of the
-    last checkpoint that the replica has voted for.
+    last checkpoint that the replica has voted for. `view_change` is its own, and is kept until it enters a view.
     """
 
     view: int
@@ -119,6 +120,7 @@ class Persist:
     state: ReplicaState | None
     new_view: Signed[NewView] | None
     last_checkpoint: int = 0
+    view_change: Signed[ViewChange] | None = None
 
 
 @dataclass(frozen=True, slots=True)

@@ -7,7 +7,7 @@ from dataclasses import dataclass
 
 from .effects import DurableSlot, Persist
 from .encoding import Digest
-from .messages import GENESIS, CheckpointCertificate, NewView, ReplicaState, Signed
+from .messages import GENESIS, CheckpointCertificate, NewView, ReplicaState, Signed, ViewChange
 
 
 @dataclass(frozen=True, slots=True)
@@ -15,7 +15,8 @@ class DurableState:
     """The state on a replica's disk. The default is the state of a replica that has never run.
 
     `state` is None before the first stable checkpoint, and while the state of the stable checkpoint is being fetched.
-    `last_checkpoint` is the sequence number of the last checkpoint that the replica has voted for.
+    `last_checkpoint` is the sequence number of the last checkpoint that the replica has voted for. `view_change` is
+    its request for `view`, which cannot be rebuilt once a later checkpoint is stable.
     """
 
     view: int = 0
@@ -25,6 +26,7 @@ class DurableState:
     state: ReplicaState | None = None
     new_view: Signed[NewView] | None = None
     last_checkpoint: int = 0
+    view_change: Signed[ViewChange] | None = None
 
     def after(self, persist: Persist) -> DurableState:
         """Return the state that results from applying `persist`."""
@@ -39,6 +41,7 @@ class DurableState:
             state,
             persist.new_view or self.new_view,
             persist.last_checkpoint,
+            None if persist.is_active else persist.view_change or self.view_change,
         )
 
 

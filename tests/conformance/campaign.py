@@ -36,6 +36,8 @@ from .harness import SPECS, replay
 GC_ALLOCATIONS = 500_000
 """The garbage collector's threshold in the workers. With the default, collection takes an eighth of the time."""
 BATCH_SEEDS = 100
+OBSERVED_BY = {"nextIndex": "SendAppendEntries", "matchIndex": "SendAppendEntries", "history": "TakeCheckpoint"}
+"""Variables that a run without this action may leave unobserved, such as Raft with one server, or a short PBFT run."""
 
 
 @dataclass(frozen=True)
@@ -68,12 +70,10 @@ def validator_of(module: str) -> Validator:
 def unexpected_warnings(actions: Counter[str], result: Result) -> tuple[str, ...]:
     """Return the warnings of trace validation, except those that the run's events account for.
 
-    PBFT's client events observe no state. Only a Raft leader with followers has `nextIndex` and `matchIndex`, so
-    nothing observes them if no leader ever replicates, as in a cluster of one.
+    PBFT's client events observe no state, and some variables are observed only by the actions in `OBSERVED_BY`.
     """
     expected = [f"{actions['SendRequest'] + actions['AcceptReply']} events observe nothing"]
-    if not actions["SendAppendEntries"]:
-        expected += ["no event observes `nextIndex`", "no event observes `matchIndex`"]
+    expected += [f"no event observes `{name}`" for name, action in OBSERVED_BY.items() if not actions[action]]
     return tuple(warning for warning in result.warnings if not warning.startswith(tuple(expected)))
 
 

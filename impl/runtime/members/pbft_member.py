@@ -20,8 +20,9 @@ from .increments import Increments
 from .member import Round
 from .operations import Executor
 
-CHECKPOINT_FORMAT = 2
-"""Format 1 is a bare `DurableState`. Format 2 is a tuple: this number, the number of records so far, and the state."""
+CHECKPOINT_FORMAT = 3
+"""Format 1 is a bare `DurableState`. Format 2 is a tuple: this number, the number of records so far, and the state.
+Format 3 adds `view_change` to the state."""
 
 
 def restore(recovered: Recovered) -> tuple[int, DurableState]:
@@ -29,7 +30,7 @@ def restore(recovered: Recovered) -> tuple[int, DurableState]:
     match DurableState() if recovered.checkpoint is None else PBFT_CODEC.decode(recovered.checkpoint):
         case DurableState() as durable:
             records = 0
-        case (number, int(records), DurableState() as durable) if number == CHECKPOINT_FORMAT:
+        case (number, int(records), DurableState() as durable) if number in (2, CHECKPOINT_FORMAT):
             pass
         case _:
             raise ValueError("the checkpoint has an unknown format")

@@ -1,6 +1,6 @@
 """Checks how correct members treat each message, and what a command costs when the network is flawless.
 
-acceptance  a correct member never refuses a message of another correct member as invalid
+acceptance  a correct member never refuses a message of another correct member as invalid, or as conflicting
 rejection   it refuses every malformed message as such, and every message whose sender has not signed it
 cost        without faults, a command takes no more messages and delays than `comitia measure` states
 failover    with one replica down or one link broken, only a few commands wait, each as long as the timeouts imply
@@ -27,7 +27,8 @@ _INVALID = (
 
 def check_accepted(member: str, source: str, message: Any, refusal: Enum | None) -> Finding | None:
     """Check the answer of `member` to a message from the correct member `source`."""
-    if refusal is None or not refusal.name.startswith(_INVALID):
+    is_own = isinstance(message, Signed) and message.sender == source
+    if refusal is None or not (refusal.name.startswith(_INVALID) or (is_own and refusal.name == "CONFLICTING")):
         return None
     return Finding("acceptance", f"{member} refuses a {kind_of(message).__name__} of {source} as {refusal.name}")
 

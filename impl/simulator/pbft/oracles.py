@@ -58,7 +58,9 @@ class Oracles:
         if effects.restore is not None:
             self._timestamps[node] = dict(after.timestamps)
         if isinstance(cause, Executed):
-            return self._check_outcome(node, core, cause, after) or self._check_order(node, before, after)
+            finding = self._check_outcome(node, core, cause, after) or self._check_order(node, before, after)
+            if finding is not None:
+                return finding
         return self._check_execution(node, effects, before) or self._check_bounds(node, core)
 
     def _check_execution(self, node: str, effects: Effects, before: Snapshot) -> Finding | None:

@@ -64,6 +64,13 @@ class LosesCheckpoint(PbftCore):
             super()._execute_next()
 
 
+class RebuildsViewChange(PbftCore):
+    """Signs a second VIEW-CHANGE after a restart, which differs if a checkpoint has become stable since the first."""
+
+    def _vote_again(self, view_change: Any) -> None:
+        super()._vote_again(None)
+
+
 class RefusesOvertakenState(PbftCore):
     """Refuses a state if a later checkpoint has become stable while it was in transit."""
 
@@ -273,6 +280,7 @@ _VARIANTS = (
     _bug("pbft", AnyExecutionRestartsTimer, 71, "progress", under("censorship")),
     _bug("pbft", AnswersReplayedStatus, 358, "progress", under("nagging")),
     _bug("pbft", LosesCheckpoint, 8, "durability"),
+    _bug("pbft", RebuildsViewChange, 168, "trace"),
     _bug("pbft", RefusesOvertakenState, 302, "transfer", lambda one: one.state_bytes > 0 < one.link.bytes_per_ms),
     _bug("tendermint", AnswersReplayedHeight, 34, "progress", under("nagging")),
     _bug("hotstuff", NeverSkips, 1, "failover", lambda one: one.has_budget),

@@ -28,9 +28,14 @@ def test_a_checkpoint_of_the_first_format_opens():
     assert restore(Recovered(RELEASED_CHECKPOINT)) == (0, DurableState(view=3, is_active=False))
 
 
+def test_a_checkpoint_of_the_second_format_opens():
+    written = bytes.fromhex("93020581199701c290810b9300c420" + "00" * 32 + "8103920090c0c000")
+    assert restore(Recovered(written)) == (5, DurableState(view=1, is_active=False))
+
+
 def test_a_checkpoint_of_a_later_format_is_refused():
     with pytest.raises(ValueError, match="unknown format"):
-        restore(Recovered(PBFT_CODEC.encode((3, 0, DurableState()))))
+        restore(Recovered(PBFT_CODEC.encode((4, 0, DurableState()))))
 
 
 @pytest.mark.parametrize("disk", ["nothing", "record", "checkpoint"])
