@@ -20,6 +20,8 @@ from .sets import COMPARED_ELEMENTS, LazySet
 from .text import show
 
 _MASK = (1 << 64) - 1
+MAX_UNDONE = 16
+"""The most elements whose changes are undone to derive a set from an old version. Otherwise the storage is copied."""
 
 
 def _mixed(element: Value) -> int:
@@ -57,7 +59,7 @@ def _toggles(known: int | tuple[int, ...]) -> tuple[int, ...]:
 
 
 class _Family:
-    """The storage shared by a chain of sets, each derived from the previous one. Versions count up from 0."""
+    """The storage shared by sets that are derived from each other. Versions count up from 0."""
 
     __slots__ = ("groups", "kinds", "latest", "members", "reads", "removed")
 
@@ -97,6 +99,13 @@ class _Family:
 
     def _toggle(self, element: Value, version: int) -> None:
         self.members[element] = (*_toggles(self.members.pop(element)), version)
+
+    def touched_since(self, version: int) -> Iterator[Value]:
+        """Yield the elements that a later version has added or removed."""
+        for element, known in reversed(self.members.items()):
+            if _toggles(known)[-1] <= version:
+                return
+            yield element
 
     def has(self, element: Value, version: int) -> bool:
         known = self.members.get(element)
@@ -159,12 +168,20 @@ class PersistentSet(LazySet):
     def _next_version(self) -> tuple[_Family, int]:
         """Return the storage and the version number for a new set that is derived from this one.
 
-        The storage is normally shared. It is copied if another set was already derived from this one, or if most of the
-        stored elements have been removed.
+        The storage is normally shared. If other sets were derived meanwhile, such as those of an action's other
+        successors, an intermediate version undoes their changes. The storage is copied if those are many, or if most of
+        the stored elements have been removed.
         """
-        family = self._family
-        if self._version != family.latest or family.removed > self._size + COMPARED_ELEMENTS:
+        family, touched = self._family, []
+        if self._version != family.latest:
+            touched = list(itertools.islice(family.touched_since(self._version), MAX_UNDONE + 1))
+        if len(touched) > MAX_UNDONE or family.removed > self._size + COMPARED_ELEMENTS:
             family = _Family(self._elements())
+        elif touched:
+            family.latest += 1
+            for element in touched:
+                if self.has(element) != family.has(element, family.latest):
+                    (family.add if self.has(element) else family.remove)(element, family.latest)
         family.latest += 1
         return family, family.latest
 
@@ -194,18 +211,12 @@ class PersistentSet(LazySet):
         return [element for element in found if family.has(element, self._version)]
 
     def changed_since(self, earlier: PersistentSet) -> list[Value] | None:
-        """Return the elements added or removed since the set `earlier`, or None if this set is not derived from it."""
+        """Return the elements added or removed since `earlier`, or None unless it is older and shares the storage."""
         self._record_full_read()
         family = self._family
         if earlier._family is not family or earlier._version > self._version:
             return None
-        found: list[Value] = []
-        for element, known in reversed(family.members.items()):
-            if _toggles(known)[-1] <= earlier._version:
-                break
-            if self.has(element) != earlier.has(element):
-                found.append(element)
-        return found
+        return [one for one in family.touched_since(earlier._version) if self.has(one) != earlier.has(one)]
 
     def has(self, element: Value) -> bool:
         """Test membership. Unlike `contains`, do not record the read or check that the value is comparable."""

@@ -53,7 +53,7 @@ def test_any_history_of_versions(first: frozenset[Value], steps: list[tuple[bool
             candidates = list(persistent.candidates(tests))
             assert wanted <= set(candidates) <= plain
             assert len(candidates) == len(set(candidates))
-    for (earlier, before), (later, after) in itertools.pairwise(versions):
+    for (earlier, before), (later, after) in itertools.combinations(versions, 2):
         changed = after.changed_since(before)
         assert changed is None or (set(changed) == later ^ earlier and len(changed) == len(set(changed)))
     assert all((a == b) == (c == d) for a, c in versions for b, d in versions)
