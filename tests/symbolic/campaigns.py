@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import argparse
+import gc
 import json
 import signal
 import time
@@ -11,6 +12,7 @@ from collections.abc import Callable, Mapping
 from pathlib import Path
 
 from comitia.checker.commands.interrupts import Stopped
+from comitia.model.gc_pause import gc_paused
 
 AGREES, REFUSED, UNDECIDED, TIMEOUT, WRONG, CRASHED = "agrees", "refused", "undecided", "timeout", "wrong", "crashed"
 Outcome = tuple[str, str]
@@ -33,7 +35,10 @@ def run_cases(cases: Mapping[str, Callable[[], Outcome]], options: argparse.Name
     for name, case in cases.items():
         if name not in records or records[name]["result"] in options.again:
             started = time.process_time()
-            result, details = _limited(case, options.seconds)
+            with gc_paused():  # one collection for each case is much cheaper than one for each check within it
+                result, details = _limited(case, options.seconds)
+                gc.collect()
+                gc.freeze()
             seconds = round(time.process_time() - started, 2)
             records[name] = {"case": name, "result": result, "details": details, "seconds": seconds}
             with options.log.open("a", encoding="utf-8") as log:
