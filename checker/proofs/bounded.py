@@ -71,6 +71,21 @@ def check_bounded(
     return replace(result, stats=stats, bounds=() if result.violations else tuple(bounds))
 
 
+def with_only_invariants(problem: Problem, invariants: Sequence[NamedExpr]) -> Problem:
+    """Return the model as a proof sees it: without its constraints, and with no check but that of `invariants`."""
+    return replace(
+        problem,
+        invariants=list(invariants),
+        action_properties=[],
+        initial_properties=[],
+        temporal_properties=[],
+        constraints=[],
+        action_constraints=[],
+        alias=None,
+        check_deadlock=False,
+    )
+
+
 class _Ended(Exception):
     """Raised to end the unrolling with a result."""
 
@@ -88,6 +103,7 @@ class _Search:
         self, run: Run, stats: Stats, bounds: list[str], observer: Observer | None, options: SolverOptions | None
     ) -> None:
         self._program, self._problem = run.program, run.problem
+        self._warnings = run.warnings
         self._stats, self._bounds, self._observer = stats, bounds, observer
         self._started = time.monotonic()
         self._encoder = Encoder(run.program, Bounds())
@@ -125,7 +141,7 @@ class _Search:
             self._stats.seconds = time.monotonic() - self._started
 
     def _result(self, verdict: Verdict, *warnings: str) -> CheckResult:
-        return CheckResult(verdict, self._stats, NAME, warnings=warnings)
+        return CheckResult(verdict, self._stats, NAME, warnings=(*self._warnings, *warnings))
 
     def _exhausted(self) -> CheckResult:
         """Build the result for a model in which every behaviour has ended before the depth limit."""

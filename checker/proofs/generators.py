@@ -13,7 +13,6 @@ from typing import Any, NamedTuple
 
 from ...model.build import STANDARD_MODULES
 from ...model.diagnostics import UnsupportedError
-from ...model.problem import Problem
 from ...model.properties import called_definition
 from ...model.semantics import ir
 from ...model.semantics.operators import LANGUAGE_OPERATORS, exported_rows
@@ -22,6 +21,7 @@ from ...model.source import Source
 from ...model.structs import replace
 from ...model.syntax.parser import parse_expression
 from ...model.values.text import show
+from ..analysis.apalache import find_use, refers_to
 from ..analysis.reachable import nodes_of, searched
 from ..explain.evaluator import expression, operands_of
 from ..interpreted.program import Program
@@ -45,7 +45,7 @@ def expand_generators(program: Program) -> list[str]:
     Call this before `program` compiles anything. Raise UnsupportedError for a use that cannot be rewritten.
     """
     problem = program.problem
-    if find_generator(program, *searched(problem)) is None:
+    if find_use(program, "Gen", *searched(problem)) is None:
         return []
     reachable = list(nodes_of(program, *searched(problem)))
     literals = {one.value for one in reachable if isinstance(one, ir.Literal) and isinstance(one.value, str)}
@@ -54,21 +54,9 @@ def expand_generators(program: Program) -> list[str]:
         if isinstance(definition, ir.Definition):
             definition.body = expander.rewritten(definition.body)
     problem.init, problem.next = expander.rewritten(problem.init), expander.rewritten(problem.next)
-    if (call := find_generator(program, *searched(problem))) is not None:
+    if (call := find_use(program, "Gen", *searched(problem))) is not None:
         raise UnsupportedError("the type of this Gen is not known", call.span, expected=SUPPORTED)
     return list(expander.bounds)
-
-
-def find_generator(program: Program, *roots: ir.Node) -> ir.Call | None:
-    """Return a call of Gen that the evaluation of `roots` may reach, if there is one."""
-    calls = (node for node in nodes_of(program, *roots) if isinstance(node, ir.Call))
-    return next((call for call in calls if _calls(program.problem, call, "Gen")), None)
-
-
-def _calls(problem: Problem, node: ir.Call, name: str) -> bool:
-    """Test whether a node calls the operator `name` of module Apalache."""
-    called = called_definition(problem, node)
-    return called is not None and (called.module, called.name.rpartition("!")[2]) == ("Apalache", name)
 
 
 class _Expander:
@@ -92,7 +80,7 @@ class _Expander:
         return part if all(new is getattr(part, name) for name, new in fields.items()) else replace(part, **fields)
 
     def _assignment(self, node: ir.Builtin | ir.Call) -> ir.Expr | None:
-        is_assignment = _calls(self._problem, node, ":=") if isinstance(node, ir.Call) else operands_of(node, "=")
+        is_assignment = refers_to(self._problem, node, ":=") if isinstance(node, ir.Call) else operands_of(node, "=")
         if not is_assignment:
             return None
         left, right = map(expression, node.args)
@@ -108,7 +96,7 @@ class _Expander:
         return ir.Quantifier(node.span, False, (ir.Bound(node.span, (seed,), found[0]),), body)
 
     def _unfolded(self, expr: ir.Expr) -> ir.Expr:
-        while isinstance(expr, ir.Call) and not _calls(self._problem, expr, "Gen"):
+        while isinstance(expr, ir.Call) and not refers_to(self._problem, expr, "Gen"):
             called = called_definition(self._problem, expr)
             if called is None or called.is_recursive:
                 break
@@ -119,7 +107,7 @@ class _Expander:
         expr = self._unfolded(expr)
         if isinstance(expr, ir.FunctionConstructor):
             return self._generates(expr.body)
-        return isinstance(expr, ir.Call) and _calls(self._problem, expr, "Gen")
+        return isinstance(expr, ir.Call) and refers_to(self._problem, expr, "Gen")
 
     def _generated(self, expr: ir.Expr, type_: Type, seed: ir.Expr) -> tuple[ir.Expr, ir.Expr] | None:
         """Return the set of seeds for `expr`, and the value for `seed`."""

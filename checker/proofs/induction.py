@@ -6,23 +6,27 @@ import dataclasses
 from collections.abc import Sequence
 from dataclasses import dataclass
 
-from ...model.diagnostics import UnsupportedError
+from ...model.diagnostics import EvaluationError, UnsupportedError
 from ...model.problem import NamedExpr, Problem
 from ...model.semantics import ir
 from ...model.structs import replace
+from ..analysis.apalache import find_use
+from ..engine import Limits
 from ..explain.violations import MAX_EXPLAINED, explain_violation
 from ..interpreted.program import Program
-from ..result import Verdict, Violation
+from ..result import CheckResult, Verdict, Violation
 from ..symbolic.finite import Bounds, prepared
 from ..symbolic.induction import prove_inductive
 from ..symbolic.parts import lemmas_of
-from ..symbolic.results import Answer, Goal, Obligation, ProofResult
+from ..symbolic.results import BEHAVIOUR, Answer, Goal, Obligation, ProofResult
 from ..symbolic.solver import SolverOptions
-from .generators import expand_generators, find_generator
+from .bounded import check_bounded, with_only_invariants
+from .generators import expand_generators
 
 COUNTEREXAMPLE_RESOURCES = 20_000_000
 """The solver's limit for each query of the search that follows a proof for any size."""
-KINDS = "every operand is of the right kind"
+DEPTH = 6
+"""The depth of the bounded check that takes over if that search is refused or undecided."""
 
 
 @dataclass(frozen=True)
@@ -49,7 +53,7 @@ def prove(
     """Prove a claim for the constants of the model. Raise SpecError for a construct that cannot be encoded."""
     with prepared(problem) as program:
         predicates = filter(None, (*claim.invariants, *claim.implied, *claim.assumed, problem.constant_init))
-        if (call := find_generator(program, *(one.expr for one in predicates))) is not None:
+        if (call := find_use(program, "Gen", *(one.expr for one in predicates))) is not None:
             hint = r"write a conjunct such as `x \in Seq(S)` or `x \subseteq S` instead"
             raise UnsupportedError("a proof can use Gen only in Init and Next", call.span, hint=hint)
         generated = expand_generators(program)
@@ -86,20 +90,43 @@ def prove_any_size(
     try:
         finite = prove(problem, claim, bounds, options, only_evaluation=is_proved)
     except UnsupportedError as error:
-        checked = f"not checked: {error.message}"
+        obstacle, is_bounded = error.message, False
         outcome = f"no counterexample could be sought for the model's constants: {error.message}"
     else:
         spent = {"queries": proof.queries + finite.queries, "seconds": proof.seconds + finite.seconds}
         if finite.answer in (Answer.REFUTED, Answer.ERROR):
             return dataclasses.replace(finite, **spent)
         proof = dataclasses.replace(proof, **spent)
-        checked = f"checked for the model's constants{', within bounds' if finite.bounds else ''}"
-        checked = f"not fully checked: {finite.failures[0].reason}" if finite.failures else checked
+        obstacle, is_bounded = finite.failures[0].reason if finite.failures else None, bool(finite.bounds)
         outcome = "no counterexample was found for the model's constants; other sizes may have one"
     if not is_proved:
         return dataclasses.replace(proof, warnings=(*proof.warnings, outcome))
+    if obstacle is None:
+        return _with_premise(proof, f"checked for the model's constants{', within bounds' if is_bounded else ''}")
+    result = _short_behaviours(problem, claim, options)
+    if isinstance(result.error, EvaluationError):
+        failure = Obligation(Goal.EVALUATION, None, BEHAVIOUR, Answer.ERROR, result.counterexample, error=result.error)
+        return dataclasses.replace(proof, obligations=(*proof.obligations, failure))
+    checked = f"checked only for the model's behaviours up to depth {result.stats.depth}"
+    return _with_premise(proof, f"{checked if result.stats.depth else 'not checked'}: {obstacle}")
+
+
+def _short_behaviours(problem: Problem, claim: Claim, options: SolverOptions) -> CheckResult:
+    """Look for an evaluation error in the model's short behaviours. Leave the claim out if it cannot be encoded."""
+
+    def check(*predicates: NamedExpr) -> CheckResult:
+        return check_bounded(with_only_invariants(problem, predicates), Limits(max_depth=DEPTH), None, options)
+
+    result = check(*claim.invariants, *claim.implied)
+    assert not result.violations, f"{result.violated} was proved, but a behaviour of the model violates it"
+    return check() if isinstance(result.error, UnsupportedError) else result
+
+
+def _with_premise(proof: ProofResult, checked: str) -> ProofResult:
+    """State what a proof for any size does not show about evaluation, and how far that was `checked` otherwise."""
     assert proof.generality is not None
-    premises = [*proof.generality.premises, f"{KINDS} ({checked})"]
+    abstracted = ", and what is abstracted can be evaluated" if proof.generality.abstracted else ""
+    premises = [*proof.generality.premises, f"every operand is of the right kind{abstracted} ({checked})"]
     return dataclasses.replace(proof, generality=dataclasses.replace(proof.generality, premises=premises))
 
 

@@ -19,7 +19,7 @@ from ..symbolic.inference.given import GivenAtom
 from ..symbolic.inference.infer import Inference, infer_lemmas
 from ..symbolic.results import Answer, Goal, Obligation
 from ..symbolic.solver import SolverOptions
-from .bounded import check_bounded
+from .bounded import check_bounded, with_only_invariants
 
 DEPTH = 12
 """The depth of the bounded check, which can find a violation that random walks miss."""
@@ -43,17 +43,7 @@ def infer(
         found = infer_lemmas(problem, invariants, atoms=atoms, bounds=bounds, options=options)
     except EvaluationError as error:
         found = _failed(Inference(Answer.ERROR, " /\\ ".join(one.name for one in invariants), tuple(invariants)), error)
-    safety = replace(
-        problem,
-        invariants=list(found.goals),
-        action_properties=[],
-        initial_properties=[],
-        temporal_properties=[],
-        constraints=[],
-        action_constraints=[],
-        alias=None,
-        check_deadlock=False,
-    )
+    safety = with_only_invariants(problem, found.goals)
     violation = found.violation
     if violation is not None:
         violation = replace(violation, explanation=explain_violation(Program(safety), violation))

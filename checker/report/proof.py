@@ -6,7 +6,7 @@ from collections.abc import Iterator, Sequence
 from dataclasses import asdict
 from typing import TextIO
 
-from ..symbolic.results import Answer, Generality, Goal, Obligation, ProofResult
+from ..symbolic.results import BEHAVIOUR, Answer, Generality, Goal, Obligation, ProofResult
 from .explanation_json import explanation_object
 from .itf import to_itf
 from .json_report import error_object
@@ -51,7 +51,7 @@ def print_proof(stream: TextIO, proof: ProofResult, model: str, *, shows_all: bo
         for detail in filter(None, (failure.reason, failure.error)):
             printer.print("\n".join(f"  {line}" for line in str(detail).splitlines()))
         if shows_all or failure is first:
-            start = INITIAL if failure.goal is Goal.INITIATION else ARBITRARY
+            start = INITIAL if failure.goal is Goal.INITIATION or failure.action == BEHAVIOUR else ARBITRARY
             print_counterexample(printer, failure.counterexample, False, width, start)
             print_explanation(printer, failure.explanation, width)
     if first is not None and first.goal is Goal.CONSECUTION:
@@ -78,9 +78,12 @@ def headline(proof: ProofResult) -> str:
     implied = [one for one in proof.obligations if one.goal is Goal.IMPLICATION]
     if answer is Answer.PROVED:
         implies = f" and implies {', '.join(str(one.lemma) for one in implied)}" if implied else ""
-        if proof.generality and proof.generality.generalised:
-            return f"{name} is inductive{implies}, for any size"
-        return f"{name} is inductive{implies}{', within the bounds below' if proof.bounds else ''}"
+        scopes = {
+            ", for any size": proof.generality and proof.generality.generalised,
+            ", if what is abstracted can be evaluated": proof.generality and proof.generality.abstracted,
+            ", within the bounds below": proof.bounds,
+        }
+        return f"{name} is inductive{implies}{''.join(text for text, applies in scopes.items() if applies)}"
     refuted = [one for one in proof.obligations if one.answer is Answer.REFUTED]
     if refuted and all(one.goal is Goal.IMPLICATION for one in refuted):
         return f"{name} does not imply {', '.join(str(one.lemma) for one in refuted)}"

@@ -15,6 +15,7 @@ from ...model.problem import Possible, Problem
 from ...model.semantics import ir
 from ...model.structs import replace
 from ...model.values.order import set_string_order
+from ..analysis.apalache import stand_in_warnings
 from ..analysis.repeatable import unrepeatable_uses
 from ..codegen.coverage import Coverage
 from ..engine import Interrupted, Limits, Observer, Options, Simulation
@@ -218,6 +219,7 @@ class Run:
     def _check_assumptions(self) -> CheckResult | None:
         """Run the checks that come before any state is computed. Return a result only if an assumption is FALSE."""
         self.search.prepare()
+        self.warnings += stand_in_warnings(self.program)
         create_startup_strings(self.program)
         self._require_known_action()
         try:

@@ -9,6 +9,9 @@ from ...model.diagnostics import SpecError
 from ..explanation import Explanation
 from ..result import Counterexample
 
+BEHAVIOUR = "a behaviour of the model"
+"""The action of an obligation whose counterexample starts in an initial state, and may have any length."""
+
 
 class Answer(StrEnum):
     PROVED = "proved"

@@ -261,6 +261,20 @@ def test_a_partial_operation_on_an_unknown_value_is_listed(tmp_path, value, oper
     assert any(one.startswith(f"`{operation}` at ") for one in json.loads(result.stdout)["any_size"]["abstracted"])
 
 
+@pytest.mark.slow(quick=1)
+@pytest.mark.parametrize("invariant", ["Node # {}", r"\A k \in Nat : k >= 0"])
+@pytest.mark.parametrize(("length", "verdict"), [(2, "error"), (9, "proved")])
+def test_abstracted_operations_are_tried_in_short_behaviours(tmp_path, invariant, length, verdict):
+    small(tmp_path, invariant, init=rf"x = [i \in 1..{length} |-> 0]", step="x' = Tail(x)")
+    proof = comitia.prove_inductive(tmp_path / "Small.tla", "Inv", any_size=True)
+    assert proof.verdict == verdict, proof.report
+    if proof:
+        assert proof.report.partition("\n")[0].endswith("if what is abstracted can be evaluated")
+        assert "behaviours up to depth 6" in proof.details["any_size"]["premises"][-1]
+    else:
+        assert len(proof.trace) == length + 1 and "satisfies the invariant" not in proof.report
+
+
 @pytest.mark.slow
 @pytest.mark.parametrize("invariant", ["Has(x, Node)", "Queue(x)!TypeOK"])
 def test_a_type_is_found_behind_parameters(tmp_path, invariant):

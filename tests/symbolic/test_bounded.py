@@ -202,6 +202,22 @@ def test_gen_follows_the_annotation(write, annotation, reachable, unreachable):
     assert result.verdict == "incomplete" and "bound: Gen(n)" in result.report
 
 
+@pytest.mark.parametrize(
+    ("value", "engine", "names"),
+    [
+        ("Gen(2)", "interpreted", ["Gen"]),
+        ("Twice(Gen)", "auto", ["Gen"]),
+        ("Gen(2)", "symbolic", []),
+        ("{Guess(1..2)}", "symbolic", ["Guess"]),
+        ("{}", "interpreted", []),
+    ],
+)
+def test_an_operator_that_has_more_values_in_apalache_gets_a_warning(write, value, engine, names):
+    module = write(f"VARIABLE\n\\* @type: Set(Int);\nx\nTwice(F(_)) == F(2)\nInit == x = {value}\nNext == x' = x")
+    warnings = comitia.check(module, engine=engine, max_depth=2).warnings
+    assert [one.split()[0] for one in warnings if "M.tla:7:" in one] == names
+
+
 def test_gen_without_a_type_is_refused(write):
     result = check(write("VARIABLE\n\\* @type: Int;\ny, x\nInit == x = Gen(2) /\\ y = 0\nNext == UNCHANGED <<x, y>>"))
     assert result.exit_code == 150 and "M.tla:6:13" in result.error

@@ -1,0 +1,37 @@
+"""Finds the uses of Apalache's operators, some of which mean more than their definitions in TLA+ say."""
+
+from __future__ import annotations
+
+from ...model.problem import Problem
+from ...model.semantics import ir
+from ..operators import key_of
+from .problem import AnalysedProblem
+from .reachable import nodes_of, searched
+
+MODULE = "Apalache"
+STAND_INS = {
+    "Gen": "is taken as {}, as in TLC; --engine symbolic generates its values in Init and Next",
+    "Guess": "tries only one element, as in TLC; write \\E to try all",
+}
+
+
+def refers_to(problem: Problem, node: ir.Call | ir.OperatorRef, name: str) -> bool:
+    """Test whether a node calls or passes Apalache's operator `name`, under the configuration."""
+    target = problem.resolve(node.target) if isinstance(node.target, ir.Definition | ir.Constant) else None
+    return isinstance(target, ir.Definition) and key_of(target) == (MODULE, name)
+
+
+def find_use(program: AnalysedProblem, name: str, *roots: ir.Node) -> ir.Node | None:
+    """Return a use of Apalache's operator `name` that the evaluation of `roots` may reach, if there is one."""
+    if MODULE not in program.problem.module.module_names:
+        return None
+    uses = (node for node in nodes_of(program, *roots) if isinstance(node, ir.Call | ir.OperatorRef))
+    return next((use for use in uses if refers_to(program.problem, use, name)), None)
+
+
+def stand_in_warnings(program: AnalysedProblem) -> list[str]:
+    """Warn of each operator of the model that has many values in Apalache, and only one here."""
+    problem = program.problem
+    roots = [*searched(problem), *(one.expr for one in (*problem.module.assumptions, *problem.temporal_properties))]
+    uses = {name: find_use(program, name, *roots) for name in STAND_INS}
+    return [f"{name} at {use.span.place} {STAND_INS[name]}" for name, use in uses.items() if use is not None]
