@@ -1,11 +1,14 @@
 """Tests for `comitia prove inductive --any-size`."""
 
 import json
+from weakref import WeakSet
 
 import comitia
 import pytest
 from click.testing import CliRunner
 from comitia.checker.cli import main
+from comitia.checker.symbolic.anysize import ground
+from comitia.checker.symbolic.solver import TextSolver
 
 from .any_size import generated_outcome
 from .campaigns import AGREES
@@ -65,6 +68,19 @@ def run(module, *options):
 )
 def test_quorum_intersection_is_proved_from_the_threshold(election, assumption, threshold, verdict):
     assert comitia.prove_inductive(election(assumption, threshold), "Inv", any_size=True).verdict == verdict
+
+
+def test_a_finished_query_frees_its_solver(election, monkeypatch):
+    alive, counts = WeakSet(), []
+
+    def tracked(options):
+        alive.add(solver := TextSolver(options))
+        counts.append(len(alive))
+        return solver
+
+    monkeypatch.setattr(ground, "TextSolver", tracked)
+    assert comitia.prove_inductive(election(), "Inv", any_size=True)
+    assert max(counts) <= 2 < len(counts)
 
 
 def test_the_verdict_says_what_it_covers(election):

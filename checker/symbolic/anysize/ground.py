@@ -68,6 +68,8 @@ class Ground:
         self._owner: Any = self._solver.z3.ctx
         self._context: Any = self._owner.ref()
         self._asts: dict[Term, Any] = {}
+        self._references: Any = z3.AstVector(ctx=self._owner)
+        """Owns the terms of `_asts`. z3 is very slow to delete a context whose terms have not been released."""
         self._sorts: dict[str, Any] = {BOOL: z3.BoolSort(self._owner), INT: z3.IntSort(self._owner)}
         self._functions: dict[tuple[object, ...], Any] = {}
         self._literals: dict[str, list[Any]] = {}
@@ -122,7 +124,7 @@ class Ground:
     def _ast(self, term: Term) -> Any:
         if (ast := self._asts.get(term)) is None:
             ast = self._asts[term] = self._build(term)
-            z3.Z3_inc_ref(self._context, ast)  # released with the context
+            z3.Z3_ast_vector_push(self._context, self._references.vector, ast)
             self.generations[term] = self._generation
         return ast
 

@@ -111,6 +111,10 @@ class Refutation:
         except _Exhausted:
             return None
 
+    def close(self) -> None:
+        """Free the solver, which takes about 20 MB. Reference cycles keep this object until the proof has ended."""
+        del self._ground
+
     def _spend(self, steps: int = 1) -> None:
         self._steps_left -= steps
         if self._steps_left < 0:

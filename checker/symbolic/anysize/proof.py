@@ -54,6 +54,7 @@ def prove_for_any_size(
             obligations = [_vacuous("no state satisfies Init")]
         else:
             obligations = list(_Prover(encoding, options).obligations())
+        encoding.search.close()
     generality = _generality(encoding)
     warnings = [f"{name} is never enabled" for name, guards in encoding.guards.items() if not guards]
     if not generality.generalised:

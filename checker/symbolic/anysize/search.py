@@ -47,8 +47,13 @@ class Search:
             self.queries += 1
             self._started[query] = Refutation(self._formulas(query), self._options)
         if (answer := self._started[query].run(resources)) is not None:
-            del self._started[query]
+            self._started.pop(query).close()
         return answer
+
+    def close(self) -> None:
+        """Abandon the unfinished searches."""
+        while self._started:
+            self._started.popitem()[1].close()
 
     def _formulas(self, query: Query) -> dict[Term, int]:
         """Map each formula of a query, and each fact about their symbols, to its generation."""
