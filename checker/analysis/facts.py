@@ -154,6 +154,8 @@ class Analysis:
         match node:
             case ir.Builtin() if (effect := effect_of(node.operator)) > found.impure:
                 found = found._replace(impure=effect)
+            case ir.OperatorRef(target=Operator() as operator):
+                found = found._replace(impure=effect_of(operator))
             case ir.ActionSubscript():
                 subscript = self.facts(node.subscript)
                 primed_reads, under_prime = found.primed_reads | subscript.reads, found.under_prime | subscript.free

@@ -38,6 +38,9 @@ class Optimisations(NamedTuple):
     parallel_compilation: bool = True
     fairness_labels: bool = True
     compiled_assumptions: bool = True
+    compiled_constants: bool = True
+    compiled_effects: bool = True
+    ordered_caches: bool = True
     skipping_repeated_steps: bool = True
     symmetry_without_permuting: bool = True
 
@@ -48,7 +51,7 @@ class Optimisations(NamedTuple):
     def keeping_all_evaluations(self) -> Optimisations:
         """Return a copy without the optimisations that skip, repeat or reorder evaluations.
 
-        Their effect would be visible in the counts of `--coverage`, and in models with side effects.
+        Their effect would be visible in the counts of `--coverage`.
         """
         return self.without(
             "field_prefilter",
@@ -62,6 +65,13 @@ class Optimisations(NamedTuple):
             "merged_except",
             "fairness_labels",
         )
+
+    def keeping_order(self) -> Optimisations:
+        """Return a copy for a search in the interpreter's order. It may still reuse the results of pure expressions."""
+        kept = self.keeping_all_evaluations()
+        if not self.ordered_caches:
+            return kept
+        return kept._replace(memoisation=self.memoisation, invariant_cache=self.invariant_cache)
 
 
 def configured() -> Optimisations:

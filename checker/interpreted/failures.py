@@ -7,7 +7,7 @@ code, which tests every operation.
 from __future__ import annotations
 
 import sys
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Iterable, Iterator
 from contextlib import contextmanager
 
 from ...model.diagnostics import EvaluationError, SpecError
@@ -50,7 +50,8 @@ def reproduced(failure: Exception, program: Program, checked: Program, again: Ca
     callback `again` repeats the failed evaluation in `checked`.
     """
     try:
-        again()
+        with program.registers.journal.silenced():
+            again()
     except SpecError as error:
         return _with_location(error, checked)
     except RecursionError as error:
@@ -81,15 +82,15 @@ def _with_location(error: SpecError, program: Program) -> SpecError:
 def constant_value(program: Program, expr: ir.Expr) -> Value:
     """Evaluate a constant expression. A failure is raised with its source location."""
     try:
-        return program.evaluate(expr)
+        return program.run_constant(expr, program.compile_value(expr, state=False), may_create_strings=True)
     except EVALUATION_FAILURES as failure:
         checked = checked_program(program)
         raise reproduced(failure, program, checked, lambda: checked.evaluate(expr)) from failure
 
 
-def false_assumption(program: Program) -> ir.Assumption | None:
-    """Return the first ASSUME that is FALSE, or None if all hold."""
-    for assumption in program.problem.module.assumptions:
+def false_assumption(program: Program, assumptions: Iterable[ir.Assumption] | None = None) -> ir.Assumption | None:
+    """Return the first ASSUME that is FALSE, among `assumptions` or those of the model, or None if all hold."""
+    for assumption in program.problem.module.assumptions if assumptions is None else assumptions:
         value = constant_value(program, assumption.expr)
         if value is FALSE:
             return assumption

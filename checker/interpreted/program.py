@@ -23,7 +23,7 @@ from ...model.semantics import ir
 from ...model.semantics.levels import TOO_DEEP
 from ...model.source import Span
 from ...model.values import sets
-from ...model.values.core import Value
+from ...model.values.core import LazyFunction, Value
 from ...model.values.enumeration import announce_enumeration
 from ...model.values.order import NewString, frozen_strings, string_count
 from ...model.values.text import brief
@@ -106,6 +106,8 @@ class Program(Namespace):
         Each key is an expression's `id`, and its value is the number of strings that existed at the time. Once more
         strings exist, the missing string may be among them, so the evaluation is tried again.
         """
+        self.offloads = not checked
+        """True if slow constants may be evaluated by compiled code."""
         self._oversized = 0
         """How many times constant folding has met a set that is too large to build."""
 
@@ -128,16 +130,18 @@ class Program(Namespace):
         An expression that would create a new string is also left to run time, because strings compare by the order of
         their creation.
         """
-        key: object = node
-        if isinstance(node, ir.Call) and not node.args and not isinstance(node.target, ir.Local):
-            key = self.resolve(node.target)
-            if not isinstance(key, ir.Definition):
-                return key
+        key = self.constant_key(node)
+        if key is not node and not isinstance(key, ir.Definition):
+            return key
         found = self._constants.get(id(key))
         if found is None:
             if id(key) in self._in_progress or not self.analysis.is_closed(node):
                 return None
-            if isinstance(key, ir.Definition) and self.analysis.body(key).impure:
+            has_effects = self.has_effects_once(node)
+            if (has_effects or self.coverage is None) and (value := self.shared_value(key)) is not None:
+                self._constants[id(key)] = (key, value)
+                return value
+            if has_effects:
                 # This definition reads a file, draws a random value or prints, so it must be evaluated only once. Any
                 # other evaluation that creates a string is abandoned and repeated later. Let this one create strings.
                 may_create_strings = True
@@ -155,10 +159,30 @@ class Program(Namespace):
             finally:
                 self._in_progress.discard(id(key))
             found = self._constants[id(key)] = (key, value)
+            if self.registers.constants is not None and value is not None and value is not TOO_MANY:
+                self.registers.constants.setdefault(id(key), found)
         if found[1] is TOO_MANY:
             self._oversized += 1
             return None
         return found[1]
+
+    def constant_key(self, node: ir.Node) -> object:
+        """Return the definition or value that a name without arguments stands for. Return any other node itself."""
+        is_name = isinstance(node, ir.Call) and not node.args and not isinstance(node.target, ir.Local)
+        return self.resolve(node.target) if is_name else node
+
+    def has_effects_once(self, node: ir.Node) -> bool:
+        """Test whether a node names a constant definition that reads a file, draws a random value or prints."""
+        key = self.constant_key(node)
+        return isinstance(key, ir.Definition) and self.analysis.is_closed(node) and bool(self.analysis.body(key).impure)
+
+    def shared_value(self, key: object) -> Value | None:
+        """Return the value that any program of this check has computed for a `constant_key`, or None.
+
+        Checked code takes no lazy value, because that may run unchecked code.
+        """
+        _, value = (self.registers.constants or {}).get(id(key), (None, None))
+        return None if value is None or (self.checked and _has_lazy_part(value)) else value
 
     def adopt_constants(self, other: Program) -> None:
         """Copy the cached values of constant definitions from another `Program` of the same check."""
@@ -176,10 +200,19 @@ class Program(Namespace):
         if isinstance(node, ir.SetMap):
             announce_enumeration(lambda: math.prod(map(self._iterations, node.bounds)))
         try:
-            with frozen_strings(not may_create_strings):
-                return evaluate()
+            return self.run_constant(node, evaluate, may_create_strings=may_create_strings)
         except sets.TooManyElements:
             return TOO_MANY
+
+    def run_constant(self, node: ir.Expr, evaluate: Callable[[], Value], *, may_create_strings: bool) -> Value:
+        """Call `evaluate`, the code of `node`. If that takes long, the check may get the value from compiled code."""
+
+        def run() -> Value:
+            with frozen_strings(not may_create_strings):
+                return evaluate()
+
+        offload = self.registers.offload if self.offloads else None
+        return run() if offload is None else offload(self, node, run, may_create_strings)
 
     def _iterations(self, bound: ir.Bound) -> int:
         r"""Return how many bindings a quantifier clause has, or 0 if unknown. `x, y \in S` has Cardinality(S)^2."""
@@ -426,6 +459,19 @@ def _forget_sources(files: Iterable[str]) -> None:
     """Free the generated source that was kept for tracebacks. A process may compile thousands of programs."""
     for file in files:
         linecache.cache.pop(file, None)
+
+
+def _has_lazy_part(value: Value) -> bool:
+    seen: set[int] = set()
+    pending = [value]
+    while pending:
+        part = pending.pop()
+        if isinstance(part, sets.LazySet | LazyFunction) and not isinstance(part, sets.Interval):
+            return True
+        if type(part) in (tuple, frozenset) and id(part) not in seen:
+            seen.add(id(part))
+            pending += part
+    return False
 
 
 def state_parameters(*, state: bool = True, action: bool = False) -> list[Name]:

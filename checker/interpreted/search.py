@@ -193,6 +193,7 @@ class Search(Struct, frozen=False):
         enumerate_init = self.program.compile_init(problem.init)
         successors = self.program.compile_next(problem.next)
         self.generated_by.extend([0] * (len(self.program.labels) - len(self.generated_by)))
+        self.program.registers.begin_attempt()
         if self.handover is not None:
             self.handover.search_starts()
         if self.checkpoints is None or not self.checkpoints.restore(self):

@@ -182,6 +182,7 @@ class RandomBehaviours(Struct, frozen=False):
         assert problem.init is not None
         found: dict[State, None] = {}
         enumerate_init = self.program.compile_init(problem.init)
+        self.program.registers.begin_attempt()
         for self.pending in all_found(enumerate_init):
             state = self.pending[0]
             self.stats.generated += 1

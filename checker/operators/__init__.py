@@ -10,7 +10,7 @@ from __future__ import annotations
 
 from ...model.modules.library import STANDARD_FOLDER
 from ...model.semantics import ir
-from ...model.semantics.operators import Operator
+from ...model.semantics.operators import Operator, all_operators
 from .row import INLINE, Effect, Key, Row, Trait
 from .table import ROWS
 
@@ -32,6 +32,17 @@ def native_of(definition: ir.Definition) -> Row | None:
     if row is None or not (row.in_tlc or is_shipped(definition)):
         return None
     return row if row.arity == len(definition.params) else None
+
+
+def builtin_of(definition: ir.Definition) -> Operator | None:
+    """Return the built-in operator that replaces a definition in a user's copy of a module such as Json.
+
+    The body of such a definition is only a placeholder.
+    """
+    if native_of(definition) is None:
+        return None
+    key = key_of(definition)
+    return next((one for one in all_operators() if (one.module, one.name) == key), None)
 
 
 def is_shipped(definition: ir.Definition) -> bool:
@@ -59,6 +70,7 @@ __all__ = [
     "Key",
     "Row",
     "Trait",
+    "builtin_of",
     "effect_of",
     "has_trait",
     "is_shipped",

@@ -46,6 +46,8 @@ class Trait(IntFlag):
     """The operator only prints or stores its operands. It returns TRUE if its kind is bool, else its last operand."""
     QUERY = auto()
     """The operator reads a register or the clock, and changes nothing."""
+    READS_FILE = auto()
+    """The operator reads a file, and changes nothing."""
 
 
 class Row(NamedTuple):
@@ -76,6 +78,8 @@ class Row(NamedTuple):
     """
     cpp_is_boxed: bool = False
     """True if the C++ function returns a dynamically typed value, and not the C++ type that corresponds to `kind`."""
+    fast_path: str | None = None
+    """For an operator that calls back into Python: the C++ function that evaluates the usual cases without a call."""
 
     @property
     def cpp_kind(self) -> str | None:

@@ -6,6 +6,8 @@ from typing import Final
 
 from .row import INLINE, Effect, Key, Row, Trait
 
+_READS: Final = Trait.READS_FILE | Trait.CREATES_STRING
+
 _MODULES: Final[dict[str | None, dict[str, Row]]] = {
     None: {
         "BOOLEAN": Row(INLINE, "set", cpp=INLINE),
@@ -76,7 +78,7 @@ _MODULES: Final[dict[str | None, dict[str, Row]]] = {
         "BagOfAll": Row("bags.bag_of_all", cpp="bag_of_all"),
     },
     "TLC": {
-        "JavaTime": Row("tlc.java_time", "int", effect=Effect.ONCE, traits=Trait.QUERY),
+        "JavaTime": Row("registers.java_time", "int", effect=Effect.ONCE, traits=Trait.QUERY),
         "Any": Row(INLINE, "set", cpp=INLINE),
         "PrintT": Row(
             "registers.print_value",
@@ -86,14 +88,14 @@ _MODULES: Final[dict[str | None, dict[str, Row]]] = {
             effect=Effect.ONCE,
             traits=Trait.OUTPUT,
         ),
-        "TLCGet": Row(INLINE, effect=Effect.FULL, traits=Trait.QUERY),
+        "TLCGet": Row(INLINE, effect=Effect.FULL, traits=Trait.QUERY, fast_path="get_register"),
         "Permutations": Row("tlc.permutations", "set", cpp="permutations"),
-        "RandomElement": Row("registers.random_element", effect=Effect.ONCE),
+        "RandomElement": Row("registers.random_element", effect=Effect.ONCE, fast_path="random_element"),
         "ToString": Row("tlc.to_string", "str", cpp="to_string", traits=Trait.CREATES_STRING),
         "TLCEval": Row("tlc.evaluated", cpp="evaluated"),
         "Print": Row("registers.print_and_return", cpp="print_and_return", effect=Effect.ONCE, traits=Trait.OUTPUT),
         "Assert": Row(INLINE, "bool", cpp=INLINE),
-        "TLCSet": Row("registers.set", "bool", effect=Effect.FULL, traits=Trait.OUTPUT),
+        "TLCSet": Row("registers.set", "bool", effect=Effect.FULL, traits=Trait.OUTPUT, fast_path="set_register"),
         ":>": Row("tlc.single", cpp="single"),
         "@@": Row("tlc.merge", cpp="merge", traits=Trait.ALLOCATES),
         "SortSeq": Row("tlc.sort_sequence", "seq", cpp="sort_sequence"),
@@ -108,13 +110,17 @@ _MODULES: Final[dict[str | None, dict[str, Row]]] = {
         "ToTrace": Row("tlc.to_trace"),
         "AssertEq": Row("tlc.assert_equal", "bool", cpp="assert_equal"),
         "AssertError": Row(INLINE, "bool", cpp=INLINE, effect=Effect.FULL),
-        "TLCGetOrDefault": Row("registers.get_or_default", effect=Effect.FULL, traits=Trait.QUERY),
+        "TLCGetOrDefault": Row(
+            "registers.get_or_default", effect=Effect.FULL, traits=Trait.QUERY, fast_path="get_register_or_default"
+        ),
         "TLCCache": Row("tlc.first_of", cpp="first_of"),
         "TLCGetAndSet": Row("registers.get_and_set", effect=Effect.FULL),
     },
     "Randomization": {
-        "RandomSubset": Row("registers.random_subset", "set", effect=Effect.ONCE),
-        "RandomSetOfSubsets": Row("registers.random_set_of_subsets", "set", effect=Effect.ONCE),
+        "RandomSubset": Row("registers.random_subset", "set", effect=Effect.ONCE, fast_path="random_subset"),
+        "RandomSetOfSubsets": Row(
+            "registers.random_set_of_subsets", "set", effect=Effect.ONCE, fast_path="random_set_of_subsets"
+        ),
         "TestRandomSetOfSubsets": Row("registers.test_random_set_of_subsets", effect=Effect.ONCE),
     },
     "_Possible": {
@@ -124,49 +130,69 @@ _MODULES: Final[dict[str | None, dict[str, Row]]] = {
         "_Track": Row("registers.track_possible", "bool", effect=Effect.FULL),
     },
     "Json": {
-        "ToJson": Row("json_text.to_json", "str", traits=Trait.CREATES_STRING, arity=1),
-        "ToJsonArray": Row("json_text.to_json_array", "str", traits=Trait.CREATES_STRING, arity=1),
-        "ToJsonObject": Row("json_text.to_json_object", "str", traits=Trait.CREATES_STRING, arity=1),
-        "JsonDeserialize": Row(
-            "registers.files.json_deserialize", effect=Effect.ONCE, traits=Trait.CREATES_STRING, arity=1
+        "ToJson": Row("json_text.to_json", "str", traits=Trait.CREATES_STRING, arity=1, fast_path="to_json"),
+        "ToJsonArray": Row(
+            "json_text.to_json_array", "str", traits=Trait.CREATES_STRING, arity=1, fast_path="to_json_array"
         ),
-        "ndJsonDeserialize": Row(
-            "registers.files.nd_json_deserialize", effect=Effect.ONCE, traits=Trait.CREATES_STRING, arity=1
+        "ToJsonObject": Row(
+            "json_text.to_json_object", "str", traits=Trait.CREATES_STRING, arity=1, fast_path="to_json_object"
         ),
+        "JsonDeserialize": Row("registers.files.json_deserialize", effect=Effect.ONCE, traits=_READS, arity=1),
+        "ndJsonDeserialize": Row("registers.files.nd_json_deserialize", effect=Effect.ONCE, traits=_READS, arity=1),
         "JsonSerialize": Row(
-            "registers.files.json_serialize", "bool", effect=Effect.FULL, traits=Trait.CREATES_STRING, arity=2
+            "registers.files.json_serialize",
+            "bool",
+            effect=Effect.FULL,
+            traits=Trait.CREATES_STRING,
+            arity=2,
+            fast_path="json_serialize",
         ),
         "ndJsonSerialize": Row(
-            "registers.files.nd_json_serialize", "bool", effect=Effect.FULL, traits=Trait.CREATES_STRING, arity=2
+            "registers.files.nd_json_serialize",
+            "bool",
+            effect=Effect.FULL,
+            traits=Trait.CREATES_STRING,
+            arity=2,
+            fast_path="nd_json_serialize",
         ),
     },
     "CSV": {
-        "CSVRecords": Row(
-            "registers.files.csv_records", "int", effect=Effect.ONCE, traits=Trait.CREATES_STRING, arity=1
+        "CSVRecords": Row("registers.files.csv_records", "int", effect=Effect.ONCE, traits=_READS, arity=1),
+        "CSVWrite": Row(
+            "registers.files.csv_write",
+            "bool",
+            effect=Effect.FULL,
+            traits=Trait.CREATES_STRING,
+            arity=3,
+            fast_path="csv_write",
         ),
-        "CSVWrite": Row("registers.files.csv_write", "bool", effect=Effect.FULL, traits=Trait.CREATES_STRING, arity=3),
-        "CSVRead": Row("registers.files.csv_read", effect=Effect.ONCE, traits=Trait.CREATES_STRING, arity=3),
+        "CSVRead": Row("registers.files.csv_read", effect=Effect.ONCE, traits=_READS, arity=3),
         "CSVWriteRecord": Row(
-            "registers.files.csv_write_record", "bool", effect=Effect.FULL, traits=Trait.CREATES_STRING, arity=4
+            "registers.files.csv_write_record",
+            "bool",
+            effect=Effect.FULL,
+            traits=Trait.CREATES_STRING,
+            arity=4,
+            fast_path="csv_write_record",
         ),
     },
     "IOUtils": {
-        "IOEnv": Row("files.environment", traits=Trait.CREATES_STRING, arity=0),
-        "IOExec": Row("files.io_exec", effect=Effect.FULL, traits=Trait.CREATES_STRING, arity=1),
+        "IOEnv": Row("registers.files.environment", traits=Trait.CREATES_STRING, arity=0),
+        "IOExec": Row("registers.files.io_exec", effect=Effect.FULL, traits=Trait.CREATES_STRING, arity=1),
         "atoi": Row("files.to_integer", "int", traits=Trait.CREATES_STRING, arity=1),
-        "IODeserialize": Row(
-            "registers.files.io_deserialize", effect=Effect.ONCE, traits=Trait.CREATES_STRING, arity=2
+        "IODeserialize": Row("registers.files.io_deserialize", effect=Effect.ONCE, traits=_READS, arity=2),
+        "Deserialize": Row("registers.files.deserialize", effect=Effect.ONCE, traits=_READS, arity=2),
+        "IOEnvExec": Row("registers.files.io_env_exec", effect=Effect.FULL, traits=Trait.CREATES_STRING, arity=2),
+        "IOExecTemplate": Row(
+            "registers.files.io_exec_template", effect=Effect.FULL, traits=Trait.CREATES_STRING, arity=2
         ),
-        "Deserialize": Row("registers.files.deserialize", effect=Effect.ONCE, traits=Trait.CREATES_STRING, arity=2),
-        "IOEnvExec": Row("files.io_env_exec", effect=Effect.FULL, traits=Trait.CREATES_STRING, arity=2),
-        "IOExecTemplate": Row("files.io_exec_template", effect=Effect.FULL, traits=Trait.CREATES_STRING, arity=2),
         "zeroPadN": Row("files.zero_pad", "str", traits=Trait.CREATES_STRING, arity=2),
         "IOSerialize": Row(
             "registers.files.io_serialize", "bool", effect=Effect.FULL, traits=Trait.CREATES_STRING, arity=3
         ),
         "Serialize": Row("registers.files.serialize", effect=Effect.FULL, traits=Trait.CREATES_STRING, arity=3),
         "IOEnvExecTemplate": Row(
-            "files.io_env_exec_template", effect=Effect.FULL, traits=Trait.CREATES_STRING, arity=3
+            "registers.files.io_env_exec_template", effect=Effect.FULL, traits=Trait.CREATES_STRING, arity=3
         ),
     },
     "BagsExt": {

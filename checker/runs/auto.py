@@ -16,7 +16,7 @@ from ...model.semantics import ir
 from ..compiled.optimise.folding import Folding
 from ..engine import Limits, Observer, Options, Simulation
 from ..result import CheckResult
-from .assumptions import check_assumptions
+from .constants import Offloading
 from .handover import CompilerHandover, HandedOver
 from .interpreted import InterpretedSearch
 from .run import Run, check_with, simulate_with
@@ -66,6 +66,7 @@ class AutoSearch:
         self.name = InterpretedSearch.name
         self._run = run
         self._workers = workers
+        self._offloading = Offloading(run.program)
         self._patience_seconds = patience_seconds
         self._resumed: CompiledSearch | None = None
         """The compiled search, if the check resumes a checkpoint of the compiled engine. No interpreter runs then."""
@@ -81,8 +82,8 @@ class AutoSearch:
             self._resumed.prepare()
 
     def false_assumption(self) -> ir.Assumption | None:
-        violated, was_compiled = check_assumptions(self._run)
-        if was_compiled:
+        violated = self._offloading.false_assumption()
+        if self._offloading.has_compiled and self._run.problem.next is None:
             self._switch_to_compiled()
         return violated
 
@@ -123,7 +124,7 @@ class AutoSearch:
         from .compiled_search import CompiledSearch
 
         self.name = CompiledSearch.name
-        return CompiledSearch(self._run, self._workers)
+        return CompiledSearch(self._run, self._workers, self._offloading)
 
     def _or_interpret(self, compiled: Callable[[], CheckResult], restart: Callable[[], CheckResult]) -> CheckResult:
         """Run the compiled search by calling `compiled`, and fall back to the interpreter by calling `restart`.
@@ -131,12 +132,12 @@ class AutoSearch:
         The fallback is used if the executable cannot start, or if the search meets a limit of the compiled engine.
         """
         from ..compiled.driver.process import NotStarted
-        from ..compiled.driver.replay import EngineLimit
+        from ..compiled.driver.replay import EngineLimit, NotReplayable
 
         run = self._run
         try:
             return compiled()
-        except (EngineLimit, NotStarted) as error:
+        except (EngineLimit, NotReplayable, NotStarted) as error:
             run.warnings[:] = [f"interpreted, since {error.message}"]
         if run.program.coverage is not None:
             run.program.coverage.hits[:] = [0] * len(run.program.coverage.hits)

@@ -11,14 +11,16 @@ from typing import TYPE_CHECKING
 
 from ...model.diagnostics import InputError, UnsupportedModelError
 from ...model.structs import Struct
+from ..analysis.reachable import searched
 from ..compiled.driver.process import HINT, EncodingOverflow, SearchFailed, UnorderedString
 from ..compiled.generate.unit import NotCompilable, Unit
 from ..compiled.optimise import layouts
-from ..compiled.optimise.effects import Dependence, furthest
+from ..compiled.optimise.effects import Dependence, callback_uses, dependence_of_search
 from ..compiled.toolchain import build
 from ..compiled.toolchain.translation import Translation
 from ..interpreted.predicates import compile_predicates
 from ..interpreted.runtime import EVALUATION_FAILURES
+from ..operators import ROWS, Effect
 from .run import Run
 
 if TYPE_CHECKING:
@@ -101,16 +103,23 @@ class Compilation:
             raise SearchFailed(message, hint=HINT) from failure
 
     def require_restartable(self) -> None:
-        """Raise NotCompilable if the model has side effects, which a second search from the start would repeat."""
-        effect = furthest(self._run.program)
-        if effect.dependence is Dependence.ORDER:
-            reason = f"`{effect.name}` depends on evaluation order, so the search cannot restart in the compiled engine"
-            raise NotCompilable(reason, effect.span)
+        """Raise NotCompilable if the search has checkpoints, and writes files or runs programs.
+
+        A compiled search would repeat what an earlier process did: from the beginning if that was interpreted, or else
+        from the last complete level.
+        """
+        run = self._run
+        if run.checkpointing is None:
+            return
+        for use in callback_uses(run.program, searched(run.problem)):
+            row = ROWS[use.key]
+            if row.effect is Effect.FULL and row.python.startswith("registers.files."):
+                raise NotCompilable(f"a compiled search would repeat `{use.key[1]}` after a checkpoint", use.span)
 
     def make_unit(self) -> Unit:
         """Create the generator for the model. Raise NotCompilable if it does not support the model."""
         run = self._run
-        dependence = furthest(run.program).dependence
+        dependence = dependence_of_search(run.program)
         if dependence is Dependence.ORDER:
             self._evaluate_constants_in_order()
         group = run.symmetry_group()

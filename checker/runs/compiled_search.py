@@ -25,8 +25,8 @@ from ..interpreted.runtime import EVALUATION_FAILURES
 from ..interpreted.search import UNNAMED_ACTION, Search
 from ..interpreted.temporal import GraphQueries
 from ..result import CheckResult, Fingerprints, StateGraph, Stats, Verdict, Violation
-from .assumptions import check_assumptions
 from .compilation import Built, Compilation
+from .constants import Offloading
 from .run import Run
 from .temporal import TemporalCheck
 
@@ -79,9 +79,10 @@ class CompiledSearch:
 
     name = "compiled"
 
-    def __init__(self, run: Run, workers: int = 1) -> None:
+    def __init__(self, run: Run, workers: int = 1, offloading: Offloading | None = None) -> None:
         self._run = run
         self._workers = workers
+        self._offloading = offloading or Offloading(run.program)
         self._compilation = Compilation(run)
         self._initial_hits: list[int] = []
         """The coverage counts from before the C++ process started. That process's counts are added to them."""
@@ -96,7 +97,7 @@ class CompiledSearch:
             adopt_string_order(self._run.program, checkpointing.resume)
 
     def false_assumption(self) -> ir.Assumption | None:
-        return check_assumptions(self._run)[0]
+        return self._offloading.false_assumption()
 
     # --- exhaustive search --------------------------------------------------------------------------------------------
 
@@ -113,7 +114,8 @@ class CompiledSearch:
         """
         run = self._run
         self._initial_hits = initial_hits
-        self._least_distinct = 0 if run.traversal is None else run.traversal.stats.distinct
+        if run.traversal is not None and built.unit.dependence is not Dependence.ORDER:  # the clock may bound a search
+            self._least_distinct = run.traversal.stats.distinct
         run.warnings.clear()
         run.warn_about_configuration()
         self._forget_checkpoint()
@@ -161,6 +163,7 @@ class CompiledSearch:
         run, checkpoints = self._run, self._compilation.checkpoints
         search, registers = self._start_traversal(limits), run.program.registers
         temporal, callbacks = TemporalCheck(run, search), HostCallbacks(run.program, unit, self._labels(unit))
+        registers.begin_attempt()
         with self._start_process(unit, executable, limits, callbacks, temporal) as child:
 
             def progress(generated: int, distinct: int, depth: int, queue: int) -> None:
@@ -210,7 +213,7 @@ class CompiledSearch:
             is_exiting=run.program.registers.is_exiting,
             fingerprint=options.fingerprint,
             queue_megabytes=options.queue_megabytes,
-            answering=callbacks.answer if unit.sites or unit.is_ordered else None,
+            answering=callbacks.answer,
             saving=None if checkpoints is None else checkpoints.saving(unit, packs=self._compilation.packs),
             pause_at=run.first_early_check if is_pure and run.checks_early() else 0,
         )
@@ -332,6 +335,7 @@ class CompiledSearch:
         search, total = self._start_traversal(Limits()), Stats(behaviours=0)
         callbacks = HostCallbacks(run.program, unit, self._labels(unit), is_simulation=True)
         registers.random.seed(simulation.seed)
+        registers.begin_attempt()
 
         def progress(generated: int, started: int, longest: int, _queue: int) -> None:
             self._report(search, _added(total, generated, started, longest, time.monotonic() - search.started))
@@ -347,7 +351,7 @@ class CompiledSearch:
                     simulation,
                     run.problem.check_deadlock,
                     progress,
-                    callbacks.answer if unit.sites else None,
+                    callbacks.answer,
                     is_exiting=registers.is_exiting,
                 )
             seconds = time.monotonic() - search.started
@@ -423,9 +427,7 @@ class CompiledSearch:
         if coverage is not None:
             known, before = coverage.hits, self._initial_hits
             known[:] = [*before, *[0] * (len(known) - len(before))]
-            for index, place in unit.points.items():
-                known[2 * index] += hits[2 * place]
-                known[2 * index + 1] += hits[2 * place + 1]
+            unit.add_hits(known, hits)
 
 
 def _fingerprints(answer: Answer, kind: str) -> Fingerprints:

@@ -91,7 +91,7 @@ def simulate_with(
 
 
 def _conclude(run: Run, work: Callable[[], CheckResult]) -> CheckResult:
-    with prepared_interpreter():
+    with prepared_interpreter(), run.program.registers.journal.restartable():
         try:
             result = work()
             return with_display_states(run.program, result)
@@ -119,6 +119,7 @@ class Run:
         set_string_order(problem.strings)
         self._implications: list[Implication] = []
         self.program = Program(problem, coverage=self._make_coverage())
+        self.program.registers.constants = {}
         self._growth = GrowthWatch(self.program, observer)
         self.observer = None if observer is None else self._growth
         self.traversal: Search | RandomBehaviours | None = None
@@ -130,6 +131,7 @@ class Run:
         self._obligations: list[Obligation] | None = None
         self._group: list[Mapping] | None = None
         self._ignores_symmetry = False
+        self._assumptions_hold = False
         self.search = make_search(self)
 
     def _make_coverage(self) -> Coverage | None:
@@ -218,6 +220,8 @@ class Run:
 
     def _check_assumptions(self) -> CheckResult | None:
         """Run the checks that come before any state is computed. Return a result only if an assumption is FALSE."""
+        if self._assumptions_hold:  # the search starts again in another engine
+            return None
         self.search.prepare()
         self.warnings += stand_in_warnings(self.program)
         create_startup_strings(self.program)
@@ -233,6 +237,7 @@ class Run:
             if constant_truth(self.program, conjunct.expr, {}) is False:
                 message = f"no behaviour satisfies the specification: `{conjunct.name}` is FALSE"
                 raise ConfigError(message, conjunct.span)
+        self._assumptions_hold = True
         return None
 
     def _require_known_action(self) -> None:

@@ -228,7 +228,8 @@ class ReplayedBehaviours(Behaviours):
         Return the index that the path's last state has in that list.
         """
         states = [self.reached[state] for state in self._way(number)]
-        follow(search, states, [-1] * len(states), len(states))
+        with self.program.registers.journal.silenced():
+            follow(search, states, [-1] * len(states), len(states))
         return len(search.states) - 1
 
     def _way(self, number: int) -> list[int]:
@@ -242,9 +243,11 @@ class ReplayedBehaviours(Behaviours):
         shown = Behaviours.counterexample(self, search, found)
         lasso = found.lasso
         edges = [*lasso.stem, *lasso.cycle]
-        self._confirm_steps(edges)
-        theirs = self._only(search, len(self._way(lasso.start)), edges, len(lasso.cycle))
-        if not any(violations([found.obligation], theirs.lasso)):
+        with self.program.registers.journal.silenced():
+            self._confirm_steps(edges)
+            theirs = self._only(search, len(self._way(lasso.start)), edges, len(lasso.cycle))
+            is_confirmed = any(violations([found.obligation], theirs.lasso))
+        if not is_confirmed:
             text = "\n\n".join(map(self.program.show_state, theirs.reached))
             raise AssertionError(
                 f"the compiled engine finds {found.name} violated by a behaviour that the interpreter accepts:\n"

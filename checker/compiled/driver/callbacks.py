@@ -1,28 +1,36 @@
 """Evaluates operators that have no C++ implementation, when the compiled search asks for them (host callbacks).
 
-TLCSet registers, files and the random generator therefore stay in the Python process. If evaluation order matters, each
-request also carries the search's current depth, counts and behaviour, which TLCGet and Trace report.
+This process owns the TLCSet registers, the files and the random generator. The child caches them, and reports its
+changes and its output in batches. If evaluation order matters, each request also carries the search's current depth,
+counts and behaviour, which TLCGet and Trace report.
 """
 
 from __future__ import annotations
 
 import json
+import os
 from collections.abc import Callable, Mapping, Sequence
+from copy import copy
+from enum import StrEnum
+from itertools import groupby
+from operator import itemgetter
 from typing import TYPE_CHECKING, Any
 
 from ....model.diagnostics import EvaluationError, SpecError
+from ....model.problem import POSSIBLE_REGISTER
 from ....model.values.core import Value, sequence
 from ....model.values.order import NewString, frozen_strings, rank_of, string_count, string_order, strings_since
 from ...interpreted.library import function_of
+from ...interpreted.library.registers import is_register
 from ...interpreted.library.tlc import evaluated
 from ...interpreted.program import Program, State
 from ...interpreted.runtime import EVALUATION_FAILURES
 from ...interpreted.search import behaviour
-from ...operators import ROWS
+from ...operators import ROWS, Effect, Trait
 from ...result import Counterexample, Stats
 from ..generate.unit_base import CallbackSite
 from ..notation import NotEncodable, Reader, encode
-from ..optimise.effects import GET
+from ..optimise.effects import CONSTANT_REGISTERS, GET
 from .process import UnorderedString
 
 if TYPE_CHECKING:
@@ -30,6 +38,19 @@ if TYPE_CHECKING:
 
 NO_VALUE = "an operator that has no C++ has no value"
 """The error text that the child process reports after a callback has failed (`runtime/search/host_callbacks.cpp`)."""
+WORD_BITS = 32
+"""The size of the words that Python's random generator produces."""
+
+
+class Validity(StrEnum):
+    """How long the child may reuse an answer."""
+
+    ALWAYS = "a"
+    UNTIL_WRITE = "w"
+    BRIEFLY = "b"
+    NOW = "n"
+    CHANGING = "c"
+    """The evaluation may have changed a file or the random generator."""
 
 
 class HostCallbacks:
@@ -53,11 +74,31 @@ class HostCallbacks:
         self.is_filling = False
         self.failure: SpecError | None = None
         """The error of the last callback that failed."""
+        self.constant: Value | None = None
+        """The result, if the child evaluates a constant."""
+        self._has_replied = False
         self._path: Sequence[tuple[int, str]] = ()
         self._functions: dict[int, Callable[..., Value]] = {}
 
     def answer(self, request: Mapping[str, Any]) -> bytes:
-        """Return the line that answers a request."""
+        """Return the line that answers a request, or nothing if the child only reports its effects."""
+        registers = self.program.registers
+        if "output" in request:
+            self._write(request["output"])
+            return b""
+        if "constant" in request:
+            self.constant = Reader(request["constant"], self.names).value()
+            return b""
+        if "stored" in request:
+            items = Reader(request["stored"], self.names).values()
+            registers.values.update(zip(items[::2], items[1::2], strict=True))
+            return b""
+        if "drawn" in request:
+            registers.random.getrandbits(WORD_BITS * request["drawn"])
+            return b""
+        if "random" in request:
+            bits = WORD_BITS * request["random"]
+            return b"%0*x\n" % (bits // 4, copy(registers.random).getrandbits(bits))
         if "registers" in request:
             return self._registers(request["registers"])
         try:
@@ -66,16 +107,49 @@ class HostCallbacks:
         except NewString:
             raise UnorderedString("a string was created out of order") from None
 
+    def _write(self, output: Sequence[tuple[str | None, str, str]]) -> None:
+        registers = self.program.registers
+        # Group the writes to each file, so that it is opened once. Two paths may name the same file.
+        real = {file: file and os.path.realpath(file) for file in {file for file, _, _ in output}}
+        for (file, mode), items in groupby(sorted(output, key=lambda item: real[item[0]] or ""), itemgetter(0, 1)):
+            texts = [text for _, _, text in items]
+            if file is None:
+                registers.print_lines(texts)
+            else:
+                registers.files.write_all("writing a file", file, texts, mode)
+
+    def _validity(self, site: CallbackSite, arguments: Sequence[Value], *, is_replayed: bool) -> Validity:
+        row, key = ROWS[site.key], arguments[0] if arguments else None
+        if not self.program.optimisations.compiled_effects:
+            return Validity.CHANGING
+        if row.effect is Effect.NONE:
+            return Validity.ALWAYS
+        if Trait.READS_FILE in row.traits:
+            return Validity.UNTIL_WRITE
+        if Trait.QUERY not in row.traits:
+            return Validity.CHANGING
+        if type(key) is str and key in CONSTANT_REGISTERS:
+            return Validity.ALWAYS
+        if is_register(key) and key != POSSIBLE_REGISTER:
+            return Validity.ALWAYS  # once the child has set a register, it no longer asks for it
+        # The child updates the counts in "stats" itself, once the number of initial states is final.
+        is_clock = key in (None, "duration") or (key == "stats" and self.behaviours is None and self.level > 0)
+        return Validity.BRIEFLY if is_clock and not is_replayed else Validity.NOW
+
     def _evaluated(self, request: Mapping[str, Any]) -> bytes:
         """Evaluate the operator that the C++ process asks for, and return the reply.
 
         The reply lists the new strings that the evaluation created, followed by the operator's result.
         """
-        count = string_count()
+        # The first reply also lists the strings that an abandoned attempt created after the translation. A replayed
+        # answer may contain them, in another order.
+        count = string_count() if self._has_replied or not self.is_ordered else self.known
         registers, number = self.program.registers, request["foreign"]
         self._update_position(request)
+        replayed = registers.journal.replayed
         try:
-            value = self._function(number)(*Reader(request["given"], self.names).values())
+            arguments = Reader(request["given"], self.names).values()
+            value = self._function(number)(*arguments)
         except (SpecError, *EVALUATION_FAILURES) as error:
             self.failure = self._located(error, self.sites[number])
             return b"!evaluation\n"
@@ -86,7 +160,9 @@ class HostCallbacks:
         except NotEncodable:
             return b"!overflow\n" if type(value) is int else b"!foreign\n"
         created = self._text(sequence(strings_since(count)))
-        return f"{'*' if registers.is_exiting else '='}{created}{text}\n".encode()
+        self._has_replied = True
+        validity = self._validity(self.sites[number], arguments, is_replayed=registers.journal.replayed > replayed)
+        return f"{'*' if registers.is_exiting else '='}{validity}{created}{text}\n".encode()
 
     def _registers(self, stored: str) -> bytes:
         """Restore or save the TLCSet registers for a checkpoint.

@@ -30,6 +30,8 @@ HINT = "`--engine interpreted` checks the model without compiling it"
 DISK_HINT = "TMPDIR chooses another folder; `--queue-megabytes` keeps more states in memory"
 Answering = Callable[[Mapping[str, Any]], bytes]
 """A function that evaluates a TLA+ operator in Python at the request of the C++ search, and returns the reply."""
+HOST_MESSAGES = frozenset({"foreign", "registers", "random", "output", "stored", "drawn", "constant"})
+"""The keys of the messages that go to an `Answering` function."""
 DAMAGED, NUMBERED_DIFFERENTLY = "damaged", "numbered in another way"
 """The child process's reasons for rejecting a checkpoint: the file is corrupt, or it was written by a different
 generated program.
@@ -193,7 +195,7 @@ class SearchProcess:
             if "progress" in last:
                 progress(*last["progress"])
                 self._pass_on_interrupt()
-            elif "foreign" in last or "registers" in last:
+            elif not HOST_MESSAGES.isdisjoint(last):
                 self._answer(last)
             elif "strings" in last:
                 _rank_strings(last)
@@ -226,8 +228,14 @@ class SearchProcess:
             process.stdin.flush()
         except OSError:
             raise self._failure(process.wait(), {}) from None
-        while "strings" in (answer := _object(data) if (data := process.stdout.readline()) else {}):
-            _rank_strings(answer)
+        while True:
+            answer = _object(data) if (data := process.stdout.readline()) else {}
+            if "strings" in answer:
+                _rank_strings(answer)
+            elif "output" in answer:
+                self._answer(answer)
+            else:
+                break
         _require_no_contradiction(answer)
         if "failed" in answer:
             return answer
@@ -346,9 +354,12 @@ def run(
     check_deadlock: bool,
     progress: Progress,
     fingerprint: str = FINGERPRINTS[0],
+    answering: Answering | None = None,
 ) -> Answer:
     """Run a search to its end. Raise SearchFailed if the child process gives no answer."""
-    with SearchProcess(executable, workers, limits, check_deadlock, fingerprint=fingerprint) as process:
+    with SearchProcess(
+        executable, workers, limits, check_deadlock, fingerprint=fingerprint, answering=answering
+    ) as process:
         return process.answer(progress)
 
 

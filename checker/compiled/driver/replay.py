@@ -49,13 +49,17 @@ class EngineLimit(EvaluationError):
     kind = "engine"
 
 
+class NotReplayable(EvaluationError):
+    """An evaluation failed in an ordered search. Only a search from the start may be able to reproduce the error."""
+
+
 def replay(search: Search, answer: Answer, unrepeatable: Unrepeatable | None = None) -> None:
     """Replay the violations that the child process found, and record them and their paths in `search`.
 
     If the child met an evaluation error, raise the interpreter's exception for it. The current state of `search` is
     then the state in which the error occurred.
     """
-    with search.program.registers.searching(search):
+    with search.program.registers.searching(search), search.program.registers.journal.silenced():
         _replay(search, answer, unrepeatable)
 
 
@@ -260,7 +264,7 @@ def _failure(answer: Answer, unrepeatable: Unrepeatable | None) -> Exception:
     """Return the exception for an error of the child process that the interpreter did not reproduce."""
     if unrepeatable is None or answer.fault in LIMIT_MESSAGES:
         return error_for_fault(answer.fault, answer.what)
-    return unrepeatable.failure or EvaluationError(f"an evaluation failed and cannot be replayed: {answer.what}")
+    return unrepeatable.failure or NotReplayable(f"an evaluation failed and cannot be replayed: {answer.what}")
 
 
 def error_for_fault(fault: str, what: str) -> Exception:

@@ -4,18 +4,17 @@ from __future__ import annotations
 
 from typing import Final
 
+from ....model.semantics import ir
 from ....model.semantics.operators import Operator
 from ...codegen.context import Context
-from ...codegen.tree import Expr, call, prim
-from ...operators import Key
+from ...codegen.tree import Const, Expr, call, prim
+from ...operators import ROWS, Key
 from ..optimise.effects import GET, LEVEL, Args, dependence_of, register_name
-from .cpp import Cpp
+from .cpp import FALSE, TRUE, Cpp
 from .emitter import Emitter
 from .unit_base import CallbackSite
 
 GET_AND_SET: Final = ("TLCExt", "TLCGetAndSet")
-TRACE_REGISTERS: Final = frozenset({"action", "stats"})
-"""The arguments of TLCGet whose answers depend on the behaviour that leads to the current state."""
 
 
 def callback_value(emitter: Emitter, operator: Operator, args: Args, context: Context) -> Cpp:
@@ -34,19 +33,22 @@ def callback_value(emitter: Emitter, operator: Operator, args: Args, context: Co
         return _get_and_set(emitter, args, context)
     assert not operator.operator_params, f"{operator} takes an operator, which a callback cannot pass"
     arguments = [emitter.value(arg, context).boxed for arg in args]
-    return _callback(emitter, key, context, *arguments, needs_trace=_needs_trace(key, register))
+    return _callback(emitter, key, context, *arguments, needs_trace=_needs_trace(emitter, key, args))
 
 
-def _needs_trace(key: Key, register: str | None) -> bool:
+def _needs_trace(emitter: Emitter, key: Key, args: Args) -> bool:
+    """Test whether the answer may depend on the behaviour that leads to the current state."""
     if key == GET:
-        return register is None or register in TRACE_REGISTERS
+        register = args[0].value if isinstance(args[0], ir.Literal) else None
+        return register in (None, "action") or (register == "stats" and emitter.program.registers.is_simulation)
     return key == ("TLCExt", "Trace")
 
 
 def _callback(emitter: Emitter, key: Key, context: Context, *arguments: Expr, needs_trace: bool = False) -> Cpp:
     number = emitter.unit.callback_number(CallbackSite(key, context.primed, emitter.span))
-    function = "host_callback_with_trace" if needs_trace else "host_callback"
-    return emitter.in_order(Cpp(call(function, number, *arguments)))
+    fast_path = ROWS[key].fast_path if emitter.optimisations.compiled_effects else None
+    function = Const(None, fast_path or "call_host")
+    return emitter.in_order(Cpp(call("host_callback", function, number, TRUE if needs_trace else FALSE, *arguments)))
 
 
 def _get_and_set(emitter: Emitter, args: Args, context: Context) -> Cpp:

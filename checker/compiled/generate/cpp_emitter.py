@@ -16,7 +16,7 @@ from ...codegen.bindings import INLINE_SIZE, State
 from ...codegen.context import Binding, Context, Deferred, LocalFunction, OperatorParameter, ThunkParameter
 from ...codegen.emitter import Arguments
 from ...codegen.tree import Expr, Name, Role, Statement, StateWord, call, has_role, prim, with_role
-from ...operators import native_of
+from ...operators import builtin_of, native_of
 from ..optimise.expression_layouts import layout_of
 from ..optimise.layouts import BitSet, Booleans, Integers, Layout
 from ..optimise.prefilter_plans import Prefilter
@@ -191,8 +191,7 @@ class CppEmitter(Emitter):
         body = definition.body
         if isinstance(body, (ir.VariableRef, ir.Literal)):
             return self.value(body, Context({}, context.primed))
-        is_evaluated_at_each_use = self.unit.is_ordered and facts.impure
-        if definition.is_recursive or native_of(definition) is not None or is_evaluated_at_each_use:
+        if definition.is_recursive or native_of(definition) is not None or facts.impure:
             return self.call_function(definition, (), context)
         if facts.primed or (facts.size <= INLINE_SIZE and not self.unit.is_memoised(definition)):
             return self.shared((definition, context.primed), lambda: self.value(body, Context({}, context.primed)))
@@ -207,6 +206,8 @@ class CppEmitter(Emitter):
 
     def call_function(self, definition: ir.Definition, args: Arguments, context: Context) -> Cpp:
         """Call the C++ function of a definition."""
+        if (operator := builtin_of(definition)) is not None:
+            return self.call_builtin(operator, args, context)
         native = self.unit.native_of(definition)
         if native is not None:
             return native_call(self, native, args, [param.arity for param in definition.params], context)

@@ -144,7 +144,7 @@ class Emitter(BaseEmitter[Cpp]):
 
         C++ evaluates the operands of one expression in any order, but statements in sequence.
         """
-        return self.keep(cpp) if self.unit.is_ordered else cpp
+        return self.keep(cpp) if self.unit.orders_operands else cpp
 
     @contextmanager
     def at(self, node: ir.Node, context: Context) -> Iterator[None]:

@@ -20,6 +20,7 @@ from ...codegen.coverage import Coverage
 from ...codegen.optimisations import Optimisations
 from ...codegen.tree import Expr, Name, Return, call, prim, printed
 from ...interpreted.program import Program
+from ...interpreted.runtime import EVALUATION_FAILURES
 from ...liveness.formula import Atom
 from ...liveness.plan import Obligation, atoms
 from ...operators import native_of, row_of
@@ -86,18 +87,28 @@ class Unit(UnitBase):
     # --- constants ----------------------------------------------------------------------------------------------------
 
     def constant(self, node: ir.Expr) -> Cpp | None:
-        if not self.optimisations.constant_folding or isinstance(node, (ir.Literal, ir.LocalRef, ir.VariableRef)):
+        if isinstance(node, (ir.Literal, ir.LocalRef, ir.VariableRef)):
+            return None
+        has_effects = self.program.has_effects_once(node)
+        if not (self.optimisations.constant_folding or has_effects):
             return None
         value = self.folding.value(node)
         if value is None:
             return self._evaluated_once(node) if self.folding.is_large(node) else None
-        if self._is_better_computed(node, value):
+        if not has_effects and self._is_better_computed(node, value):
             return self._evaluated_once(node)
         try:
             cpp = self.embed(value)
         except NotEncodable:
-            return self._evaluated_once(node)
+            return self._expanded(node, value) if has_effects else self._evaluated_once(node)
         return cpp._replace(kind="seq") if cpp.kind is None and kind_of_form(node) == "seq" else cpp
+
+    def _expanded(self, node: ir.Expr, value: Value) -> Cpp:
+        """Embed the elements of a lazy value whose definition must not be evaluated again."""
+        try:
+            return self.embed(self.program.interned[value])
+        except EVALUATION_FAILURES:
+            self.decline("a constant with effects whose value cannot be enumerated", node.span)
 
     def _is_better_computed(self, node: ir.Expr, value: Value) -> bool:
         """Test whether a constant is a large set that the search can compute itself."""
@@ -211,6 +222,10 @@ class Unit(UnitBase):
             CppWalk(emitter, lambda walk: finish_state(walk, walk.label_number())).run(init, Context({}))
         self.add_function(emitter.writer)
 
+    def _has_pure_init(self) -> bool:
+        init = self.program.problem.init
+        return init is not None and not self.program.analysis.facts(init).impure
+
     def _write_next(self) -> None:
         action, emitter = self.program.problem.next, CppEmitter(self, current_state=CURRENT_STATE, next_state={})
         assert action is not None
@@ -317,7 +332,8 @@ class Unit(UnitBase):
             f"    {printed(self._view)}, {printed(self._viewed)},",
             f"    group, {len(self.group) + 1}, {len(permutations) // (len(self.group) + 1)},",
             f"    {len(self.points)}, {str(self.counts_all).lower()},",
-            f"    state_tests, step_tests, {str(may_skip).lower()}, Dependence::{dependence.name}, comparison_order}};",
+            f"    state_tests, step_tests, {str(may_skip).lower()}, Dependence::{dependence.name}, comparison_order,",
+            f"    {str(self._has_pure_init()).lower()}}};",
             "",
         ]
 

@@ -18,6 +18,7 @@ from ....model.values import core, sets
 from ....model.values.core import ModelValue, Value, boolean, domain_of
 from ....model.values.order import rank_of
 from ....model.verifying import is_verifying
+from ...analysis.reachable import searched
 from ...codegen.context import Context
 from ...codegen.coverage import Coverage, Point
 from ...codegen.optimisations import Optimisations
@@ -89,7 +90,13 @@ class UnitBase(ABC):
         """
         self.counts_all = self.is_ordered or (coverage is not None and coverage.everything)
         """True if no evaluation may be skipped or repeated, because coverage counts or side effects would show it."""
-        self.optimisations = optimisations.keeping_all_evaluations() if self.counts_all else optimisations
+        if coverage is not None and coverage.everything:
+            optimisations = optimisations.keeping_all_evaluations()
+        self.optimisations = optimisations.keeping_order() if self.is_ordered else optimisations
+        self.orders_operands = self.is_ordered or any(
+            program.analysis.facts(expr).impure for expr in searched(program.problem)
+        )
+        """True if the order of evaluation within an expression can be observed, for example through Print."""
         self.folding = Folding(program, leaves_large=not self.counts_all)
         self.points: dict[int, int] = {}
         """Maps each coverage point (a tracked expression), by `Point.index`, to its number in the generated code.
@@ -310,6 +317,12 @@ class UnitBase(ABC):
     def place_of(self, point: Point) -> int:
         """Return the number that generated code uses for an expression that coverage tracks."""
         return self.points.setdefault(point.index, len(self.points))
+
+    def add_hits(self, known: list[int], hits: Sequence[int]) -> None:
+        """Add the coverage counters of the generated program to those of the interpreter, `known`."""
+        for index, place in self.points.items():
+            known[2 * index] += hits[2 * place]
+            known[2 * index + 1] += hits[2 * place + 1]
 
     def hit(self, point: Point | None) -> Expr:
         """Return the index of a coverage point's TRUE counter. If `point` is None, return NO_HIT (count nothing)."""

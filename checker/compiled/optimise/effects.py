@@ -17,7 +17,7 @@ from ....model.source import Span
 from ....model.structs import Struct
 from ...analysis.reachable import searched
 from ...interpreted.program import Program
-from ...operators import Effect, Key, effect_of, row_of
+from ...operators import Effect, Key, builtin_of, effect_of, row_of
 
 Args = Sequence[ir.Argument]
 
@@ -43,7 +43,7 @@ class CallbackUse(Struct, eq=True):
     """A use of an operator that has no C++ implementation."""
 
     dependence: Dependence
-    name: str
+    key: Key
     span: Span | None
 
 
@@ -87,20 +87,17 @@ def callback_uses(program: Program, roots: Iterable[ir.Node], *, in_constants: b
         if isinstance(node, (ir.Call, ir.OperatorRef)):
             target = node.target
         args = node.args if isinstance(node, (ir.Builtin, ir.Call)) else ()
-        if isinstance(target, Operator) and needs_callback(target):
-            yield CallbackUse(dependence_of(target, args), target.name, node.span)
         if isinstance(target, (ir.Definition, ir.Constant)):
             target = program.resolve(target)
+        if isinstance(target, ir.Definition):
+            target = builtin_of(target) or target
+        if isinstance(target, Operator) and needs_callback(target):
+            yield CallbackUse(dependence_of(target, args), (target.module, target.name), node.span)
         if isinstance(target, ir.Definition) and target not in seen:
             seen.add(target)
             stack.append(target.body)
 
 
-def furthest(program: Program) -> CallbackUse:
-    """Return the operator use that depends on the most context, among those for which C++ calls back into Python.
-
-    `Dependence` gives the order: the state alone, then the search depth, then earlier evaluations.
-    """
-    nothing = CallbackUse(Dependence.STATE, "", None)
-    found = callback_uses(program, searched(program.problem))
-    return max(found, key=lambda place: place.dependence, default=nothing)
+def dependence_of_search(program: Program) -> Dependence:
+    """Return the most that the evaluations of a search depend on."""
+    return max((use.dependence for use in callback_uses(program, searched(program.problem))), default=Dependence.STATE)

@@ -18,6 +18,7 @@
 #include "search/graph.hpp"
 #include "search/host_callbacks.hpp"
 #include "search/initial.hpp"
+#include "search/output.hpp"
 #include "search/run.hpp"
 #include "search/simulation.hpp"
 #include "search/states.hpp"
@@ -185,6 +186,7 @@ static bool is_over;
 
 static void print_progress() {
     std::lock_guard<std::mutex> held(output_lock);
+    flush_output();
     u64 generated = __atomic_load_n(&progress_base.generated_before, __ATOMIC_RELAXED);
     u64 expanded = __atomic_load_n(&progress_base.expanded_before, __ATOMIC_RELAXED);
     for (u32 worker = 0; worker < options.workers; worker++) {
@@ -202,7 +204,7 @@ static void print_progress() {
 bool should_continue() {
     if (options.pause_at == 0 || distinct < options.pause_at) return true;
     std::lock_guard<std::mutex> held(output_lock);
-    report_new_strings();
+    update_host();
     std::printf("{\"pause\":%llu}\n", (unsigned long long)distinct);
     std::fflush(stdout);
     options.pause_at = serve_graph(options.workers);
@@ -250,9 +252,10 @@ static void* first_worker(void*) {
         std::fill_n(hits, SPECIFICATION.points * 2, 0);  // regenerating a counterexample must not count as coverage
     });
     end_progress(progress);
-    report_new_strings();
+    update_host();
     std::fwrite(answer.bytes, 1, answer.size, stdout);
     std::fflush(stdout);
+    stop_holding_output();
     if (is_recorded) serve_graph(options.workers);
     return nullptr;
 }

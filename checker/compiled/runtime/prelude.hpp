@@ -1,5 +1,6 @@
 // The one header that generated code includes.
 #pragma once
 
+#include "search/effects.hpp"
 #include "search/search.hpp"
 #include "values/library.hpp"

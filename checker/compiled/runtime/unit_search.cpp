@@ -1,5 +1,4 @@
 // The unity build of the search's hot path. It is the same for every specification, so it is compiled once and cached.
-#include "search/host_callbacks.cpp"
 #include "search/fingerprints.cpp"
 #include "search/kinds.cpp"
 #include "search/frontier.cpp"

@@ -10,7 +10,8 @@ from __future__ import annotations
 import hashlib
 import os
 import re
-from collections.abc import Sequence
+from collections.abc import Callable, Sequence
+from functools import wraps
 from pathlib import Path
 
 from ....model.diagnostics import EvaluationError, InputError, UnsupportedError
@@ -21,6 +22,7 @@ from ....model.values.text import brief, show
 from ....model.writing import protect
 from ..runtime import as_function, as_sequence, pairs_of
 from . import json_text
+from .journal import Journal
 
 EXEC_VARIABLE = "COMITIA_IOEXEC"
 _PLACEHOLDER = re.compile(r"%(?:(\d+)\$)?s|%%|%n")
@@ -44,13 +46,26 @@ def file_hash(path: Path) -> str | None:
         return hashlib.file_digest(file, "sha256").hexdigest()
 
 
+def _reading(operator: Callable[..., Value]) -> Callable[..., Value]:
+    """Pass the input that a method of `Files` reads through the journal."""
+
+    @wraps(operator)
+    def read(self: Files, *arguments: Value) -> Value:
+        return self._journal.read((operator, *arguments), lambda: operator(self, *arguments))
+
+    return read
+
+
 class Files:
     """The file operators of one run.
 
     `folder` is the directory of the root module. The operators record their input files in `hashes`, for checkpoints.
     """
 
-    def __init__(self, folder: Path | None = None, hashes: dict[str, str | None] | None = None) -> None:
+    def __init__(
+        self, folder: Path | None = None, hashes: dict[str, str | None] | None = None, journal: Journal | None = None
+    ) -> None:
+        self._journal = journal or Journal()
         self.folder = folder
         self.hashes = {} if hashes is None else hashes
         self._written: set[str] = set()
@@ -106,10 +121,17 @@ class Files:
         return source.lines if source.lines[-1] else source.lines[:-1]
 
     def write(self, operator: str, path: Value, text: str, mode: str = "w", encoding: str = "utf-8") -> Value:
-        name = _text(operator, path)
-        try:
+        return self.write_all(operator, _text(operator, path), [text], mode, encoding)
+
+    def write_all(self, operator: str, name: str, texts: Sequence[str], mode: str, encoding: str = "utf-8") -> Value:
+        """Write several texts in turn. Unless they are appended, only the last one remains in a regular file."""
+
+        def write(new: Sequence[str]) -> None:
             with open(self.output(name), mode, encoding=encoding, newline="") as file:
-                file.write(text)
+                file.write(new[-1] if mode != "a" and os.path.isfile(name) else "".join(new))
+
+        try:
+            self._journal.write((name, mode), texts, write)
         except (UnicodeEncodeError, LookupError) as error:
             raise EvaluationError(f"{operator}: {name} cannot be written as {encoding}") from error
         except OSError as error:
@@ -118,9 +140,11 @@ class Files:
 
     # --- Json ---------------------------------------------------------------------------------------------------------
 
+    @_reading
     def json_deserialize(self, path: Value) -> Value:
         return json_text.value_of("\n".join(self.lines("JsonDeserialize", path)), path)
 
+    @_reading
     def nd_json_deserialize(self, path: Value) -> Value:
         lines = self.lines("ndJsonDeserialize", path)
         return sequence(
@@ -151,6 +175,7 @@ class Files:
             rows.insert(0, [_text("CSVWriteRecord", key) for key, _ in pairs])
         return self.write("CSVWriteRecord", path, "".join(between.join(row) + "\n" for row in rows), "a")
 
+    @_reading
     def csv_read(self, columns: Value, delimiter: Value, path: Value) -> Value:
         names = [_text("CSVRead", name) for name in as_sequence("CSVRead", columns)[1:]]
         between = re.compile(_text("CSVRead", delimiter))
@@ -166,6 +191,7 @@ class Files:
             rows.append(record(dict(zip(names, map(ranked, fields), strict=False))))
         return sequence(rows)
 
+    @_reading
     def csv_records(self, path: Value) -> Value:
         """Count the lines of a file. Checkpoints ignore it, because specifications use this on their own output."""
         if not self.resolve(_text("CSVRecords", path)).exists():
@@ -180,13 +206,10 @@ class Files:
         from . import streams
 
         data = streams.encode(value)
-        name = _text("IOSerialize", path)
-        try:
-            self.output(name).write_bytes(gzip.compress(data) if compress is TRUE else data)
-        except OSError as error:
-            raise _failed("IOSerialize", name, error) from error
-        return TRUE
+        data = gzip.compress(data, mtime=0) if compress is TRUE else data
+        return self.write("IOSerialize", path, data.decode("latin-1"), encoding="latin-1")
 
+    @_reading
     def io_deserialize(self, path: Value, compressed: Value) -> Value:
         import gzip
 
@@ -215,6 +238,7 @@ class Files:
             return _outcome(1, "", error.message)
         return _outcome(0, "", "")
 
+    @_reading
     def deserialize(self, source: Value, options: Value) -> Value:
         """Read a text file, and return a record with its content as `stdout` or the error as `stderr`."""
         given = dict(pairs_of(options))
@@ -225,6 +249,31 @@ class Files:
             return _outcome(0, self.read("Deserialize", source, charset), "")
         except EvaluationError as error:
             return _outcome(1, "", error.message)
+
+    @_reading
+    def environment(self) -> Value:
+        return record({ranked(name): ranked(text) for name, text in os.environ.items()})
+
+    def _execute(self, operator: str, command: list[str], variables: dict[str, str] | None = None) -> Value:
+        key = (*command, *(variables or {}).items())
+        return self._journal.execute(key, lambda: _execute(operator, command, variables))
+
+    def io_exec(self, command: Value) -> Value:
+        return self._execute("IOExec", _words("IOExec", command))
+
+    def io_env_exec(self, variables: Value, command: Value) -> Value:
+        return self._execute("IOEnvExec", _words("IOEnvExec", command), _variables("IOEnvExec", variables))
+
+    def io_exec_template(self, template: Value, parameters: Value) -> Value:
+        items = _words("IOExecTemplate", parameters)
+        return self._execute(
+            "IOExecTemplate", [java_format(word, items) for word in _words("IOExecTemplate", template)]
+        )
+
+    def io_env_exec_template(self, variables: Value, template: Value, parameters: Value) -> Value:
+        items = _words("IOEnvExecTemplate", parameters)
+        command = [java_format(word, items) for word in _words("IOEnvExecTemplate", template)]
+        return self._execute("IOEnvExecTemplate", command, _variables("IOEnvExecTemplate", variables))
 
 
 def _lines_of_json(operator: str, value: Value) -> str:
@@ -258,11 +307,7 @@ def java_format(template: str, items: Sequence[str]) -> str:
     return _PLACEHOLDER.sub(item, template)
 
 
-# --- the environment and other programs ------------------------------------------------------------------------------
-
-
-def environment() -> Value:
-    return record({ranked(name): ranked(text) for name, text in os.environ.items()})
+# --- conversions and other programs ----------------------------------------------------------------------------------
 
 
 def to_integer(text: Value) -> Value:
@@ -303,22 +348,3 @@ def _execute(operator: str, command: list[str], variables: dict[str, str] | None
 def _variables(operator: str, value: Value) -> dict[str, str]:
     as_function(value)
     return {_text(operator, key): item if type(item) is str else show(item) for key, item in pairs_of(value)}
-
-
-def io_exec(command: Value) -> Value:
-    return _execute("IOExec", _words("IOExec", command))
-
-
-def io_env_exec(variables: Value, command: Value) -> Value:
-    return _execute("IOEnvExec", _words("IOEnvExec", command), _variables("IOEnvExec", variables))
-
-
-def io_exec_template(template: Value, parameters: Value) -> Value:
-    items = _words("IOExecTemplate", parameters)
-    return _execute("IOExecTemplate", [java_format(word, items) for word in _words("IOExecTemplate", template)])
-
-
-def io_env_exec_template(variables: Value, template: Value, parameters: Value) -> Value:
-    items = _words("IOEnvExecTemplate", parameters)
-    command = [java_format(word, items) for word in _words("IOEnvExecTemplate", template)]
-    return _execute("IOEnvExecTemplate", command, _variables("IOEnvExecTemplate", variables))

@@ -37,6 +37,7 @@ from ....model.values.sets import FunctionSet, Interval, LazySet, Product, Recor
 from ....model.values.text import brief, show
 from ...result import Counterexample, Stats, Step
 from ..runtime import as_function, pairs_of, truth
+from .journal import Journal
 
 if TYPE_CHECKING:
     from .files import Files
@@ -91,6 +92,13 @@ class Registers:
         self.seed = seed
         self.random = random.Random(seed)
         self.started = time.monotonic()
+        self._elapsed: float | None = None
+        """The seconds since `started` when the specification last asked for them."""
+        self.journal = Journal()
+        self.constants: dict[int, tuple[object, Value]] | None = None
+        """The values of constant expressions, if the programs of the check share them. See `Program.shared_value`."""
+        self.offload: Callable[..., Value] | None = None
+        """Runs the evaluation of a constant, and compiles it if it is slow. See `runs.constants`."""
         self.problem: Problem | None = None
         self.actions: Callable[[], Iterable[tuple[str, Span | None]]] = lambda: ()
         self.run: Run | None = None
@@ -137,7 +145,28 @@ class Registers:
         """The operators that read and write files. Few specifications use them, so they load on demand."""
         from .files import Files
 
-        return Files() if self.problem is None else Files(root_folder(self.problem), self.problem.data_files)
+        if self.problem is None:
+            return Files(journal=self.journal)
+        return Files(root_folder(self.problem), self.problem.data_files, self.journal)
+
+    def begin_attempt(self) -> None:
+        """Mark the start of a search or evaluation. If another engine has begun it before, undo that one's changes.
+
+        The constants must have been evaluated, because a later attempt does not evaluate them again.
+        """
+        self.journal.begin_attempt(self._snapshot)
+
+    def _snapshot(self) -> Callable[[], None]:
+        values, properties, is_exiting = dict(self.values), dict(self.properties), self.is_exiting
+        generator = self.random.getstate()
+
+        def reset() -> None:
+            self.values, self.properties, self.is_exiting = dict(values), dict(properties), is_exiting
+            self.random.setstate(generator)
+            if self._elapsed is not None:  # waiting for the compiler must not use up a specification's time limit
+                self.started = time.monotonic() - self._elapsed
+
+        return reset
 
     @contextmanager
     def searching(self, run: Run) -> Iterator[None]:
@@ -283,7 +312,11 @@ class Registers:
         return max(1, run.stats.depth + (self.is_searching and run.is_filling))
 
     def _duration(self) -> int:
-        return int(time.monotonic() - self.started)
+        elapsed = self._elapsed = time.monotonic() - self.started
+        return self.journal.read_clock("duration", int(elapsed))
+
+    def java_time(self) -> Value:
+        return self.journal.read_clock("time", int(time.time()) & MAX_INT)
 
     def _all(self) -> Value:
         """Return TLCGet("all"), which maps each numbered register to its value in each worker. There is one worker."""
@@ -396,14 +429,18 @@ class Registers:
 
     # --- output -------------------------------------------------------------------------------------------------------
 
+    def print_lines(self, lines: Sequence[str]) -> None:
+        if not self.is_muted:
+            self.journal.write(None, lines, lambda new: print("".join(new), end="", file=sys.stderr))
+
     def print_value(self, value: Value) -> Value:
         if not self.is_muted:
-            print(show(value), file=sys.stderr)
+            self.print_lines([f"{show(value)}\n"])
         return TRUE
 
     def print_and_return(self, out: Value, value: Value) -> Value:
         if not self.is_muted:
-            print(f"{show(out)}  {show(value)}", file=sys.stderr)
+            self.print_lines([f"{show(out)}  {show(value)}\n"])
         return value
 
     # --- randomness ---------------------------------------------------------------------------------------------------
@@ -470,8 +507,13 @@ def root_folder(problem: Problem) -> Path | None:
     return None
 
 
+def is_register(key: Value) -> bool:
+    """Test whether an argument of TLCGet or TLCSet names a register."""
+    return (type(key) is int and key >= 0) or (type(key) is str and key.startswith(NAMED_PREFIX))
+
+
 def _require_index(operator: str, key: Value) -> None:
-    if (type(key) is int and key >= 0) or (type(key) is str and key.startswith(NAMED_PREFIX)):
+    if is_register(key):
         return
     raise EvaluationError(
         f"{operator}({show(key)}{', …' if operator == 'TLCSet' else ''}) is not a register",

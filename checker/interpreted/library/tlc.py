@@ -6,7 +6,6 @@ Those that do, such as TLCGet, are in the module `registers`.
 from __future__ import annotations
 
 import sys
-import time
 from collections.abc import Callable
 from itertools import permutations as all_orders
 
@@ -112,10 +111,6 @@ def check_assert(condition: Value, message: Value) -> Value:
         error.argument = show(message)
         raise error
     return TRUE
-
-
-def java_time() -> Value:
-    return int(time.time()) & 0x7FFFFFFF
 
 
 def done(_value: Value) -> Value:

@@ -1,4 +1,4 @@
-"""Slow assumptions are compiled, and give the same result as in the interpreter."""
+"""Slow assumptions and constants are compiled, and give the same result as in the interpreter."""
 
 from __future__ import annotations
 
@@ -6,9 +6,11 @@ import signal
 from concurrent.futures import ThreadPoolExecutor
 
 import pytest
-from comitia.checker.compiled.driver import assumptions
+from comitia.checker.compiled.driver import constants as driver
+from comitia.checker.compiled.generate import constant_unit
 from comitia.checker.compiled.toolchain import build
 from comitia.checker.result import Verdict
+from comitia.checker.runs import constants
 from comitia.checker.runs.auto import AutoEngine
 from comitia.checker.runs.interpreted import InterpretedEngine
 
@@ -17,6 +19,12 @@ from ..interpreted.models import problem
 pytestmark = pytest.mark.usefixtures("compiler")
 
 SLOW = r"ASSUME \A a, b \in 1..700 : Cardinality({a, b, a + b}) > 1"
+
+
+@pytest.fixture(autouse=True)
+def impatient(monkeypatch):
+    for name in ("CONSTANT_SECONDS", "ASSUMPTION_SECONDS", "RUNTIME_SECONDS"):
+        monkeypatch.setattr(constants, name, 0.01)
 
 
 def posed(folder, more=""):
@@ -35,21 +43,47 @@ def outcome(model):
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("more", ["", "ASSUME TRUE"])
-def test_true_assumptions_are_compiled(tmp_path, more):
-    assert outcome(posed(tmp_path, more)) == (Verdict.PASS, "compiled")
+@pytest.mark.parametrize(
+    ("more", "verdict"),
+    [
+        ('ASSUME PrintT("once")', Verdict.PASS),
+        (r"ASSUME Last == \A a \in 1..9 : a < 9", Verdict.ASSUMPTION),
+        ("ASSUME FALSE", Verdict.ASSUMPTION),
+    ],
+)
+def test_assumptions_are_compiled(tmp_path, more, verdict):
+    assert outcome(posed(tmp_path, more)) == (verdict, "compiled")
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(("disabled", "programs"), [("", 2), ("compiled_constants", 1)])
+def test_a_constant_of_the_assumptions_and_the_search_is_compiled_once(tmp_path, monkeypatch, disabled, programs):
+    module = r"""---- MODULE M ----
+EXTENDS Integers
+VARIABLE x
+Table == [a \in 1..3 |-> {b \in 1..9 : \A c, d \in 1..200 : c * d # 40000 + a - b} \cup {[<<1>> EXCEPT ![a] = 2][1]}]
+ASSUME Table[1] # {}
+Init == x \in Table[1]
+Next == x' \in Table[3]
+===="""
+    values, original = [], driver.compiled_value
+    monkeypatch.setattr(driver, "compiled_value", lambda *a, **k: values.append(original(*a, **k)) or values[-1])
+    monkeypatch.setenv("COMITIA_DISABLE", disabled)
+    model = problem(tmp_path, "INIT Init NEXT Next", module)
+    result, expected = AutoEngine(patience_seconds=60).check(model), InterpretedEngine().check(model)
+    assert (result.stats.generated, result.warnings) == (expected.stats.generated, expected.warnings)
+    assert "EXCEPT had no effect" in result.warnings[0]
+    assert len(values) == programs and None not in values
 
 
 @pytest.mark.slow(quick=1)
 @pytest.mark.parametrize(
     ("more", "verdict"),
     [
-        (r"ASSUME Last == \A a \in 1..9 : a < 9", Verdict.ASSUMPTION),
-        ("ASSUME FALSE", Verdict.ASSUMPTION),
         (r"ASSUME \A a \in 0..9 : 1 \div a >= 0", Verdict.ERROR),
         (r"ASSUME CHOOSE a \in 1..9 : TRUE", Verdict.ERROR),
         (r"ASSUME \A a \in 60..70 : 2^a > 0", Verdict.PASS),
-        ('ASSUME PrintT("once")', Verdict.PASS),
+        ('ASSUME TLCGet("distinct") = 0', Verdict.ERROR),
     ],
 )
 def test_the_interpreter_decides_everything_else(tmp_path, more, verdict):
@@ -58,8 +92,9 @@ def test_the_interpreter_decides_everything_else(tmp_path, more, verdict):
 
 @pytest.mark.slow
 def test_the_interpreter_takes_over_at_the_memory_limit(tmp_path, monkeypatch):
-    monkeypatch.setattr(assumptions, "ARENA_BYTES", 1 << 20)
-    assert outcome(posed(tmp_path)) == (Verdict.PASS, "interpreted")
+    monkeypatch.setattr(constant_unit, "ARENA_BYTES", 1 << 20)
+    assert outcome(posed(tmp_path)) == (Verdict.PASS, "compiled"), "each instance of a quantifier frees its memory"
+    assert outcome(posed(tmp_path, r"ASSUME {<<a, b>> : a, b \in 1..300} # {}")) == (Verdict.PASS, "interpreted")
 
 
 @pytest.mark.slow
@@ -76,5 +111,5 @@ def test_assumptions_are_interpreted_outside_the_main_thread(tmp_path):
 
 @pytest.mark.slow
 def test_the_switch_leaves_assumptions_to_the_interpreter(tmp_path, monkeypatch):
-    monkeypatch.setenv("COMITIA_DISABLE", "compiled_assumptions")
+    monkeypatch.setenv("COMITIA_DISABLE", "compiled_assumptions,compiled_constants")
     assert outcome(posed(tmp_path)) == (Verdict.PASS, "interpreted")

@@ -26,7 +26,7 @@ CONSTANT Limit
 VARIABLE x
 Init == x = 0
 Next == x' = (x + 1) % Limit
-Small == x < Limit \\/ TLCGet(1) = 1
+Small == x # 9223372036854775807
 Huge == x * 1000000000000000000 < 0
 Never == x < 900
 Again == []<>(x < 2000)
@@ -72,7 +72,7 @@ def test_an_unsupported_model_stays_in_the_interpreter_with_a_warning(tmp_path: 
     result = check(tmp_path, "INVARIANT Small")
     assert (result.engine, str(result.verdict)) == ("interpreted", "pass")
     assert len(result.warnings) == 1
-    assert "TLCGet" in result.warnings[0]
+    assert "61 bits" in result.warnings[0]
     assert "Clock.tla:7" in result.warnings[0]
 
 

@@ -10,7 +10,7 @@ from typing import Any
 import pytest
 from comitia.checker.compiled.driver.process import SearchProcess
 from comitia.checker.compiled.toolchain import build
-from comitia.checker.engine import FINGERPRINTS, Limits, Options, Simulation
+from comitia.checker.engine import FINGERPRINTS, Checkpointing, Limits, Options, Simulation
 from comitia.checker.interpreted.failures import prepared_interpreter
 from comitia.checker.result import CheckResult, Verdict
 from comitia.checker.runs.auto import AutoEngine
@@ -314,13 +314,14 @@ def test_an_assumption_may_end_the_run(tmp_path: Path, both: Both, more: str, fo
     assert result.stats.behaviours == 0
 
 
-def test_a_search_that_uses_registers_is_not_handed_over(tmp_path: Path, both: Both) -> None:
-    posed = problem(tmp_path, BASE + "INVARIANT Order", REGISTERS)
+def test_a_search_that_writes_files_and_checkpoints_is_not_handed_over(tmp_path: Path, both: Both) -> None:
+    posed = problem(tmp_path, BASE + "INVARIANT Order Rows", REGISTERS)
     expected, written = both.check(posed, workers=())
-    result = AutoEngine(patience_seconds=0).check(posed, Limits(), None, Options(vacuity=False))
+    options = Options(vacuity=False, checkpointing=Checkpointing(tmp_path / "saved"))
+    result = AutoEngine(patience_seconds=0).check(posed, Limits(), None, options)
     assert (result.engine, result.stats.distinct) == ("interpreted", expected.stats.distinct)
     assert _written(tmp_path) == written
-    assert any("depends on evaluation order" in warning for warning in result.warnings)
+    assert any("would repeat `CSVWrite`" in warning for warning in result.warnings)
 
 
 def test_other_specifications_get_no_callback_code(tmp_path: Path) -> None:

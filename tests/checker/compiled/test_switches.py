@@ -32,6 +32,7 @@ Next == \E w \in Workers : Start(w) \/ Finish(w)
 Spec == Init /\ [][Next]_vars /\ \A w \in Workers : WF_vars(Finish(w))
 Logged == \A i \in DOMAIN log : done[log[i]] > 0
 Refines == [][\E w \in Workers : Busy' = Busy \cup {w} \/ Busy' = Busy \ {w}]_Busy
+Stored == TLCSet(1, log)
 Rests == <>[](Busy = {})
 Symmetry == Permutations(Workers)
 ===="""
@@ -54,6 +55,8 @@ LIVENESS, SYMMETRY = "PROPERTY Rests\n", "SYMMETRY Symmetry\n"
         ("memoisation", ""),
         ("invariant_cache", ""),
         ("refinement_cache", ""),
+        ("ordered_caches", "INVARIANT Stored"),
+        ("compiled_effects", "INVARIANT Stored"),
         ("outlining", ""),
         ("fairness_labels", LIVENESS),
         ("skipping_repeated_steps", ""),

@@ -4,10 +4,14 @@
 #include <pthread.h>
 #include <unistd.h>
 
+#include <charconv>
+#include <chrono>
 #include <cstdio>
 #include <cstdlib>
+#include <unordered_map>
 
 #include "answer.hpp"
+#include "output.hpp"
 
 __thread u64 level_of_state;
 __thread bool is_checking_successor;
@@ -21,6 +25,7 @@ void start_host_callbacks(const RunAccess& run, bool is_ending) {
     current_run = run;
     is_exit_asked_for = is_ending;
 }
+Statistics current_statistics() { return current_run.statistics(); }
 bool is_exiting() { return is_exit_asked_for; }
 
 static void add_search_position(Text& text, bool sends_trace) {
@@ -41,7 +46,7 @@ static void add_search_position(Text& text, bool sends_trace) {
     text.add("]");
 }
 
-void report_new_strings() {
+static void report_new_strings() {
     static u64 reported;
     if (reported == made_names()) return;
     Text line;
@@ -51,12 +56,21 @@ void report_new_strings() {
     std::fwrite(line.bytes, 1, line.size, stdout);
 }
 
+void update_host() {
+    report_new_strings();
+    flush_output();
+    Text changed;
+    write_changed_registers(changed);
+    if (changed.size != 0) std::printf("{\"stored\":\"%s\"}\n", changed.bytes);
+    if (u64 drawn = take_drawn_count()) std::printf("{\"drawn\":%llu}\n", (unsigned long long)drawn);
+}
+
 // Send a request to the parent Python process and return the reply line. Exit if that process has ended.
 static const char* request_line(const Text& question) {
     static __thread char* line;
     static __thread size_t capacity;
     pthread_mutex_lock(&host_lock);
-    report_new_strings();
+    update_host();
     std::fwrite(question.bytes, 1, question.size, stdout);
     if (std::fflush(stdout) != 0 || getline(&line, &capacity, stdin) <= 0) _exit(1);
     pthread_mutex_unlock(&host_lock);
@@ -91,19 +105,104 @@ void restore_registers(const std::vector<char>& kept) {
     _exit(1);
 }
 
-V call_host(u32 site, const V* arguments, u32 count, bool sends_trace) {
+std::vector<u32> fetch_random_words(u64 count) {
+    constexpr u64 DIGITS = 8;
+    Text question;
+    question.add("{\"random\":");
+    question.add(count);
+    question.add("}\n");
+    const char* digits = request_line(question);  // one hexadecimal number, whose lowest word comes first in time
+    std::vector<u32> words(count);
+    for (; count-- > 0; digits += DIGITS) std::from_chars(digits, digits + DIGITS, words[count], 16);
+    return words;
+}
+
+// --- cached answers --------------------------------------------------------------------------------------------------
+
+using Clock = std::chrono::steady_clock;
+enum Validity : char { ALWAYS = 'a', UNTIL_WRITE = 'w', BRIEFLY = 'b', NOW = 'n', CHANGING = 'c' };
+constexpr auto BRIEF = std::chrono::milliseconds(10);
+constexpr u64 MAX_ANSWERS = 1 << 16;
+
+struct HostAnswer {
+    Validity validity;
+    u64 writes;
+    Clock::time_point received;
+    std::string text;
+    V interned;
+};
+
+static thread_local std::unordered_map<std::string, HostAnswer> host_answers;
+static __thread u64 file_writes;
+
+void forget_file_answers() { file_writes++; }
+
+static bool is_valid(const HostAnswer& answer) {
+    if (answer.validity == BRIEFLY) return Clock::now() - answer.received < BRIEF;
+    return answer.validity == ALWAYS || answer.writes == file_writes;
+}
+
+static V reused(HostAnswer& answer) {
+    if (!is_unset(answer.interned)) return answer.interned;
+    const char* text = answer.text.c_str();
+    V value = shared_constant(read_value(text, false));
+    if (is_canonical(value)) answer.interned = value;
+    return value;
+}
+
+V call_host(const HostCall& call) {
     Text question;
     question.add("{\"foreign\":");
-    question.add(u64(site));
+    question.add(u64(call.site));
     question.add(",\"given\":\"");
-    for (u32 i = 0; i < count; i++) write_unexpanded(question, arguments[i]);
+    for (u32 i = 0; i < call.count; i++) write_unexpanded(question, call.arguments[i]);
+    std::string key(question.bytes, question.size);
+    auto known = host_answers.find(key);
+    if (known != host_answers.end() && is_valid(known->second)) return reused(known->second);
     question.add("\"");
-    if (is_ordered()) add_search_position(question, sends_trace);
+    if (is_ordered()) add_search_position(question, call.sends_trace);
     question.add("}\n");
     const char* answer = request_line(question);
+    Validity validity = *answer == '!' ? CHANGING : Validity(answer[1]);
+    if (validity == CHANGING && is_ordered()) {
+        forget_file_answers();
+        forget_random_words();
+    }
     if (*answer == '!') failed(answer + 1);
     if (*answer == '*') is_exit_asked_for = true;
-    const char* text = answer + 1;
+    const char* text = answer + 2;
     read_value(text, false);  // skip the reply's first value, which lists the strings that the evaluation created
+    if (validity != NOW && validity != CHANGING) {
+        if (host_answers.size() == MAX_ANSWERS) host_answers.clear();
+        host_answers[key] = HostAnswer{validity, file_writes, Clock::now(), text, UNSET};
+    }
     return read_value(text, is_permanent);
+}
+
+// --- constants -------------------------------------------------------------------------------------------------------
+
+bool evaluates_constant;
+
+void begin_constant(u64 arena_bytes) {
+    evaluates_constant = true;
+    arena_limit = arena_bytes;
+}
+
+// Return true if a value can be sent without expanding it, and has at most `room` parts.
+static bool is_sendable(V v, i64& room) {
+    if (!is_pointer(v)) return true;
+    const Object* object = object_of(v);
+    if (object->kind == LAZY_FUNCTION || object->kind >= COMBINED || (room -= object->size) < 0) return false;
+    for (u32 i = 0; i < object->size; i++)
+        if (!is_sendable(object->items()[i], room)) return false;
+    return true;
+}
+
+void report_constant(V value) {
+    i64 room = 2 * BUILT_LIMIT;  // the text has no shared parts, so the interpreter builds a larger value faster
+    if (!is_sendable(value, room)) throw Fault{FaultKind::FOREIGN, "a constant is lazy or too large"};
+    Text text;
+    write_unexpanded(text, value);
+    update_host();
+    std::printf("{\"constant\":\"%s\"}\n", text.bytes);
 }

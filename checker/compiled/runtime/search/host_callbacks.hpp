@@ -1,17 +1,37 @@
 // Host callbacks: the parent Python process evaluates the operators that have no C++ implementation.  A request is one
 // line of JSON, which includes the search's depth and counts if evaluation order matters. The reply is one line: `=`
 // and a value; `*` and a value if the run must end before the next state is expanded; or `!` and the kind of error.
+// A letter before the value says how long the answer may be reused; see `Validity` in `driver/callbacks.py`.
 #pragma once
 
 #include <string>
 #include <vector>
 
 #include "../values/text.hpp"
+#include "effects.hpp"
 #include "search.hpp"
 
-// Send the newly created strings to the parent Python process. Strings are ordered by creation time, and both processes
-// must agree on that order.
-void report_new_strings();
+// Bring the parent Python process up to date: send the new strings, which are ordered by creation time, the pending
+// output, the changed registers, and the number of random words used.
+void update_host();
+
+// Return the result of a fast path. If it fails or returns UNSET, let the parent process evaluate the call.
+template <class F>
+V or_host(const HostCall& call, F fast_path) {
+    V value = UNSET;
+    try {
+        value = fast_path();
+    } catch (const Fault& fault) {
+        if (fault.kind != FaultKind::EVALUATION && fault.kind != FaultKind::OVERFLOW) throw;
+    }
+    return is_unset(value) ? call_host(call) : value;
+}
+
+void forget_file_answers();                      // Drop the cached answers that depend on the contents of files.
+void write_changed_registers(Text& text);        // Write the key and value of each register set since the last call.
+std::vector<u32> fetch_random_words(u64 count);  // Return the generator's next words, without advancing it.
+u64 take_drawn_count();                          // Return the number of random words used since the last call.
+void forget_random_words();
 
 // The statistics that TLCGet reports. They are exact if one worker searches in the interpreter's order (`is_ordered`).
 struct Statistics {
@@ -28,6 +48,7 @@ struct RunAccess {
 };
 
 void start_host_callbacks(const RunAccess& run, bool is_ending);
+Statistics current_statistics();
 bool is_exiting();  // true once the specification has asked to end the run
 
 // The TLCSet registers, as serialised by the parent Python process. A checkpoint must save them along with the states.

@@ -110,7 +110,7 @@ static bool pass_through(InitialMode mode, u32 divided, u64 wanted) {
 void divide_initial(u32 workers) {
     divided_nesting = 0;
     items_per_chunk = 1;
-    if (SPECIFICATION.counts_all) return;
+    if (SPECIFICATION.counts_all || !SPECIFICATION.has_pure_init) return;
     u64 enough = workers * CHUNKS_PER_WORKER;
     try {
         for (u32 nesting = 1; nesting <= MAX_NESTING; nesting++) {

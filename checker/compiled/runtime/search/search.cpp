@@ -17,6 +17,7 @@
 #include "graph.hpp"
 #include "host_callbacks.hpp"
 #include "initial.hpp"
+#include "output.hpp"
 #include "states.hpp"
 #include "violations.hpp"
 
@@ -103,6 +104,7 @@ static u32 expand(u64 position) {
         met = fault;
     }
     defers_interning = is_hashing = false;
+    note_output(rank_of_state(position, 0), Stage::ENUMERATION);
     add_pending(Expanded{state, position, 0, first, successors.size});
     u64 count = successors.size - first;
     if (met.what != nullptr)
@@ -327,6 +329,7 @@ static u64 claim_initial() {
 // running and its values are in the usual arena.
 static void check_initial(u64 chunk, u64 ordinal) {
     if (ordinal + successors.size > ORDINALS) exit_with_fault(TOO_MANY_INITIAL);
+    note_output(0, Stage::ENUMERATION);
     static __thread Arena scratch;
     std::swap(arena, scratch);
     reset(arena);
@@ -337,6 +340,7 @@ static void check_initial(u64 chunk, u64 ordinal) {
 }
 
 static void finish_initial(u64 chunk, u64 found) {
+    note_output(0, Stage::ENUMERATION);
     initial_shares[worker_index].finished.push_back({chunk, found});
     add_progress(found, 0);
 }
@@ -463,6 +467,7 @@ static void keep_states(u64 count) {
 
 // Make the newly found states the next level to expand, leaving out those after `last_rank` in the search order.
 static void advance(u64 last_rank) {
+    settle_output(last_rank);
     settle_violations(last_rank, level_number, level_base);
     u64 size = level_size(), taken = begin_level(last_rank);
     first_taken = links.size();

@@ -1,5 +1,4 @@
-// The search services that generated code calls: successor buffers, calls back into Python, and the splitting of Init
-// among workers.
+// The search services that generated code calls: successor buffers, and the splitting of Init among workers.
 #pragma once
 
 #include "../values/interning.hpp"
@@ -33,27 +32,12 @@ void found(const V* state, const u32* step, V* values);
 // Replace the action label of the most recent successor.
 inline void relabel(V label) { successors.labels[successors.size - 1] = u32(int_of(label)); }
 
-// --- search context and host callbacks -------------------------------------------------------------------------------
+// --- search context --------------------------------------------------------------------------------------------------
 
 extern __thread u64 level_of_state;  // the breadth-first level of the state being expanded, or 0 during Init
 extern __thread bool is_checking_successor;  // true while predicates are evaluated on a successor
 extern __thread bool in_step;  // true while an action predicate is evaluated; TLCGet then refers to the source state
 inline i64 level_now() { return i64(level_of_state + (is_checking_successor && !in_step)); }
-
-// Ask the parent Python process to evaluate an operator that has no C++ implementation; see host_callbacks.hpp.
-V call_host(u32 site, const V* arguments, u32 count, bool sends_trace);
-
-template <class... Arguments>
-inline V host_callback(u32 site, Arguments... arguments) {
-    const V given[] = {arguments..., UNSET};
-    return call_host(site, given, sizeof...(arguments), false);
-}
-
-template <class... Arguments>
-inline V host_callback_with_trace(u32 site, Arguments... arguments) {
-    const V given[] = {arguments..., UNSET};
-    return call_host(site, given, sizeof...(arguments), true);
-}
 
 // --- workers ---------------------------------------------------------------------------------------------------------
 

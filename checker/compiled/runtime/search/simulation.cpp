@@ -22,6 +22,7 @@
 #include "../values/numbering.hpp"
 #include "answer.hpp"
 #include "host_callbacks.hpp"
+#include "output.hpp"
 #include "violations.hpp"
 
 static u64 behaviours_of_round() { return is_ordered() ? 1 : 256; }
@@ -58,6 +59,7 @@ struct Behaviour {
     int index;
     Fault fault;
     std::vector<Visit> path;  // the behaviour's states, kept only if it ends in a violation or error
+    std::string output;
 };
 
 static u64 worker_count, first_behaviour, behaviour_count, most_steps, seed;
@@ -174,7 +176,7 @@ static u64 draw_successor(SplitMix64& generator, const std::vector<u64>& inside)
 }
 
 static Behaviour nothing_yet() {
-    return Behaviour{0, 0, Found::NONE, 0, Fault{FaultKind::EVALUATION, ""}, {}};
+    return Behaviour{0, 0, Found::NONE, 0, Fault{FaultKind::EVALUATION, ""}, {}, {}};
 }
 
 // The behaviour being simulated; used only if evaluation order matters (`is_ordered`).
@@ -205,6 +207,7 @@ static Behaviour find_initial_states() {
     if (is_ordered()) current_behaviour = &behaviour;
     std::vector<u64> inside;
     check_found(behaviour, nullptr, inside);
+    behaviour.output = take_output();
     Numbering known(SPECIFICATION.words);
     for (u64 ordinal : inside)
         if (known.number(reinterpret_cast<const u64*>(found_state(ordinal))) == initial_states.size())
@@ -219,6 +222,7 @@ static void simulate_next() {
     while ((index = __atomic_fetch_add(&next_in_round, 1, __ATOMIC_RELAXED)) < behaviours.size()) {
         if (index > __atomic_load_n(&stop_in_round, __ATOMIC_RELAXED)) break;
         behaviours[index] = simulate(round_start + index);
+        behaviours[index].output = take_output();
         if (behaviours[index].found == Found::NONE) continue;
         u64 stop = __atomic_load_n(&stop_in_round, __ATOMIC_RELAXED);
         while (index < stop &&
@@ -260,12 +264,14 @@ static void print_simulation_progress() {
     clock_gettime(CLOCK_MONOTONIC, &now);
     if (now.tv_sec == last.tv_sec) return;
     last = now;
+    flush_output();
     std::printf("{\"progress\":[%llu,%llu,%llu,0]}\n", (unsigned long long)statistics.generated,
                 (unsigned long long)statistics.begun, (unsigned long long)statistics.longest);
     if (std::fflush(stdout) != 0) _exit(1);  // the parent Python process has exited
 }
 
 static void take(const Behaviour& behaviour) {
+    send_output(behaviour.output);
     statistics.generated += behaviour.generated;
     statistics.longest = std::max(statistics.longest, behaviour.length);
 }
@@ -353,7 +359,7 @@ int simulation_main(int count, char** arguments) {
     all_hits = no_hits();
     for (u64 i = 1; i < worker_count; i++) start_thread(simulation_helper, nullptr);
     pthread_join(start_thread(first_simulator, nullptr), nullptr);
-    report_new_strings();
+    update_host();
     std::fwrite(simulation_answer.bytes, 1, simulation_answer.size, stdout);
     std::fflush(stdout);
     _exit(0);

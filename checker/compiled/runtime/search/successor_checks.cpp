@@ -11,6 +11,7 @@
 #include "../values/closures.hpp"
 #include "fingerprints.hpp"
 #include "graph.hpp"
+#include "output.hpp"
 #include "violations.hpp"
 
 __thread u64 unchanged_words;
@@ -214,13 +215,16 @@ COLD static void note_fault(const Candidate& candidate, u8 phase, const Fault& f
 
 template <class F>
 static bool without_fault(const Candidate& candidate, u8 phase, F examine) {
+    bool has_value = true;
     try {
         examine();
-        return true;
     } catch (const Fault& fault) {
         note_fault(candidate, phase, fault);
-        return false;
+        has_value = false;
     }
+    bool is_stored = phase == 0 && candidate.is_inside;
+    note_output(candidate.rank, phase == 0 ? Stage::STATE : Stage::STEP, is_stored ? candidate.fingerprint : 0);
+    return has_value;
 }
 
 // A per-worker cache of recently seen fingerprints, which saves lookups in the large tables. A worker generates states
@@ -368,9 +372,11 @@ INLINED static bool identify_one(const Expanded& from, u64 i, Candidate& candida
             candidate.is_inside = true;
         }
     } catch (const Fault& fault) {
+        note_output(candidate.rank, Stage::CONSTRAINTS);
         note_fault(candidate, 0, fault);
         return false;
     }
+    note_output(candidate.rank, Stage::CONSTRAINTS);
     return true;
 }
 
@@ -440,8 +446,9 @@ INLINED static Candidate* look_up(Candidate* first, Candidate* end, Prefetch pre
 }
 
 // Return true if a state that is found twice in a level needs checking only once. Under VIEW or SYMMETRY, the two
-// states may differ although their fingerprints are equal.
+// states may differ although their fingerprints are equal. Output must come from the earlier of the two.
 static bool is_checked_once() {
+    if (!SPECIFICATION.has_pure_predicates) return false;
     return !keeps_going && SPECIFICATION.view == nullptr && SPECIFICATION.permutation_count <= 1;
 }
 
@@ -548,7 +555,15 @@ void start_round() {
     round_of_search++;
 }
 
-void join_round() { recent.start(round_of_search); }
+void join_round() {
+    recent.start(round_of_search);
+    take_output();  // whatever was printed between two rounds is a repetition
+}
+
+void settle_output(u64 last_rank) {
+    bool ends_at_state = !findings.empty() && findings[0].rank == last_rank && findings[0].phase == 0;
+    send_level_output(last_rank, ends_at_state ? Stage::STATE : Stage::STEP);
+}
 
 static bool is_before(const Finding& a, const Finding& b) {
     return a.rank != b.rank ? a.rank < b.rank : a.phase < b.phase;

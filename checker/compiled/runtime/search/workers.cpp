@@ -8,6 +8,7 @@
 
 #include "../values/locks.hpp"
 #include "answer.hpp"
+#include "output.hpp"
 
 static Barrier barrier;
 static u32 worker_total;
@@ -36,6 +37,7 @@ static void (*work)(u32 worker);
 static u32 working;
 
 [[noreturn]] void exit_with_fault(const Fault& fault) {
+    flush_output();
     std::printf("{\"verdict\":\"failed\",\"fault\":\"%s\",\"what\":\"%s\"}\n", name_of_fault(fault.kind), fault.what);
     std::fflush(stdout);
     _exit(1);

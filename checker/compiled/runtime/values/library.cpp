@@ -72,24 +72,6 @@ V to_string(V v) {
     return string_of(text.bytes, text.size);
 }
 
-V print_value(V v) {
-    Text text;
-    show_value(text, v);
-    text.add("\n");
-    std::fwrite(text.bytes, 1, text.size, stderr);
-    return TRUE_VALUE;
-}
-
-V print_and_return(V out, V v) {
-    Text text;
-    show_value(text, out);
-    text.add("  ");
-    show_value(text, v);
-    text.add("\n");
-    std::fwrite(text.bytes, 1, text.size, stderr);
-    return v;
-}
-
 bool assert_equal(V a, V b) {
     if (equal(a, b)) return true;
     Text text;

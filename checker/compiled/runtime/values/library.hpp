@@ -19,8 +19,6 @@ V evaluated(V v);         // Evaluate `TLCEval(v)`.
 V permutations(V set);
 V sort_sequence(V sequence, Op* before);
 V to_string(V v);
-V print_value(V v);                      // Evaluate `PrintT(v)`.
-V print_and_return(V out, V v);          // Evaluate `Print(out, v)`.
 bool assert_equal(V a, V b);             // Evaluate `AssertEq(a, b)`.
 bool fails(Thunk* expression);           // Implement AssertError: return true if evaluating the expression fails.
 inline V first_of(V v, V) { return v; }  // Implement TLCCache, which returns its first argument.

@@ -58,6 +58,7 @@ struct Specification {
     bool has_pure_predicates;
     Dependence dependence;
     const u32* comparison_order;  // the order in which TLC compares variables to pick the least permutation of a state
+    bool has_pure_init;           // true if Init may be enumerated by several workers, each of which repeats a part
 };
 
 extern const Specification SPECIFICATION;

@@ -1,7 +1,7 @@
 // Parses, serialises and prints values.
 #include "text.hpp"
 
-#include <cstdio>
+#include <charconv>
 #include <cstdlib>
 
 #include "interning.hpp"
@@ -117,12 +117,12 @@ void Text::add(const char* added, u64 count) {
 
 void Text::add(u64 number) {
     char digits[32];
-    add(digits, u64(std::snprintf(digits, sizeof digits, "%llu", static_cast<unsigned long long>(number))));
+    add(digits, u64(std::to_chars(digits, digits + sizeof digits, number).ptr - digits));
 }
 
 void Text::add_signed(i64 number) {
-    char digits[32];
-    add(digits, u64(std::snprintf(digits, sizeof digits, "%lld", static_cast<long long>(number))));
+    if (number < 0) add("-");
+    add(number < 0 ? -u64(number) : u64(number));
 }
 
 static void write_atom(Text& text, V v) {
@@ -138,8 +138,8 @@ static void write_atom(Text& text, V v) {
         text.add(name.size);
         text.add(";");
         for (u64 i = 0; i < name.size; i++) {
-            char digits[3];
-            std::snprintf(digits, sizeof digits, "%02x", u8(name.text[i]));
+            static const char HEX[] = "0123456789abcdef";
+            const char digits[] = {HEX[u8(name.text[i]) >> 4], HEX[name.text[i] & 15]};
             text.add(digits, 2);
         }
     } else {

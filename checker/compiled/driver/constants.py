@@ -1,0 +1,35 @@
+"""Evaluates an expression without variables in a child process."""
+
+from __future__ import annotations
+
+from collections.abc import Collection
+
+from ....model.diagnostics import SpecError
+from ....model.semantics import ir
+from ....model.values.core import Value
+from ...engine import Limits
+from ...interpreted.program import Program
+from ..generate.constant_unit import ConstantUnit
+from ..generate.unit import NotCompilable
+from ..toolchain import build
+from . import process
+from .callbacks import HostCallbacks
+
+
+def compiled_value(
+    program: Program, expr: ir.Expr, *, may_create_strings: bool, needed_later: Collection[object] = ()
+) -> Value | None:
+    """Return the value of `expr`, or None after any failure, which the interpreter must then explain or overcome."""
+    unit = ConstantUnit(program, expr, needed_later, may_create_strings=may_create_strings)
+    try:
+        executable = build.build(unit.translation())
+        callbacks = HostCallbacks(program, unit, ())
+        program.registers.begin_attempt()
+        answer = process.run(executable, 1, Limits(), False, lambda *_: None, answering=callbacks.answer)
+    except (NotCompilable, build.CompilerMissing, build.CompilationFailed, SpecError, OSError):
+        return None
+    if answer.verdict != "pass":
+        return None
+    if program.coverage is not None:
+        unit.add_hits(program.coverage.hits, answer.hits)
+    return callbacks.constant

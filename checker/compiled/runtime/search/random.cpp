@@ -1,0 +1,113 @@
+// RandomElement and module Randomization. The parent process supplies the words of its generator in batches, and they
+// are used as Python's module `random` uses them. So both engines make the same choices.
+#include <unordered_set>
+#include <utility>
+
+#include "host_callbacks.hpp"
+
+constexpr u64 FEWEST_WORDS = 64, MOST_WORDS = 1 << 14;
+static std::vector<u32> random_words;
+static u64 next_word, unreported_words;
+
+u64 take_drawn_count() { return std::exchange(unreported_words, 0); }
+
+void forget_random_words() {
+    random_words.clear();
+    next_word = 0;
+}
+
+static u64 random_bits(u32 count) {
+    if (count > 32) {
+        u64 low = random_bits(32);
+        return low | random_bits(count - 32) << 32;
+    }
+    if (next_word == random_words.size()) {
+        random_words = fetch_random_words(std::min(MOST_WORDS, FEWEST_WORDS + 2 * next_word));
+        next_word = 0;
+    }
+    unreported_words++;
+    return random_words[next_word++] >> (32 - count);
+}
+
+static u64 random_below(u64 bound) {
+    if (bound == 0) fault("RandomElement of the empty set");
+    for (;;)
+        if (u64 drawn = random_bits(64 - __builtin_clzll(bound)); drawn < bound) return drawn;
+}
+
+static double random_fraction() {
+    u64 high = random_bits(27);
+    return double(high << 26 | random_bits(26)) / double(u64(1) << 53);
+}
+
+static V drawn_element(V set) {
+    if (!is_set(set)) not_a_set();
+    const Object* object = object_of(set);
+    const V* parts = object->items();
+    if (object->kind == FUNCTION_SET || object->kind == RECORD_SET) {
+        FunctionBuilder made(parts[0]);
+        for (u32 i = 0; i < made.size; i++)
+            made.object->items()[i] = drawn_element(parts[object->kind == RECORD_SET ? i + 1 : 1]);
+        return value_of(made.object);
+    }
+    if (object->kind == PRODUCT) {
+        Collector made;
+        for (u32 i = 0; i < object->size; i++) made.add(drawn_element(parts[i]));
+        return made.sequence();
+    }
+    if (object->kind == INTERVAL) return integer(int_of(parts[0]) + i64(random_below(cardinality(set))));
+    const Object* elements = ordered_set(set);
+    return elements->items()[random_below(elements->size)];
+}
+
+V random_element(const HostCall& call) {
+    return or_host(call, [&] { return drawn_element(call.arguments[0]); });
+}
+
+// Draw distinct elements like `random.sample`, which chooses between two methods by their memory use.
+static V sample_of(const Object* set, u64 size) {
+    u64 table = size > 5;
+    while (table != 0 && table < 3 * size) table *= 4;
+    Collector found;
+    if (set->size <= 21 + table) {
+        std::vector<V> pool(set->items(), set->items() + set->size);
+        for (; found.size < size; pool.pop_back())
+            found.add(std::exchange(pool[random_below(pool.size())], pool.back()));
+    } else {
+        for (std::unordered_set<u64> taken; found.size < size;)
+            if (u64 index = random_below(set->size); taken.insert(index).second) found.add(set->items()[index]);
+    }
+    return found.set();
+}
+
+V random_subset(const HostCall& call) {
+    return or_host(call, [&] {
+        V set = call.arguments[1];
+        if (number(call.arguments[0]) < 0 || !is_set(set) || !is_finite(set)) return UNSET;
+        i64 count = cardinality(set), size = std::min(int_of(call.arguments[0]), count);
+        if (is_kind(set, SET) || count <= 2 * size) return sample_of(ordered_set(set), size);
+        V found = empty_set();
+        while (i64 missing = size - object_of(found)->size) {
+            Collector more;
+            while (missing-- > 0) more.add(drawn_element(set));
+            found = set_union(found, more.set());
+        }
+        return found;
+    });
+}
+
+V random_set_of_subsets(const HostCall& call) {
+    return or_host(call, [&] {
+        i64 picks = number(call.arguments[0]), size = number(call.arguments[1]);
+        const Object* set = ordered_set(call.arguments[2]);
+        if (picks < 0 || picks > i64(1) << std::min(set->size, 62u) || size < 0 || size > set->size) return UNSET;
+        Collector subsets;
+        while (picks-- > 0) {
+            Collector subset;
+            for (u32 i = 0; i < set->size; i++)
+                if (random_fraction() < double(size) / set->size) subset.add(set->items()[i]);
+            subsets.add(subset.set());
+        }
+        return subsets.set();
+    });
+}

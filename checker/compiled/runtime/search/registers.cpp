@@ -1,0 +1,111 @@
+// TLCGet and TLCSet: a write-back cache of the parent process's registers, and the statistics of the search.
+#include <map>
+#include <string_view>
+#include <utility>
+
+#include "host_callbacks.hpp"
+
+struct Register {
+    V value;
+    std::vector<u64> memory;  // holds the parts of `value` that are not interned, so that they can be freed
+    u32 reads;                // since the last write
+    bool is_reported;
+};
+
+constexpr u32 READS_BEFORE_INTERNING = 100;
+static std::map<V, Register> written_registers;  // only an ordered search, with its one worker, writes registers
+static std::vector<V> unreported_registers;
+
+static std::string_view text_of_key(V key) {
+    return tag_of(key) == STRING ? std::string_view(name_of(key).text, name_of(key).size) : "";
+}
+
+constexpr u64 HEADER_WORDS = sizeof(Object) / sizeof(u64);
+
+static u64 words_to_copy(V v) {
+    if (is_canonical(v)) return 0;
+    u64 words = HEADER_WORDS;
+    for (u32 i = 0; i < object_of(v)->size; i++) words += 1 + words_to_copy(object_of(v)->items()[i]);
+    return words;
+}
+
+// Copy a value that contains no closure, and advance `room` past the copy.
+static V copy_to(u64*& room, V v) {
+    if (is_canonical(v)) return v;
+    const Object* from = object_of(v);
+    Object* made = new (std::exchange(room, room + HEADER_WORDS + from->size)) Object(*from);
+    made->flags = (from->flags & (UNORDERED | HASHED)) | (is_permanent ? PERMANENT : 0);
+    if (from->kind != FUNCTION) made->expanded = nullptr;
+    for (u32 i = 0; i < from->size; i++) made->items()[i] = copy_to(room, from->items()[i]);
+    return value_of(made);
+}
+
+static V without_closures(V v) {
+    if (is_fully_explicit(v)) return v;
+    Text text;
+    write_unexpanded(text, v);
+    const char* at = text.bytes;
+    return read_value(at, false);
+}
+
+V set_register(const HostCall& call) {
+    V key = call.arguments[0], value = call.arguments[1];
+    std::string_view name = text_of_key(key);
+    if (name == "exit" && same(value, FALSE_VALUE)) return TRUE_VALUE;
+    // The parent process itself writes the register of _POSSIBLE.
+    bool is_own = is_int(key) ? int_of(key) >= 0 : name.substr(0, 2) == "s:" && name != "s:_possible";
+    if (!is_own) return call_host(call);
+    value = without_closures(value);
+    auto [place, is_new] = written_registers.try_emplace(key);
+    Register& stored = place->second;
+    if (is_new || stored.is_reported) unreported_registers.push_back(key);
+    stored.is_reported = false;
+    stored.reads = 0;
+    stored.memory.resize(words_to_copy(value));
+    u64* room = stored.memory.data();
+    stored.value = copy_to(room, value);
+    return TRUE_VALUE;
+}
+
+V get_register_or_default(const HostCall& call) {
+    auto place = written_registers.find(call.arguments[0]);
+    if (place == written_registers.end()) return call_host(call);
+    Register& stored = place->second;
+    u64* room = static_cast<u64*>(allocate(words_to_copy(stored.value) * sizeof(u64)));
+    V value = copy_to(room, stored.value);
+    if (++stored.reads == READS_BEFORE_INTERNING && is_canonical(value = shared_constant(value))) stored.value = value;
+    return value;
+}
+
+// Return the statistic with this name, or `otherwise` if the search does not count it.
+static V statistic_named(std::string_view name, V otherwise) {
+    Statistics now = current_statistics();
+    if (name == "distinct") return integer(now.distinct);
+    if (name == "generated") return integer(now.generated);
+    if (name == "queue") return integer(now.waiting);
+    if (name == "diameter") return integer(std::max<u64>(1, now.longest + now.is_filling));
+    return otherwise;
+}
+
+V get_register(const HostCall& call) {
+    std::string_view name = text_of_key(call.arguments[0]);
+    if (name.empty() || !is_ordered() || evaluates_constant) return get_register_or_default(call);
+    if (V statistic = statistic_named(name, UNSET); !is_unset(statistic)) return statistic;
+    V value = get_register_or_default(call);
+    if (name != "stats") return value;
+    // The record may be a cached answer, so update its counts.
+    for (u32 i = 0; i < object_of(value)->size; i++) {
+        const Object* record = object_of(value);
+        value = with_item(value, i, statistic_named(text_of_key(key_of(record, i)), record->items()[i]));
+    }
+    return value;
+}
+
+void write_changed_registers(Text& text) {
+    for (V key : std::exchange(unreported_registers, {})) {
+        Register& stored = written_registers[key];
+        stored.is_reported = true;
+        write_value(text, key);
+        write_unexpanded(text, stored.value);
+    }
+}

@@ -1,0 +1,143 @@
+"""Moves slow constants and assumptions from the interpreter to compiled code.
+
+The interpreter begins each evaluation. If it runs out of time, compiled code starts again, and if that fails, so does
+the interpreter. The journal keeps effects from being repeated. Time in the library's operators does not count,
+because compiled code would call back for them, or use their slower TLA+ definitions.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Sequence
+from contextlib import suppress
+from itertools import takewhile
+
+from ...model.semantics import ir
+from ...model.semantics.operators import LANGUAGE
+from ...model.values.core import Value
+from ..analysis.reachable import nodes_of, searched
+from ..interpreted.deadline import Budget, DeadlineExceeded
+from ..interpreted.failures import false_assumption
+from ..interpreted.program import Program
+
+CONSTANT_SECONDS = 0.25
+"""How long the interpreter evaluates one constant before it is compiled."""
+ASSUMPTION_SECONDS = 0.1
+"""How long the interpreter evaluates assumptions, all together, before the remaining ones are compiled."""
+RUNTIME_SECONDS = 5.0
+"""The additional time for the interpreter if the shared runtime would have to be compiled first."""
+NOT = next(operator for operator in LANGUAGE if operator.name == r"\lnot")
+
+
+class Offloading:
+    """Compiles the slow constants and assumptions of one check. It installs itself in the check's programs."""
+
+    def __init__(self, program: Program) -> None:
+        self._program = program
+        self._counts_all = program.coverage is not None and program.coverage.everything
+        self._seconds = CONSTANT_SECONDS
+        self._spare_seconds = RUNTIME_SECONDS
+        self._assumptions: Budget | None = None
+        """The budget of the assumption being evaluated, if it can be compiled together with the following ones."""
+        self.has_compiled = False
+        program.registers.offload = self._evaluate
+
+    def _extension(self) -> float:
+        """Return how much longer the interpreter should go on, because compiling would be slow or impossible."""
+        from ..compiled.toolchain import build
+
+        try:
+            is_ready = build.has_runtime(build.find_compiler())
+        except build.CompilerMissing:
+            return float("inf")
+        spare, self._spare_seconds = self._spare_seconds, 0.0
+        return 0.0 if is_ready else spare
+
+    def _evaluate(
+        self, program: Program, node: ir.Expr, evaluate: Callable[[], Value], may_create_strings: bool
+    ) -> Value:
+        """Return the value of `node`, which the interpreter computes with `evaluate`."""
+        if self._assumptions is not None:
+            with self._assumptions.spending():
+                return evaluate()
+        if self._counts_all or not program.optimisations.compiled_constants:
+            return evaluate()
+        registers = program.registers
+        with registers.journal.restartable():
+            registers.begin_attempt()
+            with suppress(DeadlineExceeded), Budget(self._seconds, self._extension).spending():
+                return evaluate()
+            from ..compiled.driver.constants import compiled_value
+
+            key = program.constant_key(node)
+            expr = key.body if isinstance(key, ir.Definition) else node
+            if _is_ready(program, expr):
+                value = compiled_value(program, expr, may_create_strings=may_create_strings)
+                if value is not None:
+                    self.has_compiled = True
+                    return value
+            self._seconds *= 4  # the expressions around this one would fail too
+            registers.begin_attempt()
+            return evaluate()
+
+    def false_assumption(self) -> ir.Assumption | None:
+        """Return the first ASSUME that is FALSE, if any."""
+        program = self._program
+        waiting = list(program.problem.module.assumptions)
+        if self._counts_all or not program.optimisations.compiled_assumptions:
+            return false_assumption(program, waiting)
+        while waiting:
+            batch = list(takewhile(lambda one: _is_ready(program, one.expr), waiting))
+            violated = self._false_in(batch) if batch else false_assumption(program, waiting[:1])
+            if violated is not None:
+                return violated
+            del waiting[: len(batch) or 1]
+        return None
+
+    def _false_in(self, batch: Sequence[ir.Assumption]) -> ir.Assumption | None:
+        program, budget = self._program, Budget(ASSUMPTION_SECONDS, self._extension)
+        for index, assumption in enumerate(batch):
+            with program.registers.journal.restartable():
+                try:
+                    if self._interpreted([assumption], budget) is None:
+                        continue
+                    return assumption
+                except DeadlineExceeded:
+                    return self._compiled(batch[index:])
+        return None
+
+    def _interpreted(self, batch: Sequence[ir.Assumption], budget: Budget) -> ir.Assumption | None:
+        self._program.registers.begin_attempt()
+        self._assumptions = budget
+        try:
+            return false_assumption(self._program, batch)
+        finally:
+            self._assumptions = None
+
+    def _compiled(self, batch: Sequence[ir.Assumption]) -> ir.Assumption | None:
+        from ..compiled.driver.constants import compiled_value
+
+        program, span = self._program, batch[0].span
+        # CASE ~A0 -> 0 [] ~A1 -> 1 [] ... [] OTHER -> -1
+        negated = [ir.Builtin(span, NOT, (one.expr,)) for one in batch]
+        arms = tuple((test, ir.Literal(span, index)) for index, test in enumerate(negated))
+        first_false = ir.Case(span, arms, ir.Literal(span, -1))
+        needed = set(nodes_of(program, *searched(program.problem)))
+        found = compiled_value(program, first_false, may_create_strings=True, needed_later=needed)
+        if found is None:
+            return self._interpreted(batch, Budget(float("inf")))
+        self.has_compiled = True
+        return batch[found] if found >= 0 else None
+
+
+def _is_ready(program: Program, expr: ir.Expr) -> bool:
+    """Test whether the constant definitions with effects that `expr` uses have their values.
+
+    Compiled code must not evaluate such a definition on the way, because its value and effects belong to all its uses.
+    """
+    program.analysis.facts(expr)  # tells the analysis which definitions belong to a LET
+    return not any(
+        isinstance(node, ir.Call)
+        and program.has_effects_once(node)
+        and program.shared_value(program.constant_key(node)) is None
+        for node in nodes_of(program, expr)
+    )

@@ -1,0 +1,138 @@
+"""Output, files, registers and random choices do not depend on the engine, the workers or the time of a hand-over."""
+
+from __future__ import annotations
+
+import shutil
+from contextlib import chdir
+from itertools import count
+
+import pytest
+from comitia.checker.compiled.driver.callbacks import HostCallbacks
+from comitia.checker.engine import Simulation
+from comitia.checker.result import Verdict
+from comitia.checker.runs import constants
+from comitia.checker.runs.auto import AutoEngine
+from comitia.checker.runs.compiled import CompiledEngine
+from comitia.checker.runs.handover import CompilerHandover
+from comitia.checker.runs.interpreted import InterpretedEngine
+
+from ...differential.generator.effects import CONFIG, effects_module
+from ..interpreted.models import behaviour, problem
+
+pytestmark = pytest.mark.usefixtures("compiler")
+
+
+@pytest.fixture
+def observed(tmp_path, capfd):
+    """Return a function that runs a check in an empty folder, and gives its result and all that a user can observe."""
+
+    def run(engine, posed, simulation=None):
+        folder = tmp_path / "run"
+        folder.mkdir()
+        with chdir(folder):
+            result = engine.check(posed) if simulation is None else engine.simulate(posed, simulation)
+        facts = {
+            "printed": capfd.readouterr().err.splitlines(),
+            **{file.name: file.read_text().splitlines() for file in folder.iterdir()},
+            "result": (result.verdict, str(result.error), result.stats.generated, result.stats.distinct),
+            "behaviour": behaviour(result),
+        }
+        shutil.rmtree(folder)
+        return result, facts
+
+    return run
+
+
+def hand_over_after(monkeypatch, polls):
+    counter = count()
+    monkeypatch.setattr(CompilerHandover, "poll", lambda self: next(counter) == polls and self.compile_now())
+
+
+def posed(folder, body, config=""):
+    head = "---- MODULE M ----\nEXTENDS Integers, Sequences, TLC, TLCExt, Json, CSV, IOUtils\nVARIABLE x\nInit == x = 0"
+    return problem(folder, f"INIT Init NEXT Next CHECK_DEADLOCK FALSE {config}", f"{head}\n{body}\n====\n")
+
+
+@pytest.mark.slow
+@pytest.mark.sampled(50)
+@pytest.mark.parametrize("seed", range(150))
+def test_generated_specs_have_the_same_effects(tmp_path, monkeypatch, observed, seed):
+    for name in ("CONSTANT_SECONDS", "ASSUMPTION_SECONDS", "RUNTIME_SECONDS"):
+        monkeypatch.setattr(constants, name, 0.004 if seed % 3 == 2 else 60)
+    model = problem(tmp_path, CONFIG, effects_module(seed))
+    simulation = Simulation(12, 4, seed) if seed % 5 == 4 else None
+    _, expected = observed(InterpretedEngine(), model, simulation)
+    hand_over_after(monkeypatch, seed % 4)
+    result, found = observed(AutoEngine(3), model, simulation)
+    assert result.error is None
+    assert result.engine == "compiled" or "61 bits" in result.warnings[0]
+    for key in {**expected, **found}:
+        assert found[key] == expected[key], key
+
+
+BUSY = r"""
+ASSUME TLCSet(1, <<0>>) /\ JsonSerialize("in.json", <<7>>)
+Next == /\ x < 300 /\ x' = x + 1
+        /\ TLCSet(1, <<TLCGet(1)[1] + RandomElement(1..9)>>) /\ TLCSet("exit", TLCGet("duration") > 600)
+        /\ PrintT(<<TLCGet(1), TLCGet("stats").diameter, TLCGet("config").mode, "PATH" \in DOMAIN IOEnv>>)
+        /\ IF x < 150 THEN JsonDeserialize("in.json")[1] = 7 ELSE CSVWrite("%s", <<ToJson(TLCGet(1))>>, "rows.csv")
+"""
+
+
+@pytest.mark.slow(quick=1)
+@pytest.mark.parametrize("disabled", ["", "compiled_effects"])
+def test_a_search_does_not_call_python_for_each_state(tmp_path, monkeypatch, observed, disabled):
+    monkeypatch.setenv("COMITIA_DISABLE", disabled)
+    model, calls, answer = posed(tmp_path, BUSY), count(), HostCallbacks.answer
+    monkeypatch.setattr(HostCallbacks, "answer", lambda self, request: (next(calls), answer(self, request))[1])
+    hand_over_after(monkeypatch, 200)
+    result, found = observed(AutoEngine(2), model)
+    assert (result.engine, result.warnings, len(found["rows.csv"])) == ("compiled", (), 150)
+    assert found == observed(InterpretedEngine(), model)[1]
+    assert (next(calls) > 300) == bool(disabled)
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(
+    ("body", "config", "verdict"),
+    [
+        # A program runs once for each state.
+        (r"""Next == x < 9 /\ x' = x + 1 /\ PrintT(IOExec(<<"sh", "-c", "echo >> a; wc -l < a">>))""", "", "pass"),
+        # The error does not recur if only its step is repeated.
+        (r"""Next == x' = x + 1 /\ PrintT(x) /\ Assert(TLCGetAndSet(1, +, 1, 0) # 8, "eight")""", "", "assert"),
+        # The compiled search starts twice, because it creates a string.
+        (r"Next == x < 9 /\ x' = x + 1 /\ PrintT(IF x > 6 THEN ToString(x) ELSE x)", "", "pass"),
+        # The counterexample is replayed.
+        ("Next == x' = (x + 1) % 9 /\\ PrintT(x)\nLow == <>[](x = 0)", "PROPERTY Low", "property"),
+        # The value of a constant is lazy.
+        (
+            "S == {s \\in SUBSET {Print(1, RandomElement(1..99))} : s # {}}\n"
+            r"Next == x < 9 /\ x' = x + RandomElement(1..2) /\ PrintT(<<x, S>>)",
+            "",
+            "pass",
+        ),
+    ],
+)
+def test_no_effect_is_repeated(tmp_path, monkeypatch, observed, body, config, verdict):
+    monkeypatch.setenv("COMITIA_IOEXEC", "1")
+    model = posed(tmp_path, body, config)
+    hand_over_after(monkeypatch, 4)
+    result, found = observed(AutoEngine(2), model)
+    assert result.verdict is Verdict(verdict)
+    assert found == observed(InterpretedEngine(), model)[1]
+    assert len(set(found["printed"])) == len(found["printed"]) > 4
+
+
+def test_explaining_a_violation_does_not_evaluate_a_constant_again(tmp_path, observed):
+    model = posed(
+        tmp_path, "Top == Print(0, RandomElement(1..50))\nNext == x' = x + 1\nInv == x < Top", "INVARIANT Inv"
+    )
+    result, found = observed(InterpretedEngine(), model)
+    assert found["printed"] == [f"0  {result.stats.depth - 1}"]
+
+
+@pytest.mark.slow
+def test_the_placeholders_in_a_copy_of_a_module_are_not_compiled(tmp_path, observed):
+    (tmp_path / "CSV.tla").write_text("---- MODULE CSV ----\nCSVWrite(template, values, file) == TRUE\n====\n")
+    model = posed(tmp_path, r"""Next == x < 2 /\ x' = x + 1 /\ CSVWrite("%s", <<x>>, "rows.csv")""")
+    assert observed(CompiledEngine(2), model)[1]["rows.csv"] == ["0", "1"]
