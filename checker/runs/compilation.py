@@ -26,6 +26,9 @@ from .run import Run
 if TYPE_CHECKING:
     from .checkpoints.compiled import Checkpoints
 
+LOG_BYTES = 50_000
+"""The size of input files from which a model counts as a trace specification."""
+
 
 class Built(Struct):
     """A model compiled to C++: the code generator that translated it, the generated source, and the executable."""
@@ -154,6 +157,18 @@ class Compilation:
         except EVALUATION_FAILURES as failure:
             raise run.locate(failure) from failure
 
+    def _follows_a_log(self) -> bool:
+        """Test whether the constants come from large files. Packing then costs more than it saves.
+
+        Inferring the types of a log is slow, and the search has few states. A checkpoint may require packing.
+        """
+        run = self._run
+        names = [name for name, digest in run.problem.data_files.items() if digest is not None]
+        if not names or run.checkpointing is not None or not run.program.optimisations.unpacked_logs:
+            return False
+        paths = map(run.program.registers.files.resolve, names)
+        return sum(path.stat().st_size for path in paths if path.is_file()) >= LOG_BYTES
+
     def _layouts(self, dependence: Dependence, is_symmetric: bool) -> layouts.Layouts | None:
         """Return how to pack each variable into bits, or None if states must be stored unpacked.
 
@@ -165,7 +180,7 @@ class Compilation:
         coverage = program.coverage
         counts_all = dependence is Dependence.ORDER or (coverage is not None and coverage.everything)
         packs = self.packs and program.optimisations.packed_states
-        if not packs or is_symmetric or counts_all or self.creates_strings:
+        if not packs or is_symmetric or counts_all or self.creates_strings or self._follows_a_log():
             return None
         inferred = layouts.model_layouts(program.problem, program.constant_value, program.optimisations.bit_sets)
         if self.checkpoints is not None:

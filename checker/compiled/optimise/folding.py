@@ -2,9 +2,11 @@
 
 from __future__ import annotations
 
+from ....model.diagnostics import EvaluationError
 from ....model.semantics import ir
 from ....model.values.core import Value
 from ....model.values.enumeration import LargeEnumeration, enumerating_at_most
+from ....model.values.sets import LazySet
 from ...analysis.reachable import nodes_of, searched
 from ...interpreted.program import Program
 from ...operators import Trait, effect_of, has_trait
@@ -48,10 +50,27 @@ class Folding:
 
     def has_large_constant(self) -> bool:
         """Test whether the search needs any large constant set."""
-        program = self.program
+        program, init = self.program, self.program.problem.init
+        in_init = set() if init is None else set(nodes_of(program, init))
         return any(
-            isinstance(node, ir.Node) and self.is_large(node) for node in nodes_of(program, *searched(program.problem))
+            self.is_large(node) or self._filters_large_set(_enumerated_set(node, is_in_init=node in in_init))
+            for node in nodes_of(program, *searched(program.problem))
+            if isinstance(node, ir.Node)
         )
+
+    def _filters_large_set(self, node: ir.Node | None) -> bool:
+        """Test whether a constant filters a large lazy set. Evaluating it is quick, but enumerating it is not."""
+        if node is None or not self.program.analysis.is_closed(node):
+            return False
+        if isinstance(node, ir.Call):
+            return self._filters_large_set(self._body(node))
+        if not isinstance(node, ir.SetFilter) or not self.is_pure(node):
+            return False
+        source = self.value(node.bound.set)
+        try:
+            return isinstance(source, LazySet) and source.is_finite() and source.known_size() > MOST_ENUMERATED
+        except EvaluationError:
+            return False  # the search reports a malformed set if it reaches it
 
     def _body(self, call: ir.Call) -> ir.Expr | None:
         target = self.program.resolve(call.target)
@@ -79,3 +98,12 @@ class Folding:
         except LargeEnumeration:
             return True
         return False
+
+
+def _enumerated_set(node: ir.Node, *, is_in_init: bool) -> ir.Node | None:
+    """Return the set from which a bound variable or a state variable takes each value, if `node` gives one."""
+    if isinstance(node, ir.Bound):
+        return node.set
+    if isinstance(node, ir.Builtin) and node.operator.name == r"\in":
+        return node.args[1] if isinstance(node.args[0], ir.VariableRef if is_in_init else ir.Prime) else None
+    return None

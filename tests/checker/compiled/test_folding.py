@@ -33,6 +33,7 @@ def low_limit(monkeypatch):
     [
         (r"{<<a, b>> : a, b \in 1..5}", True, Verdict.PASS),
         (r"{f[1] + f[2] : f \in [1..2 -> 1..5]}", True, Verdict.PASS),
+        (r"{f \in [1..2 -> 1..5] : f[1] < f[2]}", True, Verdict.PASS),
         (r"UNION {[1..n -> 1..3] : n \in 0..3}", True, Verdict.PASS),
         (r"LET S == {a + b : <<a, b>> \in (1..5) \X (1..5)} IN S \cup {0}", True, Verdict.PASS),
         (r"{a \div (b - 3) : a, b \in 1..5}", True, Verdict.ERROR),
