@@ -168,8 +168,9 @@ class Program(Namespace):
 
     def constant_key(self, node: ir.Node) -> object:
         """Return the definition or value that a name without arguments stands for. Return any other node itself."""
-        is_name = isinstance(node, ir.Call) and not node.args and not isinstance(node.target, ir.Local)
-        return self.resolve(node.target) if is_name else node
+        if isinstance(node, ir.Call) and not node.args and not isinstance(node.target, ir.Local):
+            return self.resolve(node.target)
+        return node
 
     def has_effects_once(self, node: ir.Node) -> bool:
         """Test whether a node names a constant definition that reads a file, draws a random value or prints."""

@@ -62,7 +62,8 @@ class CppEmitter(Emitter):
             if found is not None:
                 return self.operand(found)
         with self.at(node, context):
-            return VALUES[type(node)](self, node, context)
+            cpp = VALUES[type(node)](self, node, context)
+        return self.keep(cpp) if self.analysis.facts(node).impure else cpp
 
     def test(self, node: ir.Argument, context: Context) -> Expr:
         assert not isinstance(node, (ir.Lambda, ir.OperatorRef))

@@ -46,7 +46,7 @@ class PythonEmitter(Emitter):
             py = Py(self._in_function(node, context, lambda: VALUES[type(node)](self, node, context).code))
         else:
             py = VALUES[type(node)](self, node, context)
-        if not py.simple and (self.checked or has_many_brackets(py.code)):
+        if not py.simple and self._needs_statement(node, py.code):
             py = self.keep(py)
         writer.span, writer.calls = outside
         return py
@@ -66,10 +66,14 @@ class PythonEmitter(Emitter):
             condition = self._in_function(node, context, lambda: emit(self, node, context))
         else:
             condition = emit(self, node, context)
-        if not isinstance(condition, (Name, Const)) and (self.checked or has_many_brackets(condition)):
+        if not isinstance(condition, (Name, Const)) and self._needs_statement(node, condition):
             condition = writer.let(self.name("q"), condition)
         writer.span, writer.calls = outside
         return condition
+
+    def _needs_statement(self, node: ir.Expr, code: Expr) -> bool:
+        """Test whether code must be evaluated now. An effect must come before the statements of later operands."""
+        return self.checked or bool(self.analysis.facts(node).impure) or has_many_brackets(code)
 
     def _in_function(self, node: ir.Expr, context: Context, emit: Callable[[], Expr]) -> Expr:
         """Generate `node` in a nested Python function, where loop nesting starts again at zero, and return the call."""

@@ -296,7 +296,7 @@ class Emitter(BaseEmitter[Py]):
         return self.shared((definition, context.primed), lambda: self.call_function(definition, (), context))
 
     def call_parameter(self, name: Name, args: Arguments, context: Context) -> Py:
-        return Py(call(name, *self.codes(args, context)))
+        return self.keep(Py(call(name, *self.codes(args, context))))  # the operator may have an effect
 
     def call_function(self, definition: ir.Definition, args: Arguments, context: Context) -> Py:
         native = native_of(definition)

@@ -104,6 +104,16 @@ def test_a_search_does_not_call_python_for_each_state(tmp_path, monkeypatch, obs
         (r"Next == x < 9 /\ x' = x + 1 /\ PrintT(IF x > 6 THEN ToString(x) ELSE x)", "", "pass"),
         # The counterexample is replayed.
         ("Next == x' = (x + 1) % 9 /\\ PrintT(x)\nLow == <>[](x = 0)", "PROPERTY Low", "property"),
+        # Operands have effects inside calls, lazy arguments and lazy functions.
+        (
+            "RECURSIVE Lazy(_, _, _), Loud(_)\n"
+            "Lazy(a, b, n) == IF n = 0 THEN a + b + Print(<<x, 0>>, 0) ELSE IF n = 1 THEN Lazy(a, b, 0) ELSE 0\n"
+            "Loud(n) == IF n < 0 THEN Loud(-n) ELSE Print(<<x, n>>, 0)\n"
+            r"Next == LET f[n \in Nat] == Loud(n) IN x < 9 /\ x' = x + 1 + Loud(1) + Lazy(Loud(2), Loud(3), 1)"
+            " + (f[4] + f[5]) + Print(<<x, 6>>, 0)",
+            "",
+            "pass",
+        ),
         # The value of a constant is lazy.
         (
             "S == {s \\in SUBSET {Print(1, RandomElement(1..99))} : s # {}}\n"
