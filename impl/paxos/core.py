@@ -101,6 +101,8 @@ class PaxosCore:
         self.slot = slot
         self.chosen: bytes | None = None
         self.phase = Phase.IDLE
+        self.is_abandoned = False
+        """True once a ballot of this server has found no value to propose."""
         self._durable = self._persisted = durable or DurableState()
         self._draw_timeout_ticks = draw_timeout_ticks
         self._ballots = Ballots([node_id, *peers], first=slot)
@@ -261,6 +263,7 @@ class PaxosCore:
             return
         value = self._value_to_propose()
         if value is None:
+            self.is_abandoned = True
             self._rest()
             return
         self._proposal = value

@@ -297,7 +297,7 @@ class PaxosLog:
         while self._attempt is None:
             # Later commands wait behind a gap, so that this server's commands stay in order.
             has_gap = max(self._own, default=0) > self._undecided
-            if not (has_gap or self._proposals or self._reads):
+            if not (has_gap or self._proposals or self._reads or self._has_abandoned_slot()):
                 return
             self._values_made += 1
             parts, size, taken = [_TAG.pack(self._number, self._start, self._values_made)], 0, list[Proposal]()
@@ -311,6 +311,10 @@ class PaxosLog:
             attempt = self._attempt = _Attempt(slot, b"".join(parts), taken, reads)
             self.read_steps.made.append((parts[0], attempt.value))
             self._give(slot, lambda one, value=attempt.value: one.propose(value, self._defeats))
+
+    def _has_abandoned_slot(self) -> bool:
+        """Return True if a slot needs an empty value, because its ballots would otherwise go on for ever."""
+        return any(one.is_abandoned for one in self._cores.values())
 
     def _slot_to_try(self) -> int:
         """Return the first undecided slot, or a later one if priority alone has not won this server its turn."""
@@ -362,10 +366,13 @@ class PaxosLog:
                     self._give(message.slot, lambda one: one.step(message))
 
     def _answer(self, peer: str, slot: int) -> None:
-        """Send `peer` the chosen values from `slot` on or a snapshot, or query it if it is ahead of this server."""
+        """Send `peer` the chosen values from `slot` on or a snapshot, and query it if it is ahead of this server.
+
+        A value beyond a gap is sent too. The peer gets no other answer for that slot, and would propose for ever.
+        """
         if slot > self._undecided:
             self._query(peer)
-        elif slot <= self._snapshot.slot and slot not in self._values:
+        if slot <= self._snapshot.slot and slot not in self._values:
             covered = self._snapshot
             if self._transfers.begin(peer, covered.slot, len(covered.state), self._ticks):
                 self._outbox.append(Installation(self.node_id, peer, covered.slot, covered.commands, covered.state))

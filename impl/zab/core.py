@@ -490,13 +490,15 @@ class ZabCore:
             self._outbox.append(part)
         if not follower.is_in_broadcast:
             return
-        while follower.sent < self.history.last and len(follower.unanswered) < self._max_unanswered:
+        while (
+            follower.sent < self.history.last and len(follower.unanswered) < self._max_unanswered and follower.has_room
+        ):
             after = follower.sent
             transactions = self.history.part(after, self._max_message_bytes)
             self._outbox.append(
                 Propose(self.node_id, peer, epoch, self.committed, self._reads.round, after, transactions)
             )
-            follower.proposed(after + len(transactions))
+            follower.proposed(after + len(transactions), sum(len(one.command) for one in transactions))
             follower.committed_sent = self.committed
         if follower.committed_sent < self.committed:
             self._outbox.append(Commit(self.node_id, peer, epoch, self.committed))

@@ -7,9 +7,10 @@ the epoch's initial history.
 
 from __future__ import annotations
 
+import math
 from collections import deque
 
-from ..transfers import RetryTimer
+from ..transfers import BYTES_PER_BACKOFF, BYTES_PER_TIMEOUT, RetryTimer
 from .history import History, Snapshot
 from .messages import Diff, Received, Snap, Transaction
 
@@ -24,8 +25,9 @@ class Follower:
         self.acked = 0
         self.sent = 0
         self.committed_sent = 0
-        self.unanswered: deque[int] = deque()
-        """The last place of each proposal in flight."""
+        self.unanswered: deque[tuple[int, int]] = deque()
+        """The last place and the size of each proposal in flight."""
+        self._window_bytes = math.inf
         self.is_synchronising = False
         self._silent_pings = 0
         # The transfer: its snapshot, if any, and the place from which transactions follow; how much of both the
@@ -46,6 +48,11 @@ class Follower:
     def is_in_broadcast(self) -> bool:
         """True if the follower has entered the epoch and no transfer to it is under way."""
         return self.has_entered and not self.is_synchronising
+
+    @property
+    def has_room(self) -> bool:
+        """True if another proposal may be sent. After a loss, few bytes may be in flight, and more with each answer."""
+        return self._window_bytes == math.inf or sum(size for _, size in self.unanswered) < self._window_bytes
 
     def needed_after(self, now: int) -> int | None:
         """Return the place after which compaction must keep transactions for this follower, or None.
@@ -115,19 +122,27 @@ class Follower:
             self._advanced_at = now
             self._silent_pings = 0
         self.sent = max(self.sent, last)
-        while self.unanswered and self.unanswered[0] <= last:
-            self.unanswered.popleft()
+        while self.unanswered and self.unanswered[0][0] <= last:
+            self._window_bytes += self.unanswered.popleft()[1]
+        if last == leader_last:
+            self._window_bytes = math.inf
 
-    def proposed(self, last: int) -> None:
-        """Record that a proposal ending at `last` has been sent."""
+    def proposed(self, last: int, size: int) -> None:
+        """Record that a proposal of `size` bytes, ending at `last`, has been sent."""
         self.sent = last
-        self.unanswered.append(last)
+        self.unanswered.append((last, size))
 
     def repeat(self) -> None:
-        """Count a ping. After two pings without progress, resend from the last acknowledged place."""
+        """Count a ping. After two without progress, or more for a large proposal, resend from the last acknowledgement.
+
+        Resending all proposals at once would fill a slow link, so that the copies time out too.
+        """
         self._silent_pings += 1
-        if self._silent_pings >= 2:
+        size = self.unanswered[0][1] if self.unanswered else 0
+        if self._silent_pings >= 2 * (1 + size // BYTES_PER_TIMEOUT):
             self._silent_pings = 0
+            if self.unanswered:
+                self._window_bytes = BYTES_PER_BACKOFF
             self.sent = self.acked
             self.unanswered.clear()
 

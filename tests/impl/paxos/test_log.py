@@ -5,6 +5,7 @@ from __future__ import annotations
 import pytest
 from comitia.impl.paxos import PROTOCOL, PaxosLog
 from comitia.impl.paxos.log import MAX_ANSWER_VALUES
+from comitia.impl.paxos.messages import Choices, Chosen, Prepare
 from comitia.impl.replication import Compaction, Decided, Proposal, Read, Receipt, Tick
 from hypothesis import given, settings
 from hypothesis import strategies as st
@@ -141,3 +142,9 @@ def test_no_message_raises(data):
         message = kind(source=data.draw(servers), dest=data.draw(servers), **given_values)
         effects = core.handle([Receipt(message), Receipt(None), Tick(), Proposal(b"z")])
         assert all(one.source == "b" and one.dest in ("a", "c") for one in effects.send)
+
+
+def test_a_proposer_learns_of_a_decided_slot_beyond_a_gap():
+    log = PaxosLog("a", ["b", "c"], lambda: 10)
+    log.handle([Receipt(Chosen("c", "a", b"value", 3))])
+    assert Choices("a", "b", 3, (b"value",), 1) in log.handle([Receipt(Prepare("b", "a", 2, 3))]).send
