@@ -38,10 +38,19 @@ class Receipt:
 
 @dataclass(frozen=True, slots=True)
 class Proposal:
-    """A client asks for `command` to be applied. The effects return `context` with the outcome."""
+    """A client asks for `command` to be applied. The effects return `context` with the outcome.
+
+    A `bytearray` or `memoryview` is copied. Any other type than `bytes` raises TypeError.
+    """
 
     command: bytes
     context: object = None
+
+    def __post_init__(self) -> None:
+        if not isinstance(self.command, bytes):
+            if not isinstance(self.command, bytearray | memoryview):
+                raise TypeError(f"a command is bytes, not {type(self.command).__name__}")
+            object.__setattr__(self, "command", bytes(self.command))
 
 
 @dataclass(frozen=True, slots=True)

@@ -168,8 +168,6 @@ class EPaxosCore(CatchingUpReplica):
     # The first round -------------------------------------------------------------------------------------------------
 
     def _on_proposal(self, command: bytes, context: object) -> None:
-        if not isinstance(command, bytes):
-            raise TypeError(f"a command is bytes, not {type(command).__name__}")
         if self._is_barrier(command):
             raise ValueError(f"the command {command!r} is reserved")
         if self._held or self._is_blocked():
@@ -273,7 +271,8 @@ class EPaxosCore(CatchingUpReplica):
                 self._resend(id)
             else:
                 self._recover(id)
-        self._reads.tick(self._timers.now)
+        if number := self._reads.tick(self._timers.now, self._draw_timeout_ticks):
+            self._broadcast(lambda peer: Ask(self.node_id, peer, number))
         if self.peers and self._timers.now >= self._ask_at:
             self._ask_at = self._timers.now + self._draw_timeout_ticks()
             self._mention(self.heard)

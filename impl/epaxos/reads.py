@@ -35,6 +35,9 @@ class Reads:
         self._last_round = last_round
         self._asked: list[object] = []
         self._rounds: dict[int, _Round] = {}
+        # The round that is repeated until a majority answers, and the reads of the others that expired meanwhile.
+        self._repeated = 0
+        self._expired: list[object] = []
         self._confirmed: list[tuple[int, Vector, list[object]]] = []
 
     def ask(self, context: object) -> None:
@@ -61,11 +64,24 @@ class Reads:
         if len(asked.answered) >= self._majority:
             del self._rounds[number]
             self._confirmed.append((number, asked.heard, asked.contexts))
+            if number == self._repeated and self._expired:
+                self._asked += self._expired
+                self._repeated, self._expired = self._last_round + 1, []
 
-    def tick(self, now: int) -> None:
-        """Queue the reads of expired rounds again."""
+    def tick(self, now: int, draw_timeout_ticks: Callable[[], int]) -> int | None:
+        """Return the number of an expired round that must be sent again, or None.
+
+        That round stays open, so that late answers count. Other expired reads share the next round after it.
+        """
+        again = None
         for number in [number for number, asked in self._rounds.items() if asked.due <= now]:
-            self._asked += self._rounds.pop(number).contexts
+            is_taken = self._repeated in self._rounds or self._repeated > self._last_round
+            if is_taken and number != self._repeated:
+                self._expired += self._rounds.pop(number).contexts
+            else:
+                again = self._repeated = number
+                self._rounds[number].due = now + draw_timeout_ticks()
+        return again
 
     def take(self, executed: Iterable[int]) -> tuple[object, ...]:
         """Remove and return the contexts of the reads that need only the commands up to `executed`."""

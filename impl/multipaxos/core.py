@@ -416,7 +416,8 @@ class MultiPaxosCore:
 
     def _on_entries(self, answer: Entries) -> None:
         log = self.log
-        if answer.first > log.chosen + 1:
+        # An answer that adds nothing must not cause another request, or each duplicate would double all later ones.
+        if not answer.first <= log.chosen + 1 < answer.first + len(answer.votes):
             return
         for slot, vote in enumerate(answer.votes, answer.first):
             if slot <= log.chosen:
@@ -438,7 +439,7 @@ class MultiPaxosCore:
             self.applied = answer.last
             self._restore = answer.state
             self.steps.append(("Install", answer.last, None))
-        self._go_on_from(answer)
+            self._go_on_from(answer)
 
     def _go_on_from(self, answer: Entries | Snapshot) -> None:
         self._fetch_at = self._ticks
