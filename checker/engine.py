@@ -78,7 +78,9 @@ class Options(Struct, eq=True):
     edge_arguments: with `record_graph`, also find the arguments of each step's action.
     fingerprint: how the compiled engine stores seen states; one of FINGERPRINTS.
     queue_megabytes: the memory for the compiled engine's queue, beyond which it spills to files. None means a quarter
-    of the machine's memory.
+    of `memory_bytes`.
+    memory_bytes: the most memory for a compiled search. None means most of what the machine allows.
+    spill: the folder for the states that do not fit in memory.
     """
 
     keep_going: bool = False
@@ -91,6 +93,8 @@ class Options(Struct, eq=True):
     queue_megabytes: float | None = None
     counterexamples: int = 1
     edge_arguments: bool = False
+    memory_bytes: int | None = None
+    spill: Path | None = None
 
 
 class Simulation(Struct, eq=True):

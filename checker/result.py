@@ -109,6 +109,15 @@ class Stats(Struct, eq=True, frozen=False):
     """In a progress report of a long search: why the search may never end."""
     queries: int | None = None
     """The number of solver queries of the symbolic engine, which counts no states. None for the other engines."""
+    usage: Usage | None = None
+    """The memory and disk use of a compiled search."""
+
+
+class Usage(Struct, eq=True):
+    """The peak resident memory of Python and the compiled search together, and the peak size of its files."""
+
+    memory_bytes: int
+    disk_bytes: int
 
 
 class Fingerprints(Struct, eq=True):

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import math
+import re
 from collections.abc import Callable, Sequence
 from pathlib import Path
 from typing import Any
@@ -32,6 +33,18 @@ class Amount(click.FloatRange):
         if math.isnan(amount):
             self.fail(f"{value} is not a number", param, ctx)
         return min(amount, MAX_AMOUNT)
+
+
+class Size(click.ParamType):
+    """A number of bytes, written with a binary unit: 512M, 1.5G."""
+
+    name = "size"
+
+    def convert(self, value: Any, param: click.Parameter | None, ctx: click.Context | None) -> int:
+        match = re.fullmatch(r"([0-9]{1,7}(?:\.[0-9]+)?) ?([MGT])(?:I?B)?", str(value).upper())
+        if match is None:
+            self.fail(f"{value} is not a size such as 512M or 2G", param, ctx)
+        return int(float(match[1]) * 1024 ** (2 + "MGT".index(match[2])))
 
 
 SIMULATING: tuple[Callable[..., Any], ...] = (
@@ -83,10 +96,21 @@ OPTIONS: tuple[Callable[..., Any], ...] = (
         help="How the compiled engine stores visited states: hashes of 64 or 128 bits, or whole states.",
     ),
     click.option(
+        "--memory",
+        type=Size(),
+        help="Memory for a compiled search, such as 2G; the rest goes to disk.  [default: 85% of the machine's]",
+    ),
+    click.option(
+        "--spill",
+        type=click.Path(path_type=Path, exists=True, file_okay=False, writable=True),
+        metavar="DIR",
+        help="Folder for the states that do not fit in memory.  [default: $TMPDIR, or /var/tmp]",
+    ),
+    click.option(
         "--queue-megabytes",
         type=Amount(min=0),
         metavar="N",
-        help="Memory for the queue of the compiled engine; the rest goes to files.  [default: a quarter of all memory]",
+        help="Memory for the queue of the compiled engine; the rest goes to files.  [default: a quarter of --memory]",
     ),
     click.option("--emit-cpp", metavar="FILE|-", help="Write the C++ of the compiled engine instead of checking."),
     click.option("--json", metavar="FILE|-", help="Write the result as JSON to FILE. With `-`, print only that."),
@@ -141,6 +165,8 @@ OPTIONS: tuple[Callable[..., Any], ...] = (
     click.option("--show", is_flag=True, help="With --simulate: show the first behaviour if nothing is violated."),
 )
 SEARCH_OPTIONS = (
+    "--memory",
+    "--spill",
     "--queue-megabytes",
     "--max-states",
     "--max-depth",
@@ -209,6 +235,9 @@ def parse_check_options(given: dict[str, Any]) -> CheckOptions:
     several: int = given["counterexamples"] or 1
     if several > 1 and (given["engine"] == "compiled" or given["checkpoint"] or given["resume"]):
         raise click.UsageError("--counterexamples cannot be used with --engine compiled, --checkpoint or --resume")
+    for name in ("memory", "spill"):
+        if given[name] is not None and (given["engine"] == "interpreted" or several > 1):
+            raise click.UsageError(f"--{name} cannot be used with --engine interpreted or --counterexamples")
     interruption = Interruption()
     options = Options(
         keep_going=given["keep_going"] or given["counterexamples"] is not None,
@@ -221,6 +250,8 @@ def parse_check_options(given: dict[str, Any]) -> CheckOptions:
         checkpointing=_checkpointing(given, interruption),
         fingerprint=given["fingerprint"],
         queue_megabytes=given["queue_megabytes"],
+        memory_bytes=given["memory"],
+        spill=given["spill"],
     )
     limits = Limits(given["max_states"], given["max_depth"])
     return CheckOptions(

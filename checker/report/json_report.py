@@ -35,6 +35,8 @@ def report_object(
         report["bug"] = bug
     if stats.fingerprints is not None:
         report["fingerprints"] = values_of(stats.fingerprints)
+    if stats.usage is not None:
+        report["usage"] = values_of(stats.usage)
     if stats.queries is not None:
         report["queries"], report["bounds"] = stats.queries, list(result.bounds)
     if result.possible:

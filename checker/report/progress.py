@@ -8,7 +8,7 @@ from __future__ import annotations
 import time
 from typing import TextIO
 
-from ..result import Stats
+from ..result import Stats, Usage
 
 ERASE_LINE = "\r\x1b[2K"
 LOG_SECONDS = 30.0
@@ -64,4 +64,10 @@ def progress_text(stats: Stats, rate: float, elapsed_seconds: float) -> str:
     return (
         f"{stats.generated:,} generated, {stats.distinct:,} distinct, {stats.queue:,} on queue, "
         f"depth {stats.depth}, {rate:,.0f} states/s, {minutes}:{seconds:02}"
-    )
+    ) + ("" if stats.usage is None else f"; {usage_text(stats.usage)}")
+
+
+def usage_text(usage: Usage) -> str:
+    """Format the use of resources as `peak memory 950 MB, disk 2,400 MB`."""
+    disk = f", disk {usage.disk_bytes / 1e6:,.0f} MB" if usage.disk_bytes else ""
+    return f"peak memory {usage.memory_bytes / 1e6:,.0f} MB{disk}"

@@ -14,6 +14,7 @@ from ...model.values.text import brief
 from ..difference import Change, state_changes
 from ..result import CheckResult, Counterexample, Fingerprints, Stats, Step, Verdict
 from .layout import DEFAULT_WIDTH, short_place, width_of, wrapped
+from .progress import usage_text
 from .styled import PLAIN, Printer, Style, Text
 
 if TYPE_CHECKING:
@@ -76,6 +77,8 @@ def print_result(
     printer.print(statistics_line(result.stats, result.engine, result.seed))
     if result.stats.fingerprints is not None:
         printer.print(collision_line(result.stats.fingerprints))
+    if result.stats.usage is not None:
+        printer.print(usage_text(result.stats.usage))
     if result.coverage is not None:
         from .coverage import coverage_lines
 

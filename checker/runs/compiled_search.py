@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import time
 from collections.abc import Callable, Sequence
-from contextlib import nullcontext, suppress
+from contextlib import ExitStack, nullcontext, suppress
 from functools import cache
 from pathlib import Path
 from typing import TYPE_CHECKING
@@ -12,7 +12,8 @@ from typing import TYPE_CHECKING
 from ...model.semantics import ir
 from ...model.structs import Struct, replace
 from ..compiled.driver import process
-from ..compiled.driver.answer import Answer, Known, contradiction
+from ..compiled.driver.answer import OUTGROWN, Answer, Known, contradiction
+from ..compiled.driver.budget import resident_bytes
 from ..compiled.driver.callbacks import NO_VALUE, HostCallbacks
 from ..compiled.driver.replay import Unrepeatable, replay
 from ..compiled.generate.unit import Unit
@@ -24,10 +25,11 @@ from ..interpreted.reduction import Exact
 from ..interpreted.runtime import EVALUATION_FAILURES
 from ..interpreted.search import UNNAMED_ACTION, Search
 from ..interpreted.temporal import GraphQueries
-from ..result import CheckResult, Fingerprints, StateGraph, Stats, Verdict, Violation
+from ..result import CheckResult, Fingerprints, StateGraph, Stats, Usage, Verdict, Violation
 from .compilation import Built, Compilation
 from .constants import Offloading
 from .run import Run
+from .spilling import Spilling
 from .temporal import TemporalCheck
 
 if TYPE_CHECKING:
@@ -146,7 +148,8 @@ class CompiledSearch:
             try:
                 return self._search(built.unit, executable, limits)
             except process.Renumbered:
-                assert checkpoints is not None
+                if checkpoints is None or checkpoints.checkpointing.resume is None:
+                    raise
                 checkpoints.restart()
                 return self._search(built.unit, executable, limits)
 
@@ -164,32 +167,33 @@ class CompiledSearch:
         search, registers = self._start_traversal(limits), run.program.registers
         temporal, callbacks = TemporalCheck(run, search), HostCallbacks(run.program, unit, self._labels(unit))
         registers.begin_attempt()
-        with self._start_process(unit, executable, limits, callbacks, temporal) as child:
-
-            def progress(generated: int, distinct: int, depth: int, queue: int) -> None:
-                seconds = time.monotonic() - search.started + child.seconds_before
-                self._report(search, Stats(generated, distinct, depth, queue, seconds))
-
-            def check_early(count: int) -> int:
-                return temporal.check_early(self._behaviours_in_child(search, unit, child).behaviours_for, count)
-
+        saving = None if checkpoints is None else checkpoints.saving(unit, packs=self._compilation.packs)
+        spilling = Spilling(run, unit, saving, records_graph=self._records_graph, packs=self._compilation.packs)
+        with ExitStack() as stack:
+            child, answer = None, None
             polled = nullcontext() if run.checkpointing is None else run.checkpointing.interruption.polled()
             with registers.searching(callbacks), polled:
-                answer = child.answer(progress, check_early)
+                if not spilling.starts_on_disk:
+                    child = self._start_process(unit, executable, limits, callbacks, saving, spilling.memory())
+                    answer = self._in_memory(stack.enter_context(child), search, unit, temporal, spilling)
+                if answer is None or answer.verdict == OUTGROWN:
+                    outgrown = (child, answer) if child and answer else None
+                    answer = spilling.search(executable, self._worker_count(unit), search, callbacks.answer, outgrown)
             self._require_consistent(answer, search.stats)
-            search.started -= child.seconds_before
+            not_saved = [*(child.not_saved if child else ()), *spilling.not_saved]
             search.stats = self._stats(unit, answer, time.monotonic() - search.started)
             search.is_complete = answer.verdict == "pass"
             violations = self._replay(search, answer, unit, callbacks) or temporal.early_violations()
             registers.run = Finished(search.stats, answer.initial)
-            self._report_checkpoint_failures(child.not_saved, is_last=answer.verdict == "incomplete")
+            self._report_checkpoint_failures(not_saved, is_last=answer.verdict == "incomplete")
             self._add_hits(unit, answer.hits)
             if temporal.is_needed_at_end(violations):
+                assert child is not None
                 is_pure = unit.dependence is Dependence.STATE
                 queries = self._behaviours_in_child if is_pure else self._behaviours_copied
                 violations += temporal.check_at_end(queries(search, unit, child))
                 self._add_hits(unit, child.hits())
-            graph = self._copy_graph(search, unit, child) if self._needs_all_states else None
+            graph = self._copy_graph(search, unit, child) if child and self._needs_all_states else None
         if checkpoints is not None:
             run.warnings.extend(checkpoints.warnings)
         verdict = violations[0].verdict if violations else VERDICTS[answer.verdict]
@@ -197,10 +201,40 @@ class CompiledSearch:
         result = replace(result, graph=graph if run.options.record_graph else None)
         return run.with_reports(result, search, has_all_hits=checkpoints is None or not checkpoints.lacks_hits)
 
+    def _in_memory(
+        self, child: process.SearchProcess, search: Search, unit: Unit, temporal: TemporalCheck, spilling: Spilling
+    ) -> Answer | None:
+        """Wait for the answer of a search in memory. Return None if the search must start again on disk."""
+
+        def progress(generated: int, distinct: int, depth: int, queue: int) -> None:
+            seconds = time.monotonic() - search.started + child.seconds_before
+            usage = Usage(child.usage.memory_bytes + resident_bytes(), child.usage.disk_bytes)
+            self._report(search, Stats(generated, distinct, depth, queue, seconds, usage=usage))
+
+        def check_early(count: int) -> int:
+            return temporal.check_early(self._behaviours_in_child(search, unit, child).behaviours_for, count)
+
+        try:
+            answer = child.answer(progress, check_early)
+        except process.OverBudget:
+            spilling.require_restartable(search.stats)
+            answer = None
+        search.started -= child.seconds_before
+        if answer is None or (answer.verdict == OUTGROWN and answer.distinct == 0):
+            child.close()
+            return None
+        return replace(answer, memory_bytes=answer.memory_bytes + resident_bytes())
+
     def _start_process(
-        self, unit: Unit, executable: Path, limits: Limits, callbacks: HostCallbacks, temporal: TemporalCheck
+        self,
+        unit: Unit,
+        executable: Path,
+        limits: Limits,
+        callbacks: HostCallbacks,
+        saving: process.CheckpointArguments | None,
+        memory: process.MemoryArguments,
     ) -> process.SearchProcess:
-        run, options, checkpoints = self._run, self._run.options, self._compilation.checkpoints
+        run, options = self._run, self._run.options
         is_pure = unit.dependence is Dependence.STATE
         return process.SearchProcess(
             executable,
@@ -212,9 +246,9 @@ class CompiledSearch:
             keeps_going=options.keep_going,
             is_exiting=run.program.registers.is_exiting,
             fingerprint=options.fingerprint,
-            queue_megabytes=options.queue_megabytes,
+            memory=memory,
             answering=callbacks.answer,
-            saving=None if checkpoints is None else checkpoints.saving(unit, packs=self._compilation.packs),
+            saving=saving,
             pause_at=run.first_early_check if is_pure and run.checks_early() else 0,
         )
 
@@ -249,6 +283,7 @@ class CompiledSearch:
         program = self._run.program
         stats = Stats(answer.generated, answer.distinct, answer.depth, answer.queue, seconds)
         stats.fingerprints = _fingerprints(answer, self._run.options.fingerprint)
+        stats.usage = Usage(answer.memory_bytes, answer.disk_bytes)
         for index in program.action_labels:
             label = program.labels[index]
             name = label.name or UNNAMED_ACTION

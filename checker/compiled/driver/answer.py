@@ -11,7 +11,9 @@ from typing import Any
 
 from ....model.structs import Struct
 
-VERDICTS = ("pass", "incomplete", "violation", "nothing")
+OUTGROWN = "outgrown"
+"""The search has stopped for lack of memory, and sends its states so that it can continue on disk."""
+VERDICTS = ("pass", "incomplete", "violation", "nothing", OUTGROWN)
 
 
 class Found(Struct, eq=True):
@@ -47,6 +49,8 @@ class Answer(Struct, eq=True):
     what: str = ""
     path: tuple[tuple[int, str], ...] = ()
     violations: tuple[Found, ...] = ()
+    memory_bytes: int = 0
+    disk_bytes: int = 0
 
 
 def answer_of(message: Mapping[str, Any]) -> Answer:

@@ -11,7 +11,7 @@ import os
 import signal
 import subprocess
 from array import array
-from collections.abc import Callable, Mapping, Sequence
+from collections.abc import Callable, Iterator, Mapping, Sequence
 from contextlib import suppress
 from pathlib import Path
 from typing import Any
@@ -19,15 +19,16 @@ from typing import Any
 from ....model.diagnostics import InputError, SpecError
 from ....model.structs import Struct
 from ...engine import FINGERPRINTS, Interruption, Limits, Simulation, damaged_checkpoint
+from ...result import Usage
 from ..notation import Reader
 from ..toolchain.build import describe_exit
-from .answer import Answer, answer_of
+from .answer import OUTGROWN, Answer, answer_of
 
 WORD = (1 << 64) - 1
 MAX_SHOWN = 200
 """The most bytes of an unparsable line that an error message shows."""
 HINT = "`--engine interpreted` checks the model without compiling it"
-DISK_HINT = "TMPDIR chooses another folder; `--queue-megabytes` keeps more states in memory"
+DISK_HINT = "`--spill DIR` chooses another folder; a larger `--memory` keeps more states in memory"
 Answering = Callable[[Mapping[str, Any]], bytes]
 """A function that evaluates a TLA+ operator in Python at the request of the C++ search, and returns the reply."""
 HOST_MESSAGES = frozenset({"foreign", "registers", "random", "output", "stored", "drawn", "constant"})
@@ -52,10 +53,16 @@ class SearchFailed(SpecError):
 
 
 class DiskFailed(SearchFailed):
-    """A file that holds part of the state queue could not be written or read. The exit code is TLC's ERROR_SYSTEM."""
+    """A file that holds part of the search could not be written or read. The exit code is TLC's ERROR_SYSTEM."""
 
     kind = "disk"
     exit_code = 153
+
+
+class OverBudget(SearchFailed):
+    """The child process needs more memory than it may use."""
+
+    kind = "memory"
 
 
 class NotStarted(SearchFailed):
@@ -99,15 +106,13 @@ class CheckpointArguments(Struct, eq=True):
     """
 
 
-QUEUE_SHARE = 4
-"""By default, the queue may use 1 / QUEUE_SHARE of the machine's memory."""
+class MemoryArguments(Struct, eq=True):
+    """The child's limits in bytes: for its queue, for the process, and for moving to disk; see `search/budget.hpp`."""
 
-
-def queue_bytes(megabytes: float | None) -> int:
-    """Return the memory that the queue may use before it spills to files."""
-    if megabytes is not None:
-        return int(megabytes * 1e6)
-    return os.sysconf("SC_PHYS_PAGES") * os.sysconf("SC_PAGE_SIZE") // QUEUE_SHARE
+    queue: int = WORD
+    limit: int = 0
+    spill_at: int = 0
+    folder: Path | None = None
 
 
 class SearchProcess:
@@ -131,7 +136,7 @@ class SearchProcess:
         keeps_going: bool = False,
         is_exiting: bool = False,
         fingerprint: str = FINGERPRINTS[0],
-        queue_megabytes: float | None = None,
+        memory: MemoryArguments = MemoryArguments(),  # noqa: B008
         answering: Answering | None = None,
         saving: CheckpointArguments | None = None,
         pause_at: int = 0,
@@ -139,6 +144,7 @@ class SearchProcess:
         self.records_graph = records_graph
         self.answering = answering
         self.saving = saving
+        self.usage = Usage(0, 0)
         self.seconds_before = 0.0
         """When a checkpoint is resumed: the seconds that the search had already run when the checkpoint was written."""
         self.not_saved: list[str] = []
@@ -147,12 +153,12 @@ class SearchProcess:
         """True once the child has printed a line, which shows that it can run on this machine."""
         switches = map(int, (check_deadlock, records_graph and 1 + keeps_all_steps, keeps_going, is_exiting))
         arguments = [workers, limits.max_states or 0, limits.max_depth or 0, *switches]
-        arguments = [*arguments, pause_at, f"fingerprint={fingerprint}", queue_bytes(queue_megabytes)]
+        arguments = [*arguments, pause_at, f"fingerprint={fingerprint}", memory.queue, memory.limit, memory.spill_at]
         if saving is not None:
             milliseconds = int(saving.minutes * MILLISECONDS_PER_MINUTE)
             arguments = [*arguments, saving.folder, milliseconds, saving.resume or "", len(saving.line)]
         has_input = records_graph or answering is not None or saving is not None
-        self._process = _started(executable, arguments, has_input=has_input)
+        self._process = start_child(executable, arguments, has_input=has_input, folder=memory.folder)
         if saving is not None:
             self._send(saving.line + saving.renumbering)
 
@@ -160,6 +166,9 @@ class SearchProcess:
         return self
 
     def __exit__(self, *_: object) -> None:
+        self.close()
+
+    def close(self) -> None:
         for stream in (self._process.stdin, self._process.stdout):
             if stream is not None:
                 with suppress(OSError):
@@ -192,6 +201,8 @@ class SearchProcess:
         for line in self._process.stdout:
             last = _object(line)
             self.has_printed = True
+            if "usage" in last:
+                self.usage = Usage(*last["usage"])
             if "progress" in last:
                 progress(*last["progress"])
                 self._pass_on_interrupt()
@@ -205,9 +216,10 @@ class SearchProcess:
                 self.seconds_before = last["resumed"] / MILLISECONDS_PER_SECOND
             elif "checkpoint" in last:
                 self.not_saved.append(last["checkpoint"])
-            elif self.records_graph:
+            elif self.records_graph or last.get("verdict") == OUTGROWN:
                 break
-        status = 0 if self.records_graph and "verdict" in last else self._process.wait()
+        lives_on = "verdict" in last and (self.records_graph or last["verdict"] == OUTGROWN)
+        status = 0 if lives_on else self._process.wait()
         if status != 0 or "verdict" not in last or last["verdict"] == "failed":
             raise self._failure(status, last)
         try:
@@ -228,11 +240,27 @@ class SearchProcess:
             process.stdin.flush()
         except OSError:
             raise self._failure(process.wait(), {}) from None
+        return self._reply()
+
+    def frame(self) -> bytes:
+        """Read a reply that cannot be the description of an error."""
+        found = self._reply()
+        assert isinstance(found, bytes)
+        return found
+
+    def frames(self) -> Iterator[bytes]:
+        """Read replies up to an empty one."""
+        return iter(self.frame, b"")
+
+    def _reply(self) -> bytes | dict[str, Any]:
+        process = self._process
+        assert process.stdout is not None
         while True:
             answer = _object(data) if (data := process.stdout.readline()) else {}
+            self.has_printed |= bool(data)
             if "strings" in answer:
                 _rank_strings(answer)
-            elif "output" in answer:
+            elif not HOST_MESSAGES.isdisjoint(answer):
                 self._answer(answer)
             else:
                 break
@@ -252,10 +280,12 @@ class SearchProcess:
 
     def _failure(self, status: int, last: dict[str, Any]) -> SpecError:
         _require_no_contradiction(last)
+        if last.get("what") == NUMBERED_DIFFERENTLY:
+            return Renumbered("the compiled search cannot generate a stored behaviour again", hint=HINT)
+        if last.get("what") == "over budget":
+            return OverBudget("the search needs more memory than it may use", hint="`--memory SIZE` sets the limit")
         if last.get("fault") == "checkpoint" and self.saving is not None and self.saving.resume is not None:
             path, reason = self.saving.resume, last["what"]
-            if reason == NUMBERED_DIFFERENTLY:
-                return Renumbered(reason)
             if reason == DAMAGED:
                 return damaged_checkpoint(path)
             return InputError(f"cannot read a checkpoint from {path.parent}: {reason}")
@@ -288,7 +318,7 @@ class SimulationProcess(SearchProcess):
         self.answering = answering
         count, seed = simulation.behaviours - first, simulation.seed & WORD
         arguments = ["simulate", workers, first, count, simulation.depth, seed, int(check_deadlock), int(is_exiting)]
-        self._process = _started(executable, arguments, has_input=answering is not None)
+        self._process = start_child(executable, arguments, has_input=answering is not None)
 
 
 TUNABLES = "GLIBC_TUNABLES"
@@ -307,11 +337,14 @@ The heap must be one region that is never trimmed, because small or unaligned re
 """
 
 
-def _environment() -> dict[str, str]:
-    return {**os.environ, TUNABLES: os.environ.get(TUNABLES, HUGE_PAGES)}
+def _environment(folder: Path | None) -> dict[str, str]:
+    temporary = {} if folder is None else {"TMPDIR": str(folder)}
+    return {**os.environ, **temporary, TUNABLES: os.environ.get(TUNABLES, HUGE_PAGES)}
 
 
-def _started(executable: Path, arguments: Sequence[object], *, has_input: bool = False) -> subprocess.Popen[bytes]:
+def start_child(
+    executable: Path, arguments: Sequence[object], *, has_input: bool = False, folder: Path | None = None
+) -> subprocess.Popen[bytes]:
     try:
         # The child gets its own session, so that Ctrl-C in the terminal does not reach it. This process decides when to
         # forward the interrupt.
@@ -320,7 +353,7 @@ def _started(executable: Path, arguments: Sequence[object], *, has_input: bool =
             stdin=subprocess.PIPE if has_input else subprocess.DEVNULL,
             stdout=subprocess.PIPE,
             start_new_session=True,
-            env=_environment(),
+            env=_environment(folder),
         )
     except OSError as error:
         raise NotStarted(f"the compiled search cannot be started: {error}", hint=HINT) from error

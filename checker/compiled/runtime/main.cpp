@@ -13,6 +13,7 @@
 
 #include "liveness/queries.hpp"
 #include "search/answer.hpp"
+#include "search/budget.hpp"
 #include "search/checkpoint.hpp"
 #include "search/fingerprints.hpp"
 #include "search/graph.hpp"
@@ -21,6 +22,7 @@
 #include "search/output.hpp"
 #include "search/run.hpp"
 #include "search/simulation.hpp"
+#include "search/slices.hpp"
 #include "search/states.hpp"
 #include "search/violations.hpp"
 #include "values/locks.hpp"
@@ -53,14 +55,11 @@ static void write_kept_path(Text& text, u64 number) {
     }
 }
 
-// Write the path to a state. The states are not stored, so generate them again, starting with the initial state.
-static void write_found_path(Text& text, u64 number) {
-    std::vector<u32> ordinals;
-    for (u64 at = number; at != NO_STATE; at = links[at].parent) ordinals.push_back(links[at].ordinal);
+void follow_path(const std::vector<u64>& ordinals, const std::function<void(u64, const V*)>& take) {
     std::vector<V> state;
-    for (u64 i = ordinals.size(); i-- > 0;) {
+    for (u64 i = 0; i < ordinals.size(); i++) {
         const V* next;
-        level_of_state = ordinals.size() - 1 - i;
+        level_of_state = i;
         if (state.empty()) {
             next = initial_state(ordinals[i]);
         } else {
@@ -70,9 +69,18 @@ static void write_found_path(Text& text, u64 number) {
             }
             next = successors.states + u64(ordinals[i]) * SPECIFICATION.words;
         }
+        if (successors.size <= (i == 0 ? 0 : ordinals[i])) reject_checkpoint();
         state.assign(next, next + SPECIFICATION.words);
-        write_step(text, ordinals[i], state.data());
+        take(ordinals[i], state.data());
     }
+}
+
+// Write the path to a state. The states are not stored, so generate them again, starting with the initial state.
+static void write_found_path(Text& text, u64 number) {
+    std::vector<u64> ordinals;
+    for (u64 at = number; at != NO_STATE; at = links[at].parent) ordinals.push_back(links[at].ordinal);
+    std::reverse(ordinals.begin(), ordinals.end());
+    follow_path(ordinals, [&](u64 ordinal, const V* state) { write_step(text, ordinal, state); });
 }
 
 // Write the path to state `number`, followed by its successor `last` if that is not null.
@@ -141,6 +149,25 @@ static void write_violations(Text& text) {
     }
 }
 
+void write_actions(Text& text) {
+    text.add(",\"actions\":[");
+    for (u32 i = 0; i < SPECIFICATION.labels; i++) {
+        text.add(i == 0 ? "[" : ",[");
+        text.add(generated_by[i]);
+        text.add(",");
+        text.add(found_by[i]);
+        text.add("]");
+    }
+    text.add("]");
+}
+
+void write_finding(Text& text, const Finding& finding) {
+    add_string_field(text, "found", name_of_finding(finding.what));
+    add_number_field(text, "index", u64(finding.index));
+    add_string_field(text, "fault", name_of_fault(finding.fault.kind));
+    add_string_field(text, "what", finding.fault.what == nullptr ? "" : finding.fault.what);
+}
+
 static void write_result(Text& text, const Result& result) {
     text.add("{\"verdict\":\"");
     text.add(result.verdict);
@@ -152,25 +179,16 @@ static void write_result(Text& text, const Result& result) {
     add_number_field(text, "queue", result.queue);
     add_number_field(text, "table_bytes", table_bytes());
     add_number_field(text, "least_distance", least_distance(options.workers));
-    text.add(",\"actions\":[");
-    for (u32 i = 0; i < SPECIFICATION.labels; i++) {
-        text.add(i == 0 ? "[" : ",[");
-        text.add(generated_by[i]);
-        text.add(",");
-        text.add(found_by[i]);
-        text.add("]");
-    }
-    text.add("]");
+    add_number_field(text, "memory_bytes", peak_memory());
+    add_number_field(text, "disk_bytes", peak_queue_on_disk());
+    write_actions(text);
     write_hits(text);
     text.add(",\"violations\":[");
     write_violations(text);
     text.add("]");
     const Finding& finding = result.finding;
     if (finding.what != Found::NONE) {
-        add_string_field(text, "found", name_of_finding(finding.what));
-        add_number_field(text, "index", u64(finding.index));
-        add_string_field(text, "fault", name_of_fault(finding.fault.kind));
-        add_string_field(text, "what", finding.fault.what == nullptr ? "" : finding.fault.what);
+        write_finding(text, finding);
         text.add(",\"path\":");
         write_path(text, result.parent, finding.rank, finding.label, finding.state);
     }
@@ -186,6 +204,7 @@ static bool is_over;
 
 static void print_progress() {
     std::lock_guard<std::mutex> held(output_lock);
+    check_budget(0);
     flush_output();
     u64 generated = __atomic_load_n(&progress_base.generated_before, __ATOMIC_RELAXED);
     u64 expanded = __atomic_load_n(&progress_base.expanded_before, __ATOMIC_RELAXED);
@@ -194,10 +213,11 @@ static void print_progress() {
         expanded += __atomic_load_n(&done[worker].expanded, __ATOMIC_RELAXED);
     }
     u64 found_states = __atomic_load_n(&progress_base.distinct, __ATOMIC_RELAXED) + level_size();
-    std::printf("{\"progress\":[%llu,%llu,%llu,%llu]}\n", (unsigned long long)generated,
+    std::printf("{\"progress\":[%llu,%llu,%llu,%llu],\"usage\":[%llu,%llu]}\n", (unsigned long long)generated,
                 (unsigned long long)found_states,
                 (unsigned long long)__atomic_load_n(&progress_base.level, __ATOMIC_RELAXED),
-                (unsigned long long)(found_states > expanded ? found_states - expanded : 0));
+                (unsigned long long)(found_states > expanded ? found_states - expanded : 0),
+                (unsigned long long)peak_memory(), (unsigned long long)peak_queue_on_disk());
     if (std::fflush(stdout) != 0) _exit(1);  // the parent Python process has exited
 }
 
@@ -236,6 +256,7 @@ void start_constants() {
 
 static void* first_worker(void*) {
     static Text answer;
+    bool moves_to_disk = false;
     pthread_t progress = start_thread(report_progress, nullptr);
     run_or_exit([&] {
         Loader* loader = resumed_from();
@@ -247,6 +268,7 @@ static void* first_worker(void*) {
             delete loader;
         }
         Result result = search();
+        moves_to_disk = std::strcmp(result.verdict, "outgrown") == 0;
         merge_hits();
         write_result(answer, result);
         std::fill_n(hits, SPECIFICATION.points * 2, 0);  // regenerating a counterexample must not count as coverage
@@ -257,10 +279,11 @@ static void* first_worker(void*) {
     std::fflush(stdout);
     stop_holding_output();
     if (is_recorded) serve_graph(options.workers);
+    if (moves_to_disk) run_or_exit(send_search);
     return nullptr;
 }
 
-static bool set_identity(const char* name) {
+bool set_identity(const char* name) {
     static const char* const names[] = {"fingerprint=64", "fingerprint=128", "fingerprint=exact"};
     for (u8 i = 0; i < 3; i++) {
         if (std::strcmp(name, names[i]) != 0) continue;
@@ -273,7 +296,8 @@ static bool set_identity(const char* name) {
 // Run a search. The arguments are: the number of workers; the state limit and the depth limit (0 for none); whether to
 // check for deadlock; whether to record the behaviour graph (the value 2 also records duplicate steps and self-loops);
 // whether to continue after a violation; whether to end once the initial states are found; the number of states at
-// which to pause (0 for never); `fingerprint=…`; and the queue's memory limit in bytes.
+// which to pause (0 for never); `fingerprint=…`; the queue's memory limit in bytes; and the two limits of
+// `start_budget`.
 //
 // With checkpoints, four more arguments follow: the checkpoint folder; the interval in milliseconds; the file to
 // resume, or ""; and the length of the checkpoint's header line. That line comes first on standard input. When
@@ -281,13 +305,15 @@ static bool set_identity(const char* name) {
 // (`Renumbering`).
 int main(int count, char** arguments) {
     if (count > 1 && std::strcmp(arguments[1], "simulate") == 0) return simulation_main(count, arguments);
-    if ((count != 11 && count != 15) || !set_identity(arguments[9])) return 2;
-    if (count == 15) {
-        std::string line(std::strtoull(arguments[14], nullptr, 10), 0);
+    if (count > 1 && std::strcmp(arguments[1], "slices") == 0) return slices_main(count, arguments);
+    if ((count != 13 && count != 17) || !set_identity(arguments[9])) return 2;
+    if (count == 17) {
+        std::string line(std::strtoull(arguments[16], nullptr, 10), 0);
         if (std::fread(&line[0], 1, line.size(), stdin) != line.size()) return 2;
-        if (*arguments[13] != 0 && !read_renumbering()) return 2;
-        start_checkpoints(arguments[11], std::strtoull(arguments[12], nullptr, 10), line, arguments[13]);
+        if (*arguments[15] != 0 && !read_renumbering()) return 2;
+        start_checkpoints(arguments[13], std::strtoull(arguments[14], nullptr, 10), line, arguments[15]);
     }
+    start_budget(std::strtoull(arguments[11], nullptr, 10), std::strtoull(arguments[12], nullptr, 10));
     limit_queue(std::strtoull(arguments[10], nullptr, 10));
     options = Options{u32(std::atoi(arguments[1])), std::strtoull(arguments[2], nullptr, 10),
                       std::strtoull(arguments[3], nullptr, 10), std::atoi(arguments[4]) != 0,

@@ -6,13 +6,15 @@ has no checksum of its own, the body.
 
 The body refers to actions, strings and the like by number. Format 4 lists their names in the header, so that a later
 version of Comitia can map the numbers to its own. Formats 2 and 3 are still read, but resuming them gives a warning:
-the versions that wrote them missed states or violations of some specifications.
+the versions that wrote them missed states or violations of some specifications. Format 5 is that of a search on disk
+(`external.py`).
 """
 
 from __future__ import annotations
 
 import hashlib
 import json
+import os
 import re
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from pathlib import Path
@@ -28,10 +30,13 @@ from .inputs import check_inputs, input_fields, unrecorded_file_warnings
 
 FORMAT, VERSION = "comitia checkpoint", 4
 FIRST_WITH_NAMES = 4
+EXTERNAL_VERSION = 5
 OLDEST_VERSION = 2
 INTERPRETED, COMPILED = "interpreted", "compiled"
 """The names of the engines in a header."""
 FILE = "search.checkpoint"
+STATES = "search.states"
+"""The subfolder for the files of a search on disk."""
 WORD_BYTES = 8
 """The header is padded so that the body starts at a multiple of this."""
 
@@ -40,7 +45,7 @@ def make_header(engine: str, problem: Problem, options: Mapping[str, object], **
     """Build a header without its checksum. `options` comes from `options_of`."""
     return {
         "format": FORMAT,
-        "version": _version(),
+        "version": version_text(VERSION),
         "engine": engine,
         "module": problem.module.name,
         "texts": _hashes(problem),
@@ -87,10 +92,10 @@ def read_header(path: Path) -> dict[str, Any]:
         header = None
     if not isinstance(header, dict) or header.get("format") != FORMAT:
         raise InputError(f"{path} is not a checkpoint")
-    if not OLDEST_VERSION <= _format_of(header) <= VERSION:
+    if not OLDEST_VERSION <= _format_of(header) <= EXTERNAL_VERSION:
         raise InputError(
             f"this version of comitia cannot read the checkpoint {path}",
-            expected=f"format {OLDEST_VERSION} to {VERSION}",
+            expected=f"format {OLDEST_VERSION} to {EXTERNAL_VERSION}",
             got=str(header.get("version")),
         )
     return header
@@ -113,6 +118,8 @@ def set_aside(checkpointing: Checkpointing, problem: Problem) -> list[str]:
     try:
         (folder / module).mkdir(exist_ok=True)
         (folder / FILE).replace(folder / module / FILE)
+        for file in (folder / STATES).glob("*"):
+            os.renames(file, folder / module / STATES / file.name)
     except OSError as error:
         raise not_written(folder, error.strerror) from error
     return [f"{folder} had a checkpoint of module {module}, which is now in {folder / module}"]
@@ -286,7 +293,7 @@ def _shown(option: object) -> str:
     return {True: "given", False: "not given", None: "not given"}.get(option, str(option))  # type: ignore[call-overload]
 
 
-def _version() -> str:
+def version_text(number: int) -> str:
     from importlib.metadata import version  # slow to import
 
-    return f"{version('comitia')}, format {VERSION}"
+    return f"{version('comitia')}, format {number}"

@@ -10,7 +10,6 @@ from comitia.checker.compiled.driver.process import (
     CheckpointArguments,
     SearchFailed,
     SearchProcess,
-    queue_bytes,
     run,
 )
 from comitia.checker.engine import Interruption, Limits
@@ -53,9 +52,8 @@ def test_checkpoint_paths_are_passed_and_checkpoint_events_are_read(tmp_path: Pa
 def test_limits_are_passed_as_arguments(tmp_path: Path) -> None:
     file = executable(tmp_path, f"echo \"$@\" > {tmp_path}/told\necho '{ANSWER}'")
     run(file, 3, Limits(max_states=7, max_depth=9), False, lambda *figures: None)
-    *told, queue = (tmp_path / "told").read_text().split()
-    assert told == ["3", "7", "9", "0", "0", "0", "0", "0", "fingerprint=64"]
-    assert int(queue) == queue_bytes(None) > queue_bytes(2.5) == 2_500_000
+    told = (tmp_path / "told").read_text().split()
+    assert told == ["3", "7", "9", "0", "0", "0", "0", "0", "fingerprint=64", str(2**64 - 1), "0", "0"]
 
 
 @pytest.mark.parametrize(

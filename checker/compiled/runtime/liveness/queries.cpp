@@ -13,15 +13,6 @@
 #include "../values/text.hpp"
 #include "fairness.hpp"
 
-bool answer_bytes(const void* bytes, u64 size) {
-    // Before the reply, send any strings that were created at run time. The Python interpreter checks this answer, and
-    // needs the same strings in the same order to do so.
-    update_host();
-    std::printf("{\"bytes\":%llu}\n", (unsigned long long)size);
-    std::fwrite(bytes, 1, size, stdout);
-    return std::fflush(stdout) == 0;
-}
-
 bool answer_numbers(const std::vector<u32>& numbers) {
     return answer_bytes(numbers.data(), numbers.size() * sizeof(u32));
 }

@@ -3,9 +3,9 @@
 
 #include <vector>
 
+#include "../search/host_callbacks.hpp"
 #include "../values/value.hpp"
 
-bool answer_bytes(const void* bytes, u64 size);
 bool answer_numbers(const std::vector<u32>& numbers);
 
 // Answer queries on standard input. Return 0 when the input ends. If the Python process tells a paused search to

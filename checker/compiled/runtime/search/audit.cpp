@@ -15,10 +15,6 @@ static void confirm(bool is_as_stored) {
     if (!is_as_stored) reject_checkpoint();
 }
 
-static StateKey key_of_state(const V* state) {
-    return SPECIFICATION.view != nullptr ? key_of_view(state) : StateKey{fingerprint(state), extra_words_of(state)};
-}
-
 class Audit {
 public:
     explicit Audit(bool full) : is_full(full), is_chosen(distinct, full), visited(1 + extra_words()) {

@@ -42,6 +42,10 @@ u32 extra_words();
 const u64* extra_words_of(const V* state);
 bool are_extra_words_values();
 
+inline StateKey key_of_state(const V* state) {
+    return SPECIFICATION.view != nullptr ? key_of_view(state) : StateKey{fingerprint(state), extra_words_of(state)};
+}
+
 // Rewrite the extra identifying words of a state that was loaded from a checkpoint, so that they equal the words that
 // this process computes for the same state.
 void canonicalise_extra_words(u64* words);

@@ -12,6 +12,7 @@
 #include <functional>
 #include <string>
 
+#include "../values/allocations.hpp"
 #include "answer.hpp"
 
 // --- logs ------------------------------------------------------------------------------------------------------------
@@ -56,7 +57,7 @@ struct alignas(64) Log {  // one worker's list of new states; no other worker wr
 
 // Each worker's list of states, for the next breadth-first level and for the level being expanded.
 static std::vector<Log*> filling_logs, level_logs;
-static u64 most_bytes = ~u64(0), bytes_in_memory;
+static u64 most_bytes = ~u64(0), bytes_in_memory, bytes_on_disk, most_on_disk;
 
 static void* checked_memory(void* memory) {
     if (memory == nullptr) throw Fault{FaultKind::MEMORY, "out of memory"};
@@ -66,6 +67,11 @@ static void* checked_memory(void* memory) {
 static u64 row_bytes() { return SPECIFICATION.words * sizeof(V); }
 
 void limit_queue(u64 bytes) { most_bytes = bytes; }
+
+u64 peak_queue_on_disk() {
+    u64 now = __atomic_load_n(&bytes_on_disk, __ATOMIC_RELAXED);
+    return std::max(__atomic_load_n(&most_on_disk, __ATOMIC_RELAXED), now);
+}
 
 // The number of 32-bit words that record how a queued state was reached (its `Origin`). The fields `rank` and `label`
 // are always stored. The field `id` is stored only if states have ids.
@@ -166,6 +172,7 @@ static void spill(Log& log, Block& block) {
     write_all(log, block.origins, bytes_of_origins(block.size));
     free_block(block);
     block.offset = offset;
+    __atomic_fetch_add(&bytes_on_disk, log.file_size - offset, __ATOMIC_RELAXED);
 }
 
 // --- writing ---------------------------------------------------------------------------------------------------------
@@ -176,6 +183,7 @@ static void add_block(Log& log) {
     Block block{log.size, 0, capacity, nullptr, nullptr, IN_MEMORY};
     u64 bytes = __atomic_add_fetch(&bytes_in_memory, state_bytes(block) + origin_bytes(block), __ATOMIC_RELAXED);
     if (bytes > most_bytes && !log.blocks.empty()) spill(log, log.blocks.back());
+    note_allocation(state_bytes(block) + origin_bytes(block));
     block.states = static_cast<V*>(checked_memory(std::malloc(capacity * row_bytes() + 1)));
     block.origins = static_cast<u32*>(checked_memory(std::malloc(origin_bytes(block))));
     log.blocks.push_back(block);
@@ -209,6 +217,8 @@ static void clear(Log& log) {
     log.superseded.clear();
     log.size = 0;
     if (log.file_size > 0 && ftruncate(log.file, 0) != 0) exit_with_file_error("written to", errno);
+    __atomic_store_n(&most_on_disk, peak_queue_on_disk(), __ATOMIC_RELAXED);
+    __atomic_fetch_sub(&bytes_on_disk, log.file_size, __ATOMIC_RELAXED);
     log.file_size = 0;
 }
 

@@ -34,6 +34,7 @@ struct Origin {
 // Initialise the queue. Without `keeps_ids`, state ids are not stored, and every `Origin::id` reads back as 0.
 void start_frontier(u32 workers, bool keeps_ids);
 void limit_queue(u64 bytes);  // Set the memory limit, above which states are spilled to disk.
+u64 peak_queue_on_disk();     // Return the most bytes that were spilled at any time.
 void begin_segment();         // Tell the queue that this worker's next states come from a new range of parent states.
 void log_state(const Origin& origin, const V* state);  // Append a state to the next level.
 

@@ -206,3 +206,12 @@ void report_constant(V value) {
     update_host();
     std::printf("{\"constant\":\"%s\"}\n", text.bytes);
 }
+
+bool answer_bytes(const void* bytes, u64 size) {
+    // Before the reply, send any strings that were created at run time. The Python interpreter checks this answer, and
+    // needs the same strings in the same order to do so.
+    update_host();
+    std::printf("{\"bytes\":%llu}\n", (unsigned long long)size);
+    std::fwrite(bytes, 1, size, stdout);
+    return std::fflush(stdout) == 0;
+}

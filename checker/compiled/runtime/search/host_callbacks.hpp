@@ -15,6 +15,9 @@
 // output, the changed registers, and the number of random words used.
 void update_host();
 
+// Send a line `{"bytes":N}` and N bytes. Return false if the parent process has ended.
+bool answer_bytes(const void* bytes, u64 size);
+
 // Return the result of a fast path. If it fails or returns UNSET, let the parent process evaluate the call.
 template <class F>
 V or_host(const HostCall& call, F fast_path) {

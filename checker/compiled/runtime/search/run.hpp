@@ -68,5 +68,14 @@ struct Result {
 // true if the search should continue.
 bool should_continue();
 
+// Add the successors of a state to the batch that awaits checking, and return how many states were generated.
+u32 expand(u64 position, const V* queued);
+
+// Generate a behaviour again from each state's position among the initial states or its parent's successors.
+void follow_path(const std::vector<u64>& ordinals, const std::function<void(u64 ordinal, const V* state)>& take);
+void write_actions(Text& text);
+void write_finding(Text& text, const Finding& finding);
+bool set_identity(const char* argument);  // Apply the argument `fingerprint=…`. Return false if it is invalid.
+
 void restore_search(Loader& loader);
 Result search();

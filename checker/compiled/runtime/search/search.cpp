@@ -12,6 +12,7 @@
 
 #include "../values/closures.hpp"
 #include "audit.hpp"
+#include "budget.hpp"
 #include "checkpoint.hpp"
 #include "fingerprints.hpp"
 #include "graph.hpp"
@@ -89,10 +90,9 @@ void enumerate(const V* state) {
     enumerate_more(state);
 }
 
-// Add the successors of a state to the batch that awaits checking, and return how many states were generated.
-static u32 expand(u64 position) {
+u32 expand(u64 position, const V* queued) {
     V* state = room_for_pending();
-    copy_values(state, state_at(position), SPECIFICATION.words);
+    copy_values(state, queued, SPECIFICATION.words);
     u64 first = successors.size;
     Fault met{FaultKind::EVALUATION, nullptr};
     defers_interning = interns_new_states_only || tests_constraints_first;
@@ -132,7 +132,7 @@ static void expand_chunk(u64 start) {
         if (generated_from[position] != NOT_EXPANDED) continue;
         if (is_ordered()) current_position = position;
         u64 before = successors.size;
-        generated_from[position] = expand(position);
+        generated_from[position] = expand(position, state_at(position));
         generated += successors.size - before;
         expanded++;
         for (u64 i = before; i < successors.size; i++) labels[successors.labels[i]]++;
@@ -621,31 +621,29 @@ static void take_boundary() {
     if (is_ordered()) boundary.registers = fetch_registers();
 }
 
-static void save_now() { save_checkpoint(save, boundary.registers.refusal.c_str()); }
+static void save_now() {
+    if (is_saved) save_checkpoint(save, boundary.registers.refusal.c_str());
+}
 
 static void reach_boundary() {
-    if (!is_saved) return;
+    if (!is_saved && !can_spill()) return;
     merge_hits();
     take_boundary();
     if (is_checkpoint_due()) save_now();
 }
 
-static void save_last() {
-    if (is_saved) save_now();
-}
-
 // Save a checkpoint and report the counts as of the last complete level, discarding the partial one.
 static Result interrupted_result() {
-    save_now();
+    if (!is_outgrown()) save_now();
     merge_hits();
     std::copy(boundary.hits.begin(), boundary.hits.end(), all_hits);
     level_number = boundary.level;
-    return stopped("incomplete", generated_before, level_base);
+    return stopped(is_outgrown() ? "outgrown" : "incomplete", generated_before, level_base);
 }
 
 // Stop because Init alone reaches `max_states`. The checkpoint that is saved holds a search that has not started.
 static Result initial_cut_short() {
-    save_last();
+    save_now();
     u64 last = last_rank_wanted(), generated = initial_ordinal(last) + 1;
     advance(last);
     return stopped("incomplete", generated, 0);
@@ -676,7 +674,7 @@ Result search() {
         if (is_interrupted()) return interrupted_result();
         if (is_exiting()) return stopped("pass", generated_before, level_base);
         if (is_beyond_limit()) {
-            save_last();
+            save_now();
             return stopped("incomplete", generated_before, level_base);
         }
         if (level_number > 0 && !should_continue()) return stopped("incomplete", generated_before, level_base);
@@ -689,7 +687,7 @@ Result search() {
         if (is_limit_reached() && !is_exiting()) {
             u64 position = limit_position();
             if (position < level_count && (finding.what == Found::NONE || parent_of_rank(finding.rank) >= position)) {
-                save_last();
+                save_now();
                 return cut_short("incomplete", position);
             }
         }

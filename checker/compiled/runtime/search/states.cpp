@@ -16,7 +16,7 @@ constexpr int MIN_PART_BITS = 6, MAX_PART_BITS = 10;
 constexpr u64 MAX_PARTS = u64(1) << MAX_PART_BITS;
 static int part_bits = MIN_PART_BITS;
 
-static u64 part_count() { return u64(1) << part_bits; }
+u64 part_count() { return u64(1) << part_bits; }
 
 constexpr u64 FIRST_SLOTS = 64, SOME_SLOTS = 1 << 14;
 
@@ -66,7 +66,7 @@ static void for_parts(F body) {
     while ((part = __atomic_fetch_add(&next_part, 1, __ATOMIC_RELAXED)) < part_count()) body(part);
 }
 
-static u64 part_of(u64 fingerprint) { return fingerprint >> (64 - part_bits); }
+u64 part_of(u64 fingerprint) { return fingerprint >> (64 - part_bits); }
 
 static u64 slot_in(u64 capacity, u64 fingerprint) {
     return u64((unsigned __int128)(fingerprint << part_bits) * capacity >> 64);
@@ -546,6 +546,20 @@ static void for_level_slots(u64 part, E expect, F body) {
 void collect_ranks(std::vector<u64>& found) {
     for (u64 part = 0; part < part_count(); part++)
         for_level_slots(part, [](u64) {}, [&](u64* slot) { found.push_back(rank_of(slot)); });
+}
+
+std::vector<RankedKey> sorted_level_keys(u64 part) {
+    std::vector<RankedKey> keys;
+    if (level_tables[part] == nullptr) return keys;
+    note_allocation(level_tables[part]->reserved * sizeof(RankedKey));
+    keys.reserve(level_tables[part]->reserved);
+    for_level_slots(part, [](u64) {}, [&](u64* slot) {  // an insertion sort, since the slots are nearly in order
+        const RankedKey key{slot[0], extra == 0 ? 0 : slot[1], rank_of(slot)};
+        RankedKey* at = &keys.emplace_back();
+        for (; at != keys.data() && key < at[-1]; at--) *at = at[-1];
+        *at = key;
+    });
+    return keys;
 }
 
 // --- the end of a level ----------------------------------------------------------------------------------------------

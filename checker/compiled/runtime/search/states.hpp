@@ -40,6 +40,21 @@ u64 level_size();  // the number of states found so far in the level being fille
 // Append the search-order positions (ranks) of all states of the level being filled.
 void collect_ranks(std::vector<u64>& found);
 
+// The tables are partitioned by the top bits of the fingerprint.
+u64 part_count();
+u64 part_of(u64 fingerprint);
+
+// A fingerprint of 64 or 128 bits, with the rank of the state's earliest discovery.
+struct RankedKey {
+    u64 fingerprint, second, rank;
+
+    bool operator<(const RankedKey& other) const {
+        return fingerprint != other.fingerprint ? fingerprint < other.fingerprint : second < other.second;
+    }
+};
+
+std::vector<RankedKey> sorted_level_keys(u64 part);  // Return one partition of the level being filled.
+
 // Move the newly found states, up to position `last_rank` in the search order, into the hash table of earlier levels.
 // Then empty the table of newly found states. Call `begin_merging_level` once, then `merge_level` on any number of
 // workers.

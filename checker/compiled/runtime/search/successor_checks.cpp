@@ -17,7 +17,7 @@
 __thread u64 unchanged_words;
 // True if duplicates can be dropped first, and the constraints tested only on new states.
 static bool only_new_states_count;
-bool interns_new_states_only, hashes_steps;
+bool interns_new_states_only, hashes_steps, delays_state_checks;
 u64 stop_position;
 InOrder in_order;
 
@@ -468,9 +468,18 @@ static void examine(Candidate& candidate) {
         if (tests_constraints_first && candidate.is_inside) intern_deferred(candidate.state);
     }
     Novelty novelty = novelty_of(candidate);
+    if (delays_state_checks && candidate.is_inside) return;
     if (is_ordered()) in_order.held = novelty == Novelty::NEW && candidate.is_inside && candidate.before != nullptr;
     if (novelty == Novelty::NEW || (novelty == Novelty::EARLIER && !is_checked_once()))
         without_fault(candidate, 0, [&] { check_state(candidate); });
+}
+
+void check_new_state(const V* before, const V* state, u64 rank) {
+    const Candidate candidate{before, state, rank, 0, false, false, 0, nullptr, 0};
+    reset(arena);
+    is_checking_successor = true;
+    without_fault(candidate, 0, [&] { check_state(candidate); });
+    is_checking_successor = false;
 }
 
 // Drop the successors that were seen before. Each lookup pass prefetches the table slots of all successors before it

@@ -54,6 +54,10 @@ Finding first_finding(bool is_initial);
 bool is_in_model(const V* before, const V* state);
 bool satisfies_predicates(const V* before, const V* state, u64 rank, u32 label, bool checks_state);
 
+// If true, a state that is added to the level may yet turn out to be known. If it is not, call `check_new_state`.
+extern bool delays_state_checks;
+void check_new_state(const V* before, const V* state, u64 rank);
+
 // --- the batch of pending successors ---------------------------------------------------------------------------------
 
 // The successors of one state, or a batch of initial states if `before` is null.

@@ -2,6 +2,7 @@
 #include <cstdlib>
 #include <cstring>
 
+#include "allocations.hpp"
 #include "closures.hpp"
 #include "value.hpp"
 
@@ -20,6 +21,7 @@ COLD void* allocate_slow(Arena& from, u64 size) {
     if (next == nullptr || next->size < size + sizeof(Chunk)) {
         u64 wanted = from.first == nullptr ? FIRST_CHUNK : LATER_CHUNK;
         if (wanted < size + sizeof(Chunk)) wanted = size + sizeof(Chunk);
+        note_allocation(wanted);
         Chunk* made = from.reserved + wanted > arena_limit ? nullptr : static_cast<Chunk*>(std::malloc(wanted));
         if (made == nullptr) throw Fault{FaultKind::MEMORY, "out of memory"};
         made->size = wanted;
@@ -64,6 +66,7 @@ constexpr u64 LINE = 64;
 
 void* zeroed(u64 bytes) {
     u64 whole = (bytes + LINE - 1) / LINE * LINE;
+    note_allocation(whole);
     void* memory = std::aligned_alloc(LINE, whole);
     if (memory == nullptr) throw Fault{FaultKind::MEMORY, "out of memory"};
     return std::memset(memory, 0, whole);
@@ -71,6 +74,7 @@ void* zeroed(u64 bytes) {
 
 void* new_rows(void* old, u64 size, u64 row_size) {
     std::free(old);
+    note_allocation(size * row_size);
     void* rows = std::calloc(size, row_size);
     if (rows == nullptr) throw Fault{FaultKind::MEMORY, "out of memory"};
     return rows;

@@ -5,7 +5,7 @@
 #include <cstdlib>
 #include <vector>
 
-#include "value.hpp"
+#include "allocations.hpp"
 
 // Return the new capacity for an array that must hold `wanted` items. Reserved memory costs nothing until it is
 // written, but each reallocation touches new pages. So an array grows eightfold until it reaches 64 MiB.
@@ -35,8 +35,10 @@ public:
         *this = Rows{};
     }
     void resize(u64 wanted) {
+        if (wanted > count) note_allocation((wanted - count) * sizeof(T));
         if (wanted > capacity) {
             u64 more = next_capacity<T>(capacity, wanted);
+            if (count * sizeof(T) < REMAPPED_BYTES) note_allocation(count * sizeof(T));
             void* larger = std::realloc(rows, more * sizeof(T));
             if (larger == nullptr) throw Fault{FaultKind::MEMORY, "out of memory"};
             rows = static_cast<T*>(larger);
@@ -46,6 +48,7 @@ public:
     }
 
 private:
+    static constexpr u64 REMAPPED_BYTES = u64(1) << 30;  // `realloc` copies only smaller arrays
     T* rows;
     u64 count, capacity;
 };

@@ -1,0 +1,73 @@
+"""The memory that a compiled search may use, and the folder for the rest."""
+
+from __future__ import annotations
+
+import os
+import sys
+from collections.abc import Iterator
+from contextlib import suppress
+from pathlib import Path
+
+from ....model.diagnostics import InputError
+from ....model.structs import Struct
+
+DEFAULT_SHARE = 0.85
+"""The share of the memory of the machine, or of the control group, that a search may use by default."""
+SPILL_SHARE = 0.85
+"""A search moves to disk when it needs this share of its limit."""
+QUEUE_SHARE = 4
+"""By default, the queue of a search in memory may use 1 / QUEUE_SHARE of the limit."""
+MARGIN_BYTES = 16 << 20
+"""Allows for the modules that this process has yet to import, and for the allocations between two measurements."""
+LEAST_FREE_BYTES = 16 << 20
+LARGE_TEMPORARY = "/var/tmp"
+"""The default folder. Unlike /tmp, it is seldom held in memory."""
+
+
+class Budget(Struct, eq=True):
+    """The most resident memory for this process and its child together, and the folder for their files."""
+
+    memory_bytes: int
+    folder: Path
+
+    def free_bytes(self) -> int:
+        """Return the memory that is left for the search. Raise InputError if that is too little to begin."""
+        used = resident_bytes() + MARGIN_BYTES
+        if self.memory_bytes < used + LEAST_FREE_BYTES:
+            raise InputError(
+                "--memory is too small to start the search",
+                expected=f"at least {(used + MARGIN_BYTES + 2 * LEAST_FREE_BYTES) >> 20}M",
+                got=f"{self.memory_bytes >> 20}M",
+            )
+        return self.memory_bytes - used
+
+
+def budget_of(memory_bytes: int | None, folder: Path | None, neighbours: int = 1) -> Budget:
+    """Fill in the defaults. `neighbours` is the number of searches that share the machine."""
+    if memory_bytes is None:
+        machine = os.sysconf("SC_PHYS_PAGES") * os.sysconf("SC_PAGE_SIZE")
+        memory_bytes = int(min([machine, *group_limits()]) * DEFAULT_SHARE / neighbours)
+    default = os.environ.get("TMPDIR") or (LARGE_TEMPORARY if os.access(LARGE_TEMPORARY, os.W_OK) else "/tmp")
+    return Budget(memory_bytes, folder or Path(default))
+
+
+def group_limits(root: Path = Path("/")) -> Iterator[int]:
+    """Yield the memory limits of this process's control groups and their ancestors, of version 1 or 2."""
+    membership = root / "proc/self/cgroup"
+    for line in membership.read_text().splitlines() if membership.exists() else ():
+        _, controller, name = line.split(":", 2)
+        if controller in ("", "memory"):
+            group, file = Path(name.lstrip("/")), "memory.limit_in_bytes" if controller else "memory.max"
+            for folder in (group, *group.parents):
+                with suppress(OSError, ValueError):  # the group is not visible here, or its limit is "max"
+                    yield int((root / "sys/fs/cgroup" / controller / folder / file).read_text())
+
+
+def resident_bytes() -> int:
+    """Return the resident memory of this process; without /proc, its peak."""
+    try:
+        return int(Path("/proc/self/statm").read_text().split()[1]) * os.sysconf("SC_PAGE_SIZE")
+    except OSError:
+        import resource
+
+        return resource.getrusage(resource.RUSAGE_SELF).ru_maxrss * (1 if sys.platform == "darwin" else 1024)

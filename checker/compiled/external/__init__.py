@@ -1,0 +1,1 @@
+"""The breadth-first search that keeps its states on disk, on one machine or several."""

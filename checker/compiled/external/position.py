@@ -1,0 +1,61 @@
+"""The counters of a search on disk, between two rounds. They are the same on all ranks, and can be stored as JSON."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping, Sequence
+from typing import Any, NamedTuple
+
+from ....model.structs import values_of
+from ...engine import Limits
+from ..driver.answer import Answer
+from .store import ORIGIN
+
+
+class Position(NamedTuple):
+    """The states from number `next` to before `level_end` are the rest of `level`. Level 0 is the output of Init."""
+
+    level: int = 0
+    next: int = ORIGIN
+    level_end: int = ORIGIN
+    generated: int = 0
+    distinct: int = 0
+    initial: int = 0
+    actions: Sequence[Sequence[int]] = ()
+    hits: Sequence[int] = ()
+    violations: Sequence[Mapping[str, Any]] = ()
+    init_failure: Mapping[str, Any] | None = None
+    """The error that ended Init. It is reported once the states before it have been checked."""
+    seconds: float = 0.0
+
+    @classmethod
+    def after(cls, answer: Answer) -> Position:
+        """Return the position of a search in memory that stopped between two levels."""
+        counts = (answer.generated, answer.distinct, answer.initial, answer.actions, answer.hits)
+        violations = [values_of(one) for one in answer.violations]
+        return cls(answer.depth, answer.distinct - answer.queue, answer.distinct, *counts, violations)
+
+    @property
+    def queue(self) -> int:
+        return self.distinct - max(0, self.next)
+
+    @property
+    def depth(self) -> int:
+        return max(int(self.generated > 0), self.level + (self.distinct > max(0, self.level_end)))
+
+    def next_level(self) -> Position:
+        return self._replace(level=self.level + 1, next=max(0, self.next), level_end=self.distinct)
+
+    def is_beyond(self, limits: Limits) -> bool:
+        return 0 < (limits.max_states or 0) <= self.distinct or 0 < (limits.max_depth or 0) <= self.level
+
+    def plus(self, counts: Sequence[Mapping[str, Any]]) -> Position:
+        """Add the counts of some slices."""
+        distinct = self.distinct + sum(one["distinct"] for one in counts)
+        actions = zip(self.actions, *(one["actions"] for one in counts), strict=True)
+        return self._replace(
+            generated=self.generated + sum(one["generated"] for one in counts),
+            distinct=distinct,
+            initial=distinct if self.level == 0 else self.initial,
+            actions=[list(map(sum, zip(*pairs, strict=True))) for pairs in actions],
+            hits=list(map(sum, zip(self.hits, *(one["hits"] for one in counts), strict=True))),
+        )

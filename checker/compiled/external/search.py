@@ -1,0 +1,387 @@
+"""Directs a breadth-first search whose states are on disk. All ranks run this code in step.
+
+A round takes the next states of the current level from the queue, and gives each rank a slice of them, in order. The
+rank's child process expands them. Each successor's fingerprint goes to the rank that owns it, which answers whether it
+is new; among equal ones the earliest wins. The new states are checked and appended to the queue. So states get the
+numbers that a single worker would give them, and counts and counterexamples depend on neither memory nor ranks.
+
+A round changes nothing until it has succeeded on all ranks. If memory runs out, it is repeated with smaller slices. If
+the disk is full, the search is saved as it was before the round.
+"""
+
+from __future__ import annotations
+
+import time
+from collections.abc import Callable, Mapping, Sequence
+from functools import partial
+from pathlib import Path
+from typing import Any, NamedTuple
+
+import numpy as np
+
+from ...engine import Limits
+from ...result import Stats, Usage
+from ..driver.answer import Answer, answer_of
+from ..driver.budget import Budget, resident_bytes
+from ..driver.process import Answering, OverBudget, Renumbered, SearchProcess
+from . import seen, slices
+from .files import Scratch, synchronise
+from .position import Position
+from .ranks import Ranks
+from .slices import PREDICATE_KINDS, Reply, SliceProcess
+from .store import LINK, ORDINALS, ORIGIN, Block, LinkIndex, Store, restore, verify
+
+CHILD_SHARE = 0.8
+"""The child's share of the free memory. This process needs the rest for the fingerprints of a round."""
+ROUND_SECONDS = 5.0
+"""Progress and interrupts wait for the end of a round, so expanding is to take no longer than this."""
+EXPANSION_RATIO = 4
+"""Expanding may always take this many times as long as the lookups on disk, which cost less in larger rounds."""
+AUDITED_PATHS = 4
+
+
+class Saved(NamedTuple):
+    """A checkpoint: the folder of its files, the position of the search, and the description of each rank's store."""
+
+    folder: Path
+    position: Position
+    stores: Sequence[Mapping[str, Any]]
+
+
+class Job(NamedTuple):
+    """The parameters of a search, the same for all ranks. `checkpoint` is the folder for a checkpoint's files."""
+
+    limits: Limits
+    check_deadlock: bool
+    keeps_going: bool
+    fingerprint: str
+    checkpoint: Path | None
+    checkpoint_seconds: float
+    resumed: Saved | None
+    block_states: int
+
+
+class Host(NamedTuple):
+    """The resources of one rank. Only rank 0 needs `progress`, and `publish`, which writes a checkpoint's header."""
+
+    executable: Path
+    workers: int
+    budget: Budget
+    is_interrupted: Callable[[], bool]
+    answering: Answering | None = None
+    progress: Callable[[Stats], None] | None = None
+    publish: Callable[[Saved], None] | None = None
+
+
+class Slice(NamedTuple):
+    """The states that a rank has expanded in a round, the number of new states, and its first violation or error."""
+
+    start: int
+    stop: int
+    new: int
+    finding: Reply
+
+
+class ExternalSearch:
+    """One rank of a search on disk. Its methods raise OSError on all ranks if the disk of one fails."""
+
+    def __init__(self, job: Job, host: Host, ranks: Ranks, started: float) -> None:
+        self._job, self._host, self._ranks = job, host, ranks
+        self._key_type = seen.KEY_TYPES[job.fingerprint]
+        self._child: SliceProcess | None = None
+        self._child_limit = int(ranks.attempt(host.budget.free_bytes) * CHILD_SHARE)
+        self._scratch = ranks.attempt(lambda: Scratch(host.budget.folder))
+        self._store = Store()
+        self._capacity = self._timely = slices.FIRST_SLICE
+        """The states that a child can expand within its memory, and within the time for a round."""
+        self._usage = Usage(0, 0)
+        self._started, self._saved_at = started, time.monotonic()
+        self._is_begun = False
+        self.position = Position()
+        self.not_saved: list[str] = []
+        """For each attempt to write a checkpoint, the reason why it failed, or "" if it succeeded."""
+
+    def close(self) -> None:
+        self._end_child()
+        self._scratch.close()
+
+    # --- beginning ----------------------------------------------------------------------------------------------------
+
+    def take_over(self, child: SearchProcess, answer: Answer) -> None:
+        """Store the complete levels of a search that has outgrown memory, and end its process."""
+        scratch, start = self._scratch, 0
+        parts = (np.sort(seen.keys_of(part, self._key_type)) for part in child.frames())
+        store = Store((seen.write_run(scratch, parts),))
+        for links in child.frames():
+            store = store.linked(scratch, start, ORIGIN if start < answer.initial else 0, links)
+            start += len(links) // LINK.size
+        self.position = Position.after(answer)
+        self._store = store.enqueued(scratch.write("queue", child.frames()), self.position.next, answer.queue)
+        self._usage = Usage(answer.memory_bytes, answer.disk_bytes)
+        child.close()
+        self._audit()
+
+    def _resume(self, saved: Saved) -> None:
+        share = (saved.folder, saved.stores, self._ranks.index, self._ranks.count)
+        self._ranks.attempt(lambda: verify(*share))
+        self._store = self._ranks.attempt(lambda: restore(*share, self._key_type))
+        self.position = saved.position
+        self._started -= saved.position.seconds
+        self._audit()
+
+    def _audit(self) -> None:
+        """Raise Renumbered unless this program finds some stored behaviours again, with the stored fingerprints."""
+        distinct = self.position.distinct
+        for state in range(distinct - 1, -1, -(distinct // AUDITED_PATHS + 1)):
+            keys = np.sort(seen.keys_of(self._path(state)[0], self._key_type))
+            if any(self._ranks.gather(len(self._look_up(keys)[1]))):
+                raise Renumbered("the stored fingerprints differ from those of this program")
+        self._end_child()
+        self._is_begun = True
+
+    def _enumerate_initial(self) -> None:
+        def enumerate_all() -> Reply:
+            if self._ranks.index != 0:
+                return {}
+            child = self._running()
+            file = self._scratch.write("queue", child.initial_states())
+            reply = child.reply()
+            self._store = self._store.enqueued(file, ORIGIN, reply["generated"])
+            return reply
+
+        reply = self._ranks.gather(self._ranks.attempt(enumerate_all))[0]
+        failure = _finding_fields(reply) if "found" in reply else None
+        self.position = Position(
+            level_end=ORIGIN + reply["generated"], actions=reply["actions"], hits=reply["hits"], init_failure=failure
+        )
+        self._end_child()
+        self._is_begun = True
+
+    # --- the main loop ------------------------------------------------------------------------------------------------
+
+    def run(self) -> Answer:
+        """Search until there is a verdict, a limit or an interrupt. Try to save the search if the disk fails."""
+        try:
+            self._ranks.attempt(self._scratch.reserve)
+            if self._job.resumed is not None:
+                self._resume(self._job.resumed)
+            elif not self._is_begun:
+                self._enumerate_initial()
+            while (answer := self._step()) is None:
+                self._report()
+        except OSError:
+            self._end_child()
+            self._ranks.attempt(lambda: (self._scratch.keep_only(self._store.files), self._scratch.release_reserve()))
+            self.not_saved.clear()
+            self.save(self._job.checkpoint)
+            raise
+        return answer
+
+    def _step(self) -> Answer | None:
+        at, job = self.position, self._job
+        if at.next == at.level_end:
+            if at.init_failure is not None:
+                return self._answer("violation", at, **at.init_failure)
+            if at.queue == 0:
+                return self._answer("pass", at)
+            at = self.position = at.next_level()
+        is_due = time.monotonic() - self._saved_at >= job.checkpoint_seconds
+        own = (self._host.is_interrupted(), is_due, min(self._capacity, self._timely))
+        interrupts, dues, sizes = zip(*self._ranks.gather(own), strict=True)
+        is_stopped = any(interrupts) or at.is_beyond(job.limits)
+        if is_stopped or any(dues):
+            self.save(job.checkpoint)
+        if is_stopped:
+            return self._answer("incomplete", at)
+        size = min(*sizes, -((at.next - at.level_end) // self._ranks.count))
+        try:
+            return self._round(size)
+        except OverBudget:
+            if min(sizes) == 1:
+                self.save(job.checkpoint)
+                raise
+            self._end_child()
+            self._capacity = max(1, size // 2)
+            return None
+
+    def _round(self, size: int) -> Answer | None:
+        """Let each rank expand about `size` states. Return the answer if the search ends among them."""
+        at, ranks = self.position, self._ranks
+        if self._child is not None and self._child.expanded + size > self._capacity:
+            self._end_child()
+        child = ranks.attempt(self._running)
+        blocks, store = self._deal(size)
+        start, stop = (blocks[0].start, blocks[-1].stop) if blocks else (at.next, at.next)
+        began = time.monotonic()
+        keys = seen.keys_of(ranks.attempt(lambda: child.expand(at.level, blocks)), self._key_type)
+        expanded = time.monotonic()
+        are_new, added = self._look_up(keys)
+        del keys
+        seconds = max(ROUND_SECONDS, EXPANSION_RATIO * (time.monotonic() - expanded))
+        links, finding = ranks.attempt(lambda: child.check(are_new))
+        if stop > start:
+            self._capacity = child.capacity(self._child_limit)
+            self._timely = max(self._job.block_states, int((stop - start) * seconds / max(expanded - began, 1e-6)))
+        self._measure(store)
+        done = ranks.gather(Slice(start, stop, len(links) // LINK.size, finding))
+        first = at.distinct + sum(one.new for one in done[: ranks.index])
+        limit = self._limit(start, first, links)
+        found = next((one for one in done if "found" in one.finding), None)
+        if found is not None and (limit is None or found.start + found.finding["order"] // ORDINALS < limit):
+            return self._violation(found, done[ranks.index], links)
+        end = max(one.stop for one in done) if limit is None else limit
+        after = self._counted(done[ranks.index], end, 0)._replace(next=end)
+        if limit is not None:
+            self.save(self._job.checkpoint)
+            return self._answer("incomplete", after)
+
+        def write() -> Store:
+            written = store._replace(runs=seen.with_keys(self._scratch, store.runs, added))
+            if not links:
+                return written
+            file = self._scratch.write("queue", child.new_states())
+            return written.enqueued(file, first, done[ranks.index].new).linked(self._scratch, first, start, links)
+
+        written = ranks.attempt(write)
+        self._measure(written)
+        self._store, self.position = written, after
+        ranks.attempt(lambda: self._scratch.keep_only(written.files))
+        return None
+
+    def _deal(self, size: int) -> tuple[list[Block], Store]:
+        """Return this rank's slice of the head of the queue, and the store without that head."""
+        at, ranks = self.position, self._ranks
+        blocks, store = ranks.attempt(lambda: self._store.dequeued(min(at.level_end, at.next + size * ranks.count)))
+        hands: list[list[Block]] = [[] for _ in range(ranks.count)]
+        for block in blocks:
+            hands[(block.start - at.next) // size].append(block)
+        blocks = sorted(block for hand in ranks.exchange(hands) for block in hand)
+        counts = ranks.gather((sum(one.stop - one.start for one in blocks), blocks[-1].stop if blocks else at.next))
+        assert 0 < sum(count for count, _ in counts) == max(end for _, end in counts) - at.next, "the queue has a gap"
+        return blocks, store
+
+    def _look_up(self, keys: seen.Keys) -> tuple[bytes, seen.Keys]:
+        """Return for each of the sorted keys whether it is new, and the new keys of all ranks that this rank owns."""
+        ranks = self._ranks
+        batches = ranks.exchange(np.split(keys, keys.searchsorted(seen.boundaries(ranks.count, self._key_type))))
+        answers, added = ranks.attempt(lambda: seen.select_new(self._store.runs, batches))
+        return b"".join(mask.tobytes() for mask in ranks.exchange(answers)), added
+
+    def _limit(self, start: int, first: int, links: bytes) -> int | None:
+        """Return the first state that `max_states` leaves unexpanded, if this round reaches it within a level."""
+        if not self._job.limits.max_states:
+            return None
+        offset, end = (self._job.limits.max_states - 1 - first) * LINK.size, self.position.level_end
+        own = start + LINK.unpack_from(links, offset)[0] // ORDINALS + 1 if 0 <= offset < len(links) else end
+        limit = min(self._ranks.gather(own))
+        return limit if limit < end else None
+
+    def _counted(self, own: Slice, parent: int, successors: int) -> Position:
+        """Add the counts of the round, up to and including the first `successors` successors of `parent`."""
+        end = max(0, min((parent - own.start) * ORDINALS + successors, (own.stop - own.start) * ORDINALS))
+        return self.position.plus(self._ranks.gather(self._ranks.attempt(lambda: self._running().counts(end))))
+
+    # --- results ------------------------------------------------------------------------------------------------------
+
+    def _violation(self, found: Slice, own: Slice, links: bytes) -> Answer | None:
+        """Return the answer for a violation or error, or prepare to repeat the round without the violated predicate."""
+        at, finding = self.position, found.finding
+        parent, ordinal = divmod(found.start * ORDINALS + finding["order"], ORDINALS)
+        goes_on = self._job.keeps_going and finding["found"] in PREDICATE_KINDS
+        after = at if goes_on else self._counted(own, parent, ordinal + 1)._replace(next=parent + 1)
+        self._end_child()
+        if at.level == 0:
+            path = [[parent - ORIGIN, state] for _, state in finding["path"]]
+        else:
+            path = self._path(parent)[1] + finding["path"]
+            self._end_child()
+        if goes_on:
+            violation = {"found": finding["found"], "index": finding["index"], "path": path}
+            self.position = at._replace(violations=[*at.violations, violation])
+            return None
+        # A successor joins the queue only after it passes its checks.
+        is_new = at.level > 0 and own == found and np.uint64(finding["order"]) in np.frombuffer(links, np.uint64)
+        queue = after.queue - any(self._ranks.gather(is_new))
+        return self._answer("violation", after, **_finding_fields(finding), path=path, queue=queue)
+
+    def _path(self, state: int) -> tuple[bytes, list[Any]]:
+        """Return the keys and the steps of the behaviour by which a state was first reached."""
+        ranks = self._ranks
+        index = ranks.attempt(lambda: LinkIndex(self._store.links))
+        ordinals: list[int] = []
+        while state >= 0:
+            ((state, ordinal),) = filter(None, ranks.gather(ranks.attempt(partial(index.find, state))))
+            ordinals.append(ordinal if state >= 0 else state - ORIGIN)
+        return ranks.attempt(lambda: self._running().path(ordinals[::-1]))
+
+    def _answer(self, verdict: str, at: Position, **more: Any) -> Answer:
+        self._end_child()
+        self._measure(self._store)
+        runs = self._store.runs if self._job.fingerprint == "64" else ()
+        distance = min(self._ranks.gather(self._ranks.attempt(lambda: seen.least_distance(runs))))
+        usage = self._total_usage()
+        names = ("generated", "distinct", "initial", "depth", "queue", "actions", "hits", "violations")
+        fields = {name: getattr(at, name) for name in names}
+        fields |= {"table_bytes": at.distinct * self._key_type.itemsize, "least_distance": distance}
+        fields |= {"memory_bytes": usage.memory_bytes, "disk_bytes": usage.disk_bytes}
+        return answer_of({"verdict": verdict, **fields, **more})
+
+    def save(self, folder: Path | None) -> None:
+        """Write a checkpoint with its files in `folder`, and append the outcome to `not_saved`."""
+        if folder is None or not self._is_begun:
+            return
+        store = self._store = self._store._replace(is_sealed=True)
+
+        def preserve() -> dict[str, Any]:
+            folder.mkdir(parents=True, exist_ok=True)
+            for file in store.files:
+                file.preserve(folder)
+            synchronise(folder)
+            return store.description()
+
+        try:
+            stores = self._ranks.gather(self._ranks.attempt(preserve))
+            saved = Saved(folder, self.position._replace(seconds=self.seconds), stores)
+            self._ranks.attempt(lambda: self._host.publish and self._host.publish(saved))
+            self.not_saved.append("")
+        except OSError as error:
+            self.not_saved.append(error.strerror or str(error))
+        self._saved_at = time.monotonic()
+
+    # --- resources ----------------------------------------------------------------------------------------------------
+
+    @property
+    def seconds(self) -> float:
+        """The duration of the search, including the time before it moved to disk or was resumed."""
+        return time.monotonic() - self._started
+
+    def _running(self) -> SliceProcess:
+        if self._child is None:
+            job, host = self._job, self._host
+            arguments = [host.workers, int(job.check_deadlock), f"fingerprint={job.fingerprint}", self._child_limit]
+            self._child = SliceProcess(host.executable, [*arguments, job.block_states], host.answering)
+            self._child.prepare((one["found"], one["index"]) for one in self.position.violations)
+        return self._child
+
+    def _end_child(self) -> None:
+        if self._child is not None:
+            self._child.close()
+            self._child = None
+
+    def _measure(self, written: Store) -> None:
+        memory = resident_bytes() + (0 if self._child is None else self._child.memory_bytes)
+        disk = sum({file.path: file.size for file in (*self._store.files, *written.files)}.values())
+        self._usage = Usage(max(memory, self._usage.memory_bytes), max(disk, self._usage.disk_bytes))
+
+    def _total_usage(self) -> Usage:
+        memories, disks = zip(*self._ranks.gather((self._usage.memory_bytes, self._usage.disk_bytes)), strict=True)
+        return Usage(max(memories), max(disks))
+
+    def _report(self) -> None:
+        at, progress = self.position, self._host.progress
+        stats = Stats(at.generated, at.distinct, at.level, at.queue, self.seconds, usage=self._total_usage())
+        self._ranks.attempt(lambda: progress and progress(stats))
+
+
+def _finding_fields(reply: Reply) -> Reply:
+    return {name: reply[name] for name in ("found", "index", "fault", "what")}

@@ -1,0 +1,60 @@
+// Measures resident memory, which unlike a sum of allocations includes caches, stacks and fragmentation.
+#include "budget.hpp"
+
+#include <fcntl.h>
+#include <sys/resource.h>
+#include <unistd.h>
+
+#include <atomic>
+#include <cstdio>
+
+#include "../values/allocations.hpp"
+#include "run.hpp"
+
+static u64 memory_limit, spill_limit;
+static std::atomic<u64> most_resident;
+static std::atomic<bool> has_outgrown;
+
+static u64 resident_bytes() {
+    // On Linux, `getrusage` would include the memory of the parent process at the time of `exec`.
+    static const int file = open("/proc/self/statm", O_RDONLY | O_CLOEXEC);
+    char text[128] = {};
+    unsigned long long pages;
+    if (pread(file, text, sizeof text - 1, 0) > 0 && std::sscanf(text, "%*u %llu", &pages) == 1)
+        return pages * u64(sysconf(_SC_PAGESIZE));
+    rusage usage;
+    getrusage(RUSAGE_SELF, &usage);
+#ifdef __APPLE__
+    return u64(usage.ru_maxrss);
+#else
+    return u64(usage.ru_maxrss) << 10;
+#endif
+}
+
+u64 peak_memory() {
+    u64 now = resident_bytes(), most = most_resident;
+    while (most < now && !most_resident.compare_exchange_weak(most, now)) continue;
+    return std::max(most, now);
+}
+
+// Estimate the memory for finishing a level, which cannot be interrupted and reallocates the seen set and the links.
+static u64 level_end_bytes() {
+    return 8 * __atomic_load_n(&progress_base.distinct, __ATOMIC_RELAXED) + 24 * level_size();
+}
+
+void check_budget(u64 more) {
+    peak_memory();
+    u64 needed = resident_bytes() + more;
+    if (memory_limit != 0 && needed > memory_limit) exit_with_fault(Fault{FaultKind::MEMORY, "over budget"});
+    if (can_spill() && needed + level_end_bytes() > spill_limit) interrupted = has_outgrown = true;
+}
+
+void start_budget(u64 limit, u64 spill_at) {
+    memory_limit = limit;
+    spill_limit = spill_at;
+    allocation_observer = check_budget;
+    check_budget(0);
+}
+
+bool can_spill() { return spill_limit != 0; }
+bool is_outgrown() { return has_outgrown; }

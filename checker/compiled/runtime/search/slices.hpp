@@ -1,0 +1,12 @@
+// Expands slices of a breadth-first level for a search on disk, which `compiled/external/search.py` directs.
+//
+// This process owns nothing of that search, so the parent frees interned values and caches by replacing it. A request
+// is a line `WHAT NUMBER COUNT`, followed by its data. `compiled/external/slices.py` describes the requests.
+#pragma once
+
+// The arguments are: "slices"; the number of workers; whether to check for deadlock; `fingerprint=…`; the memory limit
+// in bytes; and the number of states in a block.
+int slices_main(int count, char** arguments);
+
+// Send the seen set, the links and the queue of a search that has outgrown memory.
+void send_search();

@@ -1,0 +1,15 @@
+// Announces allocations before their pages are written, so that a memory budget can be enforced in time.
+#pragma once
+
+#include "value.hpp"
+
+inline void (*allocation_observer)(u64 bytes);
+
+// Tell the observer that `bytes` more bytes are about to be used. Small allocations are reported together.
+inline void note_allocation(u64 bytes) {
+    constexpr u64 TOGETHER = 1 << 20;
+    static __thread u64 unreported;
+    if (LIKELY((unreported += bytes) < TOGETHER) || allocation_observer == nullptr) return;
+    unreported = 0;
+    allocation_observer(bytes);
+}

@@ -1,0 +1,46 @@
+"""Checkpoints of a search on disk (format 5).
+
+The header is that of a compiled search, with the counters of the search and a list of its files. There is no body. The
+files are in a subfolder, and each has its checksum in the header.
+"""
+
+from __future__ import annotations
+
+import json
+from array import array
+
+from ....model.writing import open_output
+from ...compiled.driver.process import CheckpointArguments, Renumbered
+from ...compiled.external.position import Position
+from ...compiled.external.search import Saved
+from .header import EXTERNAL_VERSION, FILE, STATES, line_of, read_header, version_text
+
+
+def publish(line: bytes, saved: Saved) -> None:
+    """Replace the header atomically, and remove the files of earlier checkpoints. `line` is a header of format 4."""
+    more = {"version": version_text(EXTERNAL_VERSION), "position": saved.position._asdict(), "stores": saved.stores}
+    with open_output(saved.folder.with_name(FILE), is_durable=True) as file:
+        file.write(line_of(json.loads(line) | more))
+    needed = {name for store in saved.stores for name in store["files"]}
+    for path in saved.folder.iterdir():
+        if path.name not in needed:
+            path.unlink()
+
+
+def load(saving: CheckpointArguments, labels: int) -> Saved:
+    """Read a checkpoint whose header has been verified, and renumber its counters for a program with `labels` actions.
+
+    Raise Renumbered if they would have to be computed again.
+    """
+    assert saving.resume is not None
+    header = read_header(saving.resume)
+    stored = Position(**header["position"])
+    recomputes, has_hits, *numbers = array("I", saving.renumbering)
+    if recomputes:
+        raise Renumbered("the checkpoint has other actions, predicates or strings")
+    actions = [counts for _, counts in sorted(zip(numbers[:labels], stored.actions, strict=True))]
+    hits = [0, 0] * (len(numbers) - labels)
+    for old, new in enumerate(numbers[labels:] if has_hits else ()):
+        hits[2 * new : 2 * new + 2] = stored.hits[2 * old : 2 * old + 2]
+    folder = saving.resume.with_name(STATES).absolute()
+    return Saved(folder, stored._replace(actions=actions, hits=hits), header["stores"])

@@ -1,0 +1,165 @@
+"""Keeps a compiled search within its memory budget, by continuing it on disk. numpy is imported only then."""
+
+from __future__ import annotations
+
+import os
+import time
+from contextlib import closing
+from pathlib import Path
+from typing import TYPE_CHECKING
+
+from ..compiled.driver import process
+from ..compiled.driver.answer import Answer
+from ..compiled.driver.budget import QUEUE_SHARE, SPILL_SHARE, budget_of
+from ..compiled.generate.unit import Unit
+from ..engine import Checkpointing, Limits
+from ..interpreted.search import Search
+from ..result import Stats
+from .run import Run
+
+if TYPE_CHECKING:
+    from ..compiled.external.search import ExternalSearch, Job, Saved
+
+BLOCK_STATES = 256
+"""The number of states that are serialised together, and share their values. A worker takes a block at a time."""
+
+
+class Spilling:
+    """The memory budget of one compiled search. `packs` is True if its states are packed into bits."""
+
+    def __init__(
+        self, run: Run, unit: Unit, saving: process.CheckpointArguments | None, *, records_graph: bool, packs: bool
+    ) -> None:
+        self._run, self._unit, self._saving, self._packs = run, unit, saving, packs
+        self._budget = budget_of(run.options.memory_bytes, run.options.spill)
+        self._obstacle = _obstacle(run, unit, records_graph)
+        self._resumes = saving is not None and saving.resume is not None
+        self._resumes_on_disk = False
+        if saving is not None and saving.resume is not None:
+            from .checkpoints.header import read_header
+
+            self._resumes_on_disk = "stores" in read_header(saving.resume)
+        if self._resumes_on_disk and self._obstacle is not None:
+            raise process.Renumbered(self._obstacle)
+        self.not_saved: list[str] = []
+
+    @property
+    def starts_on_disk(self) -> bool:
+        return self._resumes_on_disk
+
+    def memory(self) -> process.MemoryArguments:
+        """Return the limits of the search in memory."""
+        free, megabytes = self._budget.free_bytes(), self._run.options.queue_megabytes
+        queue = free // QUEUE_SHARE if megabytes is None else int(megabytes * 1e6)
+        spill_at = max(1, int(free * SPILL_SHARE)) if self._obstacle is None else 0
+        return process.MemoryArguments(queue, free, spill_at, self._budget.folder)
+
+    def require_restartable(self, last: Stats) -> None:
+        """Raise OverBudget unless a search that has exceeded its limit, and is lost, may start again on disk."""
+        if self._obstacle is None and not self._resumes:
+            return
+        reason = self._obstacle or "its checkpoint must be loaded into memory"
+        hint = "`--memory SIZE` sets the limit"
+        if last.usage is not None and last.distinct:
+            hint += (
+                f"; at {last.distinct:,} states, it used {last.usage.memory_bytes // last.distinct:,} bytes for each"
+            )
+        message = f"the search needs more than {self._budget.memory_bytes >> 20}M of memory, since {reason}"
+        raise process.OverBudget(message, hint=hint)
+
+    def search(
+        self,
+        executable: Path,
+        workers: int,
+        traversal: Search,
+        answering: process.Answering,
+        outgrown: tuple[process.SearchProcess, Answer] | None,
+    ) -> Answer:
+        """Search on disk: from where the search `outgrown` has stopped, from the checkpoint, or from the beginning."""
+        from ..compiled.external.ranks import Ranks
+        from ..compiled.external.search import ExternalSearch, Host
+
+        run = self._run
+
+        def progress(stats: Stats) -> None:
+            traversal.stats = stats
+            if run.observer is not None:
+                run.observer.progress(stats)
+
+        host = Host(executable, workers, self._budget, lambda: run.is_interrupted, answering, progress, self._publish)
+        try:
+            search = ExternalSearch(self._job(traversal.limits), host, Ranks(), traversal.started)
+        except OSError as error:
+            raise self._disk_failure(error, None) from error
+        with closing(search):
+            try:
+                if outgrown is None:
+                    run.program.registers.begin_attempt()
+                else:
+                    search.take_over(*outgrown)
+                answer = search.run()
+            except BrokenPipeError:
+                raise
+            except OSError as error:
+                raise self._disk_failure(error, self._rescue(search)) from error
+        traversal.started, self.not_saved = time.monotonic() - search.seconds, search.not_saved
+        return answer
+
+    def _job(self, limits: Limits) -> Job:
+        from ..compiled.external.search import Job
+        from .checkpoints.external import load
+        from .checkpoints.header import STATES
+
+        run, saving = self._run, self._saving
+        return Job(
+            limits,
+            run.problem.check_deadlock,
+            run.options.keep_going,
+            run.options.fingerprint,
+            None if saving is None else saving.folder.absolute() / STATES,
+            float("inf") if saving is None else 60 * saving.minutes,
+            load(saving, len(self._unit.labels)) if saving and self._resumes_on_disk else None,
+            BLOCK_STATES,
+        )
+
+    def _publish(self, saved: Saved) -> None:
+        from .checkpoints.compiled import Checkpoints
+        from .checkpoints.external import publish
+
+        run, saving = self._run, self._saving
+        if saving is None:
+            checkpoints = Checkpoints(Checkpointing(saved.folder.parent), run.problem, run.options, records_graph=False)
+            saving = checkpoints.saving(self._unit, packs=self._packs)
+        publish(saving.line, saved)
+
+    def _rescue(self, search: ExternalSearch) -> Path | None:
+        """Return the folder of the checkpoint of a search whose disk has failed, or None if there is none."""
+        from .checkpoints.header import STATES
+
+        if self._saving is None:
+            folder = self._budget.folder / f"comitia-checkpoint-{os.urandom(4).hex()}"
+            search.save(folder / STATES)
+        else:
+            folder = self._saving.folder
+        return folder if search.not_saved == [""] else None
+
+    def _disk_failure(self, error: OSError, checkpoint: Path | None) -> process.DiskFailed:
+        reason = f"its states cannot be stored in {self._budget.folder}: {error.strerror or error}"
+        saved = f"the search is saved: make room or change --spill and --checkpoint, and add `--resume {checkpoint}`"
+        hint = process.DISK_HINT if checkpoint is None else saved
+        return process.DiskFailed(f"the search ended without a verdict: {reason}", hint=hint)
+
+
+def _obstacle(run: Run, unit: Unit, records_graph: bool) -> str | None:
+    """Return why the search cannot keep its states on disk, or None if it can."""
+    fingerprint = run.options.fingerprint
+    obstacles = {
+        "temporal properties, --why and --dump keep the state graph in memory": records_graph,
+        "a model that depends on evaluation order keeps all states in memory": (
+            unit.is_ordered or run.program.registers.is_exiting
+        ),
+        "--fingerprint exact keeps all states in memory": fingerprint == "exact",
+        "--fingerprint 128 keeps all values of the VIEW in memory": fingerprint == "128"
+        and run.problem.view is not None,
+    }
+    return next((reason for reason, applies in obstacles.items() if applies), None)

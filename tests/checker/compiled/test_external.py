@@ -1,0 +1,237 @@
+"""Tests of the memory budget and the search on disk."""
+
+from __future__ import annotations
+
+import errno
+import json
+import subprocess
+import sys
+from collections.abc import Iterable
+from contextlib import closing
+from itertools import count
+from pathlib import Path
+
+import numpy as np
+import pytest
+from click.testing import CliRunner
+from comitia.checker.cli import main
+from comitia.checker.compiled.driver.budget import Budget, group_limits
+from comitia.checker.compiled.driver.process import OverBudget
+from comitia.checker.compiled.external import seen
+from comitia.checker.compiled.external.files import Data, File, Scratch
+from comitia.checker.compiled.external.slices import SliceProcess
+from comitia.checker.engine import Checkpointing, Limits, Options
+from comitia.checker.result import CheckResult, Verdict
+from comitia.checker.runs.checkpoints.header import FILE, STATES, read_header
+from comitia.checker.runs.compiled import CompiledEngine
+from comitia.checker.runs.interpreted import InterpretedEngine
+from comitia.model.problem import Problem
+
+from ...benchmarks.scale import MODELS, measure
+from ...differential.scale import facts, on_disk
+from ..interpreted.models import problem
+
+pytestmark = pytest.mark.usefixtures("compiler")
+
+MODULE = r"""---- MODULE Mail ----
+EXTENDS Integers, FiniteSets, TLC
+CONSTANT P
+VARIABLES x, sent, last
+Init == \E i \in 0..11 : x = -(i % 5) /\ sent = {} /\ last = <<>>
+BadInit == \E i \in 0..11 : x = 20 \div (9 - i) /\ sent = {} /\ last = <<>>
+Send == \E p \in P : x < 2 /\ x' = x + 1 /\ sent' = sent \cup {[to |-> p, n |-> x % 2]} /\ last' = <<p>>
+Lose == \E m \in sent : sent' = sent \ {m} /\ UNCHANGED <<x, last>>
+Next == Send \/ Lose
+Failing == Next \/ (x' = x \div (3 - Cardinality(sent)) /\ UNCHANGED <<sent, last>>)
+Few == Cardinality(sent) < 3
+NotFirst == x # -3
+Keeps == [][Cardinality(sent) = 4 => sent' = sent]_sent
+Undefined == 1 \div (4 - Cardinality(sent)) >= 0
+Shown == PrintT(<<x, sent, TLCGet("level")>>)
+View == <<x, sent>>
+\* This is FALSE only in states that the VIEW takes for initial ones.
+Hidden == sent = {} /\ x <= 0 => last = <<>>
+Symmetry == Permutations(P)
+====
+"""
+PLAIN = "INIT Init NEXT Next CHECK_DEADLOCK FALSE "
+VIOLATED = PLAIN + "INVARIANT Few NotFirst PROPERTY Keeps"
+CASES = [
+    (PLAIN, {}),
+    (PLAIN, {"fingerprint": "128"}),
+    ("INIT Init NEXT Next", {}),
+    (VIOLATED, {}),
+    (VIOLATED, {"keep_going": True}),
+    (PLAIN + "INVARIANT Few", {}),
+    (PLAIN + "VIEW View INVARIANT Hidden", {"coverage": True}),
+    (PLAIN + "SYMMETRY Symmetry PROPERTY Keeps", {}),
+    (PLAIN + "CONSTRAINT Few INVARIANT Shown", {}),
+    (PLAIN + "INVARIANT Undefined", {}),
+    ("INIT BadInit NEXT Next", {}),
+    ("INIT Init NEXT Failing", {}),
+]
+
+
+def mail(folder: Path, config: str = PLAIN) -> Problem:
+    return problem(folder, f"CONSTANT P = {{a, b}}\n{config}\n", MODULE)
+
+
+def spilled(posed: Problem, limits: Limits = Limits(), **options) -> CheckResult:  # noqa: B008
+    with on_disk(12):
+        return CompiledEngine(2).check(posed, limits, None, Options(**options))
+
+
+@pytest.mark.slow(quick=1)
+@pytest.mark.sampled(3)
+@pytest.mark.parametrize(("config", "options"), CASES)
+def test_results_equal_those_of_the_interpreter(
+    tmp_path: Path, config: str, options: dict, capfd: pytest.CaptureFixture[str]
+) -> None:
+    posed = mail(tmp_path, config)
+    for limits in (Limits(), Limits(3), Limits(50), Limits(max_depth=3)):
+        expected = facts(InterpretedEngine().check(posed, limits, None, Options(**options))), capfd.readouterr()
+        found = spilled(posed, limits, spill=tmp_path, **options)
+        assert found.error or (found.stats.usage and found.stats.usage.disk_bytes)
+        if limits.max_states is None or "coverage" not in options:
+            assert (facts(found), capfd.readouterr()) == expected
+    assert not list(tmp_path.glob("comitia-*"))
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("fingerprint", ["64", "128"])
+def test_a_search_moves_to_disk_and_resumes(tmp_path: Path, fingerprint: str) -> None:
+    posed, folder = mail(tmp_path, VIOLATED), tmp_path / "saved"
+    options = {"keep_going": True, "fingerprint": fingerprint}
+    CompiledEngine().check(posed, Limits(max_depth=3), None, Options(checkpointing=Checkpointing(folder), **options))
+    assert read_header(folder / FILE)["version"].endswith("format 4")
+    for limits in (Limits(90), Limits()):
+        expected = facts(InterpretedEngine().check(posed, limits, None, Options(**options)))
+        assert facts(spilled(posed, limits, checkpointing=Checkpointing(folder, 0, folder), **options)) == expected
+        header = read_header(folder / FILE)
+        assert header["version"].endswith("format 5")
+        assert {path.name for path in (folder / STATES).iterdir()} == set(header["stores"][0]["files"])
+
+
+@pytest.mark.slow
+def test_a_checkpoint_is_verified(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    posed, folder = mail(tmp_path), tmp_path / "saved"
+    resuming, keys_of = Checkpointing(folder, resume=folder), seen.keys_of
+    with monkeypatch.context() as patch:  # as if a version with another hash function wrote it
+        patch.setattr(seen, "keys_of", lambda *given: keys_of(*given) >> np.uint64(1))
+        spilled(posed, Limits(60), checkpointing=Checkpointing(folder))
+    for path in (folder / STATES).iterdir():
+        data = path.read_bytes()
+        path.write_bytes(bytes([data[0] ^ 1]) + data[1:])
+        assert f"{path.name} is damaged" in str(spilled(posed, checkpointing=resuming).error)
+        path.write_bytes(data)
+    result = spilled(posed, checkpointing=resuming)
+    assert any("the search starts again" in warning for warning in result.warnings)
+    assert result.stats.distinct == InterpretedEngine().check(posed).stats.distinct
+
+
+@pytest.mark.slow(quick=1)
+@pytest.mark.parametrize(("writes", "has_folder"), [(13, False), (14, True), (15, False)])
+def test_a_full_disk_ends_in_a_checkpoint(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch, writes: int, has_folder: bool
+) -> None:
+    posed, calls, extended = mail(tmp_path), count(), File.extended
+
+    def failing(file: File, pieces: Iterable[Data]) -> File:
+        if next(calls) != writes:
+            return extended(file, pieces)
+        extended(file, [b"torn"])
+        raise OSError(errno.ENOSPC, "No space left on device")
+
+    monkeypatch.setattr(File, "extended", failing)
+    error = spilled(posed, spill=tmp_path, checkpointing=Checkpointing(tmp_path / "to") if has_folder else None).error
+    assert error is not None and error.exit_code == 153 and "No space left" in error.message
+    folder = Path(str(error.hint).partition("--resume ")[2].rstrip("`"))
+    assert read_header(folder / FILE)["position"]["distinct"] > 5
+    expected = facts(InterpretedEngine().check(posed))
+    assert facts(spilled(posed, checkpointing=Checkpointing(folder, resume=folder))) == expected
+
+
+@pytest.mark.slow
+def test_a_round_that_runs_out_of_memory_is_repeated(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    posed, calls, new_states, period = mail(tmp_path), count(1), SliceProcess.new_states, 4
+
+    def failing(child: SliceProcess) -> Iterable[bytes]:
+        if next(calls) % period == 0:
+            raise OverBudget("too large")
+        return new_states(child)
+
+    monkeypatch.setattr(SliceProcess, "new_states", failing)
+    expected = facts(InterpretedEngine().check(posed))
+    assert facts(spilled(posed)) == expected
+    period = 1
+    assert isinstance(spilled(posed).error, OverBudget)
+
+
+@pytest.mark.slow
+def test_a_search_that_cannot_move_to_disk_says_why(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    posed = mail(tmp_path)
+    assert "too small" in str(spilled(posed, memory_bytes=1 << 20).error)
+    monkeypatch.setattr(Budget, "free_bytes", lambda _: 1 << 16)
+    for options, reason in (({"record_graph": True}, "state graph"), ({"fingerprint": "exact"}, "exact")):
+        result = spilled(posed, **options)
+        assert result.verdict is Verdict.ERROR and reason in str(result.error)
+
+
+@pytest.mark.slow
+@pytest.mark.sampled(3)
+@pytest.mark.skipif(sys.platform != "linux", reason="reads /proc")
+@pytest.mark.parametrize("workers", ["2"])
+def test_resident_memory_stays_within_the_budget(tmp_path: Path, workers: str) -> None:
+    found = measure("Messages", 7, ["--memory", "90M", "--workers", workers, "--spill", str(tmp_path)])
+    assert found["distinct"] == MODELS["Messages"] ** 7
+    assert found["usage"]["disk_bytes"] > 0 and 0 < found["resident_bytes"] <= 90 << 20
+
+
+@pytest.mark.parametrize("fingerprint", ["64", "128"])
+def test_the_seen_set_agrees_with_a_set(tmp_path: Path, fingerprint: str) -> None:
+    random, kind = np.random.default_rng(1), seen.KEY_TYPES[fingerprint]
+    pool = seen.keys_of(random.choice(np.array([0, 0, 128, 255], np.uint8), 8000).tobytes(), kind)
+    runs, known = (), set()
+    with on_disk(20), closing(Scratch(tmp_path)) as scratch:
+        for _ in range(20):
+            batches = [np.unique(random.choice(pool, random.integers(30))) for _ in range(random.integers(1, 4))]
+            masks, added = seen.select_new(runs, batches)
+            for batch, mask in zip(batches, masks, strict=True):
+                assert mask.tolist() == [key not in known for key in batch.tolist()]
+                known.update(batch.tolist())
+            runs = seen.with_keys(scratch, runs, added)
+        ordered = np.array(sorted(known), kind)
+        for rank, owned in enumerate(np.split(ordered, ordered.searchsorted(seen.boundaries(2, kind)))):
+            parts = [part.chunks() for run in runs if (part := seen.owned_part(run, rank, 2))]
+            assert np.concatenate(list(seen.merged(parts))).tolist() == owned.tolist()
+        assert fingerprint == "128" or seen.least_distance(runs) == np.diff(ordered).min()
+
+
+def test_only_the_files_of_killed_searches_are_removed(tmp_path: Path) -> None:
+    code = f"from {Scratch.__module__} import *; held = Scratch(Path({json.dumps(str(tmp_path))})); os._exit(0)"
+    with closing(Scratch(tmp_path)) as running:
+        subprocess.run([sys.executable, "-c", code], check=True)
+        assert len(list(tmp_path.iterdir())) == 2
+        Scratch(tmp_path).close()
+        assert list(tmp_path.iterdir()) == [running.path]
+
+
+def test_limits_of_control_groups(tmp_path: Path) -> None:
+    files = {
+        "proc/self/cgroup": "4:memory:/job\n3:cpu:/a\n0::/a/b\n",
+        "sys/fs/cgroup/memory/memory.limit_in_bytes": "7\n",
+        "sys/fs/cgroup/a/memory.max": "5\n",
+        "sys/fs/cgroup/a/b/memory.max": "max\n",
+    }
+    for name, text in files.items():
+        (tmp_path / name).parent.mkdir(parents=True, exist_ok=True)
+        (tmp_path / name).write_text(text)
+    assert list(group_limits(tmp_path)) == [7, 5]
+
+
+@pytest.mark.parametrize(
+    "options", ["--memory 512", "--memory -1G", "--memory 1G --engine interpreted", "--spill /absent/folder"]
+)
+def test_invalid_options(options: str) -> None:
+    result = CliRunner().invoke(main, ["check", "paxos", *options.split()])
+    assert result.exit_code == 2 and options.split()[0] in result.output
