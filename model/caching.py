@@ -74,22 +74,34 @@ def is_writable(folder: Path) -> bool:
 def cached(name: str, key: bytes, make: Callable[[], bytes]) -> bytes:
     """Return the result of `make()`, cached in the file `name`.
 
-    The file is used only if it is intact and was written with the same `key`.
-
-    If no cache folder is writable, `make` is called every time. A file starts with a checksum of the remaining bytes,
-    which hold the length of the key, the key, and the result.
+    If no cache folder is writable, `make` is called every time.
     """
-    head = len(key).to_bytes(WORD_BYTES, "big") + key
     for folder in cache_folders():
-        stored = _read(folder / name)
-        content = memoryview(stored)[WORD_BYTES:]
-        if stored[:WORD_BYTES] == _checksum(content) and content[: len(head)] == head:
-            return bytes(content[len(head) :])
+        if (stored := read_entry(folder / name, key)) is not None:
+            return stored
         if is_writable(folder):
             made = make()
-            write_whole(folder / name, _checksum(head + made) + head + made)
+            write_entry(folder / name, key, made)
             return made
     return make()
+
+
+def read_entry(place: Path, key: bytes) -> bytes | None:
+    """Return the value in a file if the file is intact and was written with the same `key`."""
+    stored, head = _read(place), _head(key)
+    content = memoryview(stored)[WORD_BYTES:]
+    is_valid = stored[:WORD_BYTES] == _checksum(content) and content[: len(head)] == head
+    return bytes(content[len(head) :]) if is_valid else None
+
+
+def write_entry(place: Path, key: bytes, value: bytes) -> None:
+    """Write a checksum of the remaining bytes, the length of the key, the key, and the value."""
+    content = _head(key) + value
+    write_whole(place, _checksum(content) + content)
+
+
+def _head(key: bytes) -> bytes:
+    return len(key).to_bytes(WORD_BYTES, "big") + key
 
 
 def _checksum(content: bytes | memoryview) -> bytes:

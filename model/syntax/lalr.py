@@ -1,12 +1,12 @@
 """The LALR(1) parser: tables that lark generates from `tla.lark`, and the driver that runs them.
 
-Generating the tables takes half a second, so they are cached on disk. lark is imported only to generate them, because
-importing it takes longer than parsing most modules.
+Generating the tables takes half a second, so an installed package brings them, and a checkout caches them. lark is
+imported only to generate them, because importing it takes longer than parsing most modules.
 """
 
 from __future__ import annotations
 
-import marshal
+import pickle
 import sys
 from collections.abc import Iterable, Sequence
 from functools import cache
@@ -14,12 +14,14 @@ from itertools import chain
 from pathlib import Path
 from typing import Any, NamedTuple
 
-from ..caching import cached
+from ..caching import cached, read_entry, write_entry
 from .build import Builder
 from .lexer import Token
 
 GRAMMAR = Path(__file__).with_name("tla.lark")
 STARTS = ("module", "expr", "units")
+PREBUILT = ".tables"
+"""The suffix of the file beside a grammar that holds its tables in an installed package."""
 END = "$END"
 """The grammar symbol that marks the end of the input."""
 NONE = -(1 << 30)
@@ -124,11 +126,24 @@ def parser() -> Parser:
 
 
 def tables_of(grammar: Path, starts: Sequence[str]) -> Tables:
-    """Return the tables of a grammar, from the cache if possible."""
-    text = grammar.read_text("utf-8")
-    name = f"tables-{grammar.stem}-{sys.version_info.major}.{sys.version_info.minor}"
-    data = cached(name, f"{starts}{text}".encode(), lambda: marshal.dumps(tuple(_generate_tables(text, starts))))
-    return Tables(*marshal.loads(data))
+    """Return the tables of a grammar, from the package or the cache if possible."""
+    key = _key(grammar, starts)
+    data = read_entry(grammar.with_suffix(PREBUILT), key)
+    return Tables(*pickle.loads(data or cached(f"tables-{grammar.stem}", key, lambda: _pickled(grammar, starts))))
+
+
+def prebuild_tables(grammar: Path, starts: Sequence[str]) -> None:
+    """Store the tables of a grammar beside it."""
+    write_entry(grammar.with_suffix(PREBUILT), _key(grammar, starts), _pickled(grammar, starts))
+
+
+def _key(grammar: Path, starts: Sequence[str]) -> bytes:
+    return " ".join(starts).encode() + grammar.read_bytes()
+
+
+def _pickled(grammar: Path, starts: Sequence[str]) -> bytes:
+    """Generate the tables in a form that all supported versions of Python read, because they share one wheel."""
+    return pickle.dumps(tuple(_generate_tables(grammar.read_text("utf-8"), starts)), protocol=5)
 
 
 def _discard(_children: list[Any]) -> None:

@@ -232,7 +232,9 @@ def _compile_parts(compiler: Compiler, parts: Sequence[str], folder: Path, targe
         objects.append(str(source.with_suffix(".o")))
         commands.append(["-I", str(RUNTIME), "-c", str(source), "-o", objects[-1]])
     with _runtime_in_background(compiler) as runtime:
-        _compile_with_fallback(compiler, [*compiler.quick_build_flags, *_headers(compiler)], *commands)
+        # Precompiling the headers costs more than it saves in one build, and many caches see only one, as in CI.
+        headers = _headers(compiler) if any(folder.parent.glob(f"*{PROGRAM}")) else []
+        _compile_with_fallback(compiler, [*compiler.quick_build_flags, *headers], *commands)
         objects = [*map(str, runtime()), *objects]
     # The linker keeps the first copy of an inline function. The runtime's copies are better optimised, so they go
     # first.

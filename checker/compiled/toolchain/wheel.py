@@ -1,4 +1,4 @@
-"""Commands for setuptools that put the compiled runtime into a wheel. pyproject.toml names them."""
+"""Commands for setuptools that put the compiled runtime and parser tables into a wheel; see pyproject.toml."""
 
 from __future__ import annotations
 
@@ -8,17 +8,25 @@ import sys
 from setuptools.command.bdist_wheel import bdist_wheel
 from setuptools.command.build_py import build_py
 
-PREBUILD = "from comitia.checker.compiled.toolchain.build import prebuild; prebuild()"
+PREBUILD = """
+import sys
+sys.path.insert(0, sys.argv[1])
+from comitia.checker.compiled.toolchain import build
+from comitia.model.pluscal import parser
+from comitia.model.syntax import lalr
+lalr.prebuild_tables(lalr.GRAMMAR, lalr.STARTS)
+lalr.prebuild_tables(parser.GRAMMAR, [parser.START])
+build.prebuild()
+"""
 
 
 class BuildWithRuntime(build_py):
-    """Compiles the runtime, except for an editable install."""
+    """Compiles the runtime and the grammars, except for an editable install."""
 
     def run(self) -> None:
         super().run()
         if not self.editable_mode:
-            program = f"import sys; sys.path.insert(0, sys.argv[1]); {PREBUILD}"
-            subprocess.run([sys.executable, "-B", "-c", program, self.build_lib], check=True)
+            subprocess.run([sys.executable, "-B", "-c", PREBUILD, self.build_lib], check=True)
 
 
 class PlatformWheel(bdist_wheel):

@@ -293,6 +293,8 @@ def test_an_installed_package_brings_its_runtime(compiler: build.Compiler, tmp_p
     subprocess.run(command, env={**os.environ, "PYTHONPATH": str(site), CACHE_VARIABLE: str(cache)}, check=True)
     assert list(cache.glob("*.check"))
     assert not list(cache.glob(f"*{build.RUNTIME_OBJECT}"))
+    assert not list(cache.glob("tables-*")) and not list(cache.glob(f"*{build.COMPILED_HEADER}"))
+    assert len(list(site.rglob("*.tables"))) == len(list(site.rglob("*.lark")))
 
 
 def test_a_package_is_built_although_the_compiler_fails(tmp_path: Path, monkeypatch, capsys) -> None:

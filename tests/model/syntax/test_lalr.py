@@ -96,3 +96,14 @@ def test_mutants_are_rejected_as_by_lark(name: str) -> None:
         assert caught.value.token is (mutant[index] if index < len(mutant) else None)
         assert caught.value.accepts == accepts
     assert refused > MUTANTS // 3
+
+
+def test_prebuilt_tables_are_used_until_the_grammar_changes(tmp_path, monkeypatch) -> None:
+    grammar, cache_folder = tmp_path / "tiny.lark", tmp_path / "cache"
+    monkeypatch.setenv("COMITIA_CACHE", str(cache_folder))
+    grammar.write_text('start: "a"')
+    lalr.prebuild_tables(grammar, ["start"])
+    assert lalr.tables_of(grammar, ("start",)).rules == [("start", 1, "start")]
+    assert not cache_folder.exists()
+    grammar.write_text('start: "a" "b"')
+    assert lalr.tables_of(grammar, ("start",)).rules == [("start", 2, "start")]
