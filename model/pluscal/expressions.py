@@ -140,4 +140,4 @@ def _anchors(expression: Expression) -> Iterator[Word | None]:
 
 
 def _moved(line: Iterable[Word], columns: int) -> Line:
-    return tuple(replace(word, column=word.column + columns) for word in line)
+    return tuple([Word(word.text, word.column + columns, word.span, word.is_per_process) for word in line])

@@ -11,13 +11,17 @@ from .expressions import Expression
 
 
 class Piece(Struct):
-    """Text on one line. `word` is the place of a copied word. `owners` are the constructs around it, outer first."""
+    """Text on one line. `word` is the place of a copied word.
+
+    A piece that `opens` a construct has no text. The construct's translation follows, up to the matching CLOSE.
+    """
 
     text: str
     word: Span | None = None
-    owners: tuple[Span, ...] = ()
+    opens: Span | None = None
 
 
+CLOSE = Piece("")
 Block = list[list[Piece]]
 Part = Block | str
 
@@ -71,7 +75,11 @@ def listed(names: Sequence[str], width: int) -> Block:
 
 def owned(span: Span, part: Part) -> Block:
     """Mark the text as the translation of the construct at `span`."""
-    return [[Piece(piece.text, piece.word, (span, *piece.owners)) for piece in line] for line in above(part)]
+    lines = above(part)
+    if lines:
+        lines[0] = [Piece("", opens=span), *lines[0]]
+        lines[-1] = [*lines[-1], CLOSE]
+    return lines
 
 
 def lines_of(block: Block) -> Iterator[str]:
@@ -84,25 +92,31 @@ class Origins:
     def __init__(self, block: Block, whole: Span) -> None:
         self._whole = whole
         self._starts: list[tuple[int, int]] = []
-        self._pieces: list[Piece] = []
+        self._pieces: list[tuple[Span | None, tuple[Span, ...]]] = []
+        """For each visible piece: the word that it copies, and the constructs around it, outer first."""
+        owners: tuple[Span, ...] = ()
         for number, line in enumerate(block, 1):
             column = 1
             for piece in line:
-                if piece.text.strip():
+                if piece.opens is not None:
+                    owners += (piece.opens,)
+                elif piece is CLOSE:
+                    owners = owners[:-1]
+                elif piece.text.strip():
                     self._starts.append((number, column))
-                    self._pieces.append(piece)
+                    self._pieces.append((piece.word, owners))
                 column += len(piece.text)
 
     def of(self, span: Span) -> Span:
         """Return the user's words that `span` covers, or else the innermost construct that contains all of it."""
-        first, last = (
-            self._pieces[max(bisect_right(self._starts, place) - 1, 0)]
-            for place in ((span.line, span.column), (span.end_line, span.end_column))
+        first, around_first = self._pieces[max(bisect_right(self._starts, (span.line, span.column)) - 1, 0)]
+        last, around_last = self._pieces[max(bisect_right(self._starts, (span.end_line, span.end_column)) - 1, 0)]
+        if first and last and around_first == around_last and _is_before(first, last):
+            return first.to(last)
+        depths = reversed(range(min(len(around_first), len(around_last))))
+        owner = next(
+            (around_first[depth] for depth in depths if around_first[depth] is around_last[depth]), self._whole
         )
-        common = [self._whole, *(a for a, b in zip(first.owners, last.owners, strict=False) if a is b)]
-        if first.word and last.word and first.owners == last.owners and _is_before(first.word, last.word):
-            return first.word.to(last.word)
-        owner = common[-1]
         return GeneratedSpan(owner.source, owner.line, owner.column, owner.end_line, owner.end_column, span.text)
 
 

@@ -11,7 +11,6 @@ from collections.abc import Callable, Iterator
 
 from ..diagnostics import ParseError
 from ..source import Source, Span
-from ..structs import replace
 from ..syntax.lexer import IDENTIFIER, SPACE, SYMBOL, Lexer, Token, kinds
 from .expressions import CLOSING, NAME, OPENING, Expression, Word, normalised
 
@@ -142,8 +141,8 @@ class Scanner:
         if match is None or text.startswith("!=", start):
             raise lexer.illegal(start)
         self._position = match.end()
-        word = Word(match[0], 0, lexer.span(*match.span()))
-        return replace(word, column=column_of(span_of(word)))
+        span = lexer.span(*match.span())
+        return Word(match[0], column_of(span), span)
 
 
 def keyword_hint(text: str) -> str | None:
