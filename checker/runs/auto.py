@@ -24,8 +24,8 @@ from .run import Run, check_with, simulate_with
 if TYPE_CHECKING:
     from .compiled_search import CompiledSearch
 
-PATIENCE_SECONDS = 0.3
-"""How long the interpreter searches before the compiler starts. Most models are small enough to finish sooner."""
+PATIENCE_SECONDS = 0.5
+"""The time to compile a short specification. A search that is expected to take less stays in the interpreter."""
 
 
 class AutoEngine:
@@ -97,7 +97,8 @@ class AutoSearch:
         try:
             if not run.options.coverage and Folding(run.program).has_large_constant():
                 handover.compile_now()
-            return InterpretedSearch(run, handover).check(limits)
+            with handover.watching():
+                return InterpretedSearch(run, handover).check(limits)
         except HandedOver as ready:
             built, hits = ready.built, ready.initial_hits
         finally:

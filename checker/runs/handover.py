@@ -1,20 +1,24 @@
 """Switches a running check from the interpreter to the compiled engine.
 
-The interpreter polls a `CompilerHandover` between states. Once the search has run for a while, a poll translates the
-model and starts the C++ compiler in a thread. When the executable is ready, a poll raises `HandedOver`, which abandons
-the interpreted search. No states are carried over: the compiled search starts from the beginning.
+The interpreter polls a `CompilerHandover` between states. Once compiling seems to pay (see `forecast`), a poll
+translates the model and starts the C++ compiler in a thread. When the executable is ready, a poll raises `HandedOver`,
+which abandons the interpreted search. No states are carried over: the compiled search starts from the beginning.
 """
 
 from __future__ import annotations
 
 import time
+from contextlib import AbstractContextManager, nullcontext
 from math import inf
 from pathlib import Path
 from threading import Thread
 from typing import TYPE_CHECKING
 
+from ..analysis.reachable import searched
 from ..interpreted.search import Search
+from .forecast import compile_seconds, interpreter_seconds
 from .run import Run
+from .stalls import interrupting
 
 if TYPE_CHECKING:
     from ..compiled.generate.unit import Unit
@@ -23,14 +27,15 @@ if TYPE_CHECKING:
     from .compilation import Built
 
 PAUSE_SECONDS = 3.0
-"""The longest time that the interpreter pauses while the C++ compiler runs.
+"""The longest time that the interpreter pauses for the C++ compiler, beyond the expected compile time.
 
 It pauses because searching at the same time would double the compile time.
 """
 PAUSE_STEP_SECONDS = 0.05
-SMALL_GRAPH_STATES = 200
-IMPORT_SECONDS = 2.0
-"""The time allowed for importing numpy and scipy, which the compiled engine would not make faster."""
+FORECAST_SECONDS = 0.005
+"""The time between two forecasts."""
+STALL_SECONDS = 0.1
+"""If the search does not poll for this long, a timer polls in its place."""
 ENDING_RATIO = 8
 """A search counts as nearly finished when its expanded states outnumber its queued states by this factor.
 
@@ -61,7 +66,11 @@ class CompilerHandover:
     def __init__(self, run: Run, patience_seconds: float) -> None:
         self._run = run
         self._initial_hits: list[int] = []
-        self._compile_at = time.monotonic() + patience_seconds
+        self._compile_seconds = patience_seconds
+        self._created = time.thread_time()
+        self._started: float | None = None
+        self._forecast_at = 0.0
+        self._polled_at = inf
         self._pause_end = 0.0
         self._translated: tuple[Unit, Translation] | None = None
         self._builder: Thread | None = None
@@ -72,28 +81,49 @@ class CompilerHandover:
     @property
     def is_expected(self) -> bool:
         """True while a compiled search may still take over."""
-        return self._builder is not None or self._compile_at < inf
+        return self._builder is not None or self._forecast_at < inf
 
     def search_starts(self) -> None:
         """Save the coverage counts as they are before the search begins, for the compiled search to start from."""
         coverage = self._run.program.coverage
         self._initial_hits = [] if coverage is None else list(coverage.hits)
+        self._polled_at = time.monotonic()
+        self._spent_seconds()
 
     def poll(self) -> None:
-        """Start the C++ compiler once the interpreter has run long enough. Raise HandedOver when the build is done."""
+        """Start the C++ compiler once that seems to pay. Raise HandedOver when the build is done."""
+        self._polled_at = time.monotonic()
+        self._advance(self._polled_at)
+
+    def watching(self) -> AbstractContextManager[None]:
+        """Return a context in which the handover also happens during a long evaluation, if that has no effects."""
+        run = self._run
+        if any(run.program.analysis.facts(expr).impure for expr in searched(run.problem)):
+            return nullcontext()
+        return interrupting(self._poll_if_stalled)
+
+    def _poll_if_stalled(self) -> None:
+        if (now := time.monotonic()) >= self._polled_at + STALL_SECONDS:
+            self._advance(now)
+
+    def _advance(self, now: float) -> None:
         if self._builder is not None:
             while self._builder.is_alive() and self._should_pause():
                 self._builder.join(PAUSE_STEP_SECONDS)
             if not self._builder.is_alive():
                 self._finish()
-        elif time.monotonic() >= self._compile_at + self._import_allowance():
-            self._start()
+        elif now >= self._forecast_at and self._run.traversal is not None:
+            self._forecast_at = now + FORECAST_SECONDS
+            if interpreter_seconds(self._run.traversal, self._spent_seconds()) >= self._compile_seconds:
+                self._start()
 
-    def _import_allowance(self) -> float:
-        """Return the extra seconds for a small, finished search, whose temporal check mostly imports libraries."""
-        search = self._run.traversal
-        is_small = isinstance(search, Search) and 0 < len(search.states) == search.position <= SMALL_GRAPH_STATES
-        return IMPORT_SECONDS if is_small else 0.0
+    def _spent_seconds(self) -> float:
+        """Return the processor time since the first call, which marks the end of generating the interpreter's code."""
+        now = time.thread_time()
+        if self._started is None:
+            self._started = now
+            self._compile_seconds = compile_seconds(self._compile_seconds, now - self._created)
+        return now - self._started
 
     def compile_now(self) -> None:
         """Compile the model at once, before any interpreted search. Raise HandedOver if the build succeeds."""
@@ -118,11 +148,13 @@ class CompilerHandover:
         if not isinstance(search, Search) or self._run.is_interrupted:
             return False
         queued = len(search.states) - search.position
-        return queued * ENDING_RATIO > search.position and time.monotonic() < self._pause_end
+        return (
+            queued * ENDING_RATIO > search.position or not search.has_all_initial
+        ) and time.monotonic() < self._pause_end
 
     def _start(self) -> None:
         """Translate the model in this thread, and start the compiler in another."""
-        self._compile_at = inf
+        self._forecast_at = inf
         from ..compiled.generate.unit import NotCompilable
         from ..compiled.toolchain import build
         from .compilation import Compilation
@@ -140,7 +172,7 @@ class CompilerHandover:
             return
         self._translated, self._compiler = (unit, translation), compiler
         if build.has_runtime(compiler):
-            self._pause_end = time.monotonic() + PAUSE_SECONDS
+            self._pause_end = time.monotonic() + self._compile_seconds + PAUSE_SECONDS
 
         def compile_text() -> None:
             try:

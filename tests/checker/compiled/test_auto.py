@@ -2,12 +2,14 @@
 
 from __future__ import annotations
 
+import signal
 from pathlib import Path
+from types import SimpleNamespace
 
 import pytest
 from comitia.checker.compiled.toolchain import build
 from comitia.checker.compiled.toolchain.translation import Translation
-from comitia.checker.engine import Options, Simulation
+from comitia.checker.engine import Limits, Options, Simulation
 from comitia.checker.interpreted.search import Search
 from comitia.checker.result import CheckResult
 from comitia.checker.runs import handover
@@ -205,3 +207,39 @@ def test_the_interpreter_pauses_for_a_short_build_if_its_queue_is_long(
     monkeypatch.setattr(build, "has_runtime", lambda compiler: has_runtime)
     result = AutoEngine(1, 0.0).check(problem(tmp_path, CONFIG, CLOCK.replace("x = 0", init, 1)))
     assert (result.engine, result.stats.distinct) == (engine, 1000)
+
+
+@pytest.mark.parametrize(
+    ("step", "generation", "max_states", "expanded"),
+    [
+        (r"x' \in {2 * x + 1, 2 * x + 2}", 0.0, None, 56),
+        (r"x' \in {2 * x + 1, 2 * x + 2}", 0.0, 800, None),
+        ("x' = x + 1", 0.0, None, 493),
+        ("x' = x + 1", 1.0, None, None),
+    ],
+)
+def test_compiling_starts_early_for_a_growing_queue_and_late_for_a_long_specification(
+    step, generation, max_states, expanded, tmp_path, monkeypatch
+):
+    """The clock is simulated: a state takes a millisecond."""
+    clock, started = [0.0], []
+    expand, starts = Search._expand, handover.CompilerHandover.search_starts
+    monkeypatch.setattr(handover, "time", SimpleNamespace(monotonic=lambda: clock[-1], thread_time=lambda: clock[-1]))
+    monkeypatch.setattr(handover, "FORECAST_SECONDS", 0)
+    monkeypatch.setattr(Search, "_expand", lambda *given: (expand(*given), clock.append(clock[-1] + 0.000999)))
+    monkeypatch.setattr(handover.CompilerHandover, "search_starts", lambda h: (clock.append(generation), starts(h)))
+    monkeypatch.setattr(handover.CompilerHandover, "_start", lambda h: started.append(h._run.traversal.position))
+    model = problem(tmp_path, CONFIG + "CONSTRAINT Never", CLOCK.replace("x' = (x + 1) % Limit", step))
+    AutoEngine().check(model, Limits(max_states))
+    assert next(iter(started), None) == expanded
+
+
+@pytest.mark.parametrize(("more", "engine"), [("", "compiled"), ("INVARIANT Small", "interpreted")])
+def test_the_compiler_starts_during_a_long_evaluation(more, engine, tmp_path, monkeypatch):
+    monkeypatch.setattr(handover, "STALL_SECONDS", 0)
+    monkeypatch.setattr(handover.CompilerHandover, "poll", lambda _: None)
+    init = r"x \in 1..1500 /\ \A y \in 1..1500 : x * y # x * 1500 \/ x < 4"
+    model = problem(tmp_path, CONFIG + more, CLOCK.replace("x = 0", init, 1))
+    result = AutoEngine(1, 0.0).check(model, options=Options(vacuity=False))
+    assert (result.engine, result.stats.generated, len(result.warnings)) == (engine, 1003, bool(more))
+    assert (signal.getsignal(signal.SIGPROF), signal.getitimer(signal.ITIMER_PROF)) == (signal.SIG_DFL, (0, 0))

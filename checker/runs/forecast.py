@@ -1,0 +1,38 @@
+"""Estimates whether compiling a model takes less time than interpreting it.
+
+All times are processor times, so the load of the machine does not change the answer. The factors were chosen on the
+models of tlaplus/Examples.
+"""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING
+
+from ..interpreted.search import Search
+
+if TYPE_CHECKING:
+    from ..interpreted.simulation import RandomBehaviours
+
+GENERATION_SECONDS = 0.125
+"""Code that takes this long to generate for the interpreter doubles the shortest time to compile a model."""
+DESCENDANTS = 8
+"""The number of states that each queued state is expected to lead to."""
+
+
+def compile_seconds(shortest_seconds: float, generation_seconds: float) -> float:
+    """Estimate the time to translate and compile a model from the time that generating its Python code took."""
+    return shortest_seconds * (1 + generation_seconds / GENERATION_SECONDS)
+
+
+def interpreter_seconds(traversal: Search | RandomBehaviours, spent_seconds: float) -> float:
+    """Estimate the whole time of a search or simulation. A short sample is never extrapolated far."""
+    if not isinstance(traversal, Search):
+        growth = traversal.simulation.behaviours / (traversal.stats.behaviours or 1)
+    elif traversal.is_complete:
+        growth = 0.5  # the temporal check imports numpy, which says nothing about the size of the model
+    else:
+        found, expanded = len(traversal.states), traversal.position
+        growth = 1 + DESCENDANTS * ((found - expanded) / expanded if expanded else 0.5)
+        if traversal.limits.max_states is not None and found:
+            growth = min(growth, traversal.limits.max_states / found)
+    return spent_seconds * min(growth, 1 + DESCENDANTS)
