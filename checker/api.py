@@ -104,7 +104,7 @@ def check(
     properties: Iterable[str] = (),
     library: Iterable[AnyPath] = (),
     engine: str = "auto",
-    workers: int | str = 1,
+    workers: int | str = AUTO,
     deadlock: bool = True,
     max_states: int | None = None,
     max_depth: int | None = None,
@@ -120,7 +120,7 @@ def check(
         if limit is not None:
             _require_integer(name, limit)
     request = replace(_request(engine, workers, deadlock, watch), limits=Limits(max_states, max_depth))
-    if engine == SYMBOLIC and (max_depth is None or max_states is not None or workers != 1):
+    if engine == SYMBOLIC and (max_depth is None or max_states is not None or workers not in (1, AUTO)):
         raise ValueError("the symbolic engine needs max_depth, and takes neither max_states nor workers")
     if engine != SYMBOLIC and cinit is not None:
         raise ValueError(f"cinit needs engine={SYMBOLIC!r}")
@@ -136,7 +136,7 @@ def simulate(
     properties: Iterable[str] = (),
     library: Iterable[AnyPath] = (),
     engine: str = "auto",
-    workers: int | str = 1,
+    workers: int | str = AUTO,
     deadlock: bool = True,
     behaviours: int = DEFAULT_BEHAVIOURS,
     depth: int = DEFAULT_DEPTH,

@@ -14,7 +14,7 @@ from ..result import CheckResult
 from ..tlc import TlcResult, run_tlc
 from .export import files_for_tlc
 from .target_options import target_options
-from .workers_option import workers_option
+from .workers_option import workers_option_with
 
 DIFFERENT_FROM_TLC = 1
 NOT_REPORTED = "?"
@@ -23,7 +23,7 @@ NOT_REPORTED = "?"
 
 @click.command(short_help="Compare the results of TLC and Comitia.")
 @target_options
-@workers_option
+@workers_option_with("Number of threads.")
 @click.option("--no-deadlock", is_flag=True, help="Do not report deadlocks.")
 @click.pass_context
 def tlc(

@@ -17,16 +17,16 @@ class _Workers(click.IntRange):
         return processors() if value == AUTO else super().convert(value, param, ctx)
 
 
-def workers_option_with(purpose: str) -> Callable[[click.decorators.FC], click.decorators.FC]:
+def workers_option_with(purpose: str, default: int | str = 1) -> Callable[[click.decorators.FC], click.decorators.FC]:
     """Return a decorator that adds `--workers`, with `purpose` as the start of its help text."""
     return click.option(
         "--workers",
         type=_Workers(min=1),
-        default=1,
+        default=default,
         show_default=True,
         metavar="N|auto",
-        help=f"{purpose} `auto`: one for each processor.",
+        help=f"{purpose} `auto`: one for each available processor.",
     )
 
 
-workers_option = workers_option_with("Number of threads.")
+workers_option = workers_option_with("Number of threads.", AUTO)

@@ -153,4 +153,5 @@ def test_as_many_workers_as_processors(folder: Path, monkeypatch: pytest.MonkeyP
     monkeypatch.setattr(CompiledEngine, "__init__", lambda self, workers: asked.append(workers))
     monkeypatch.setattr(CompiledEngine, "check", lambda *_: (_ for _ in ()).throw(KeyboardInterrupt))
     run("check", "Counter.tla", "--engine", "compiled", "--workers", "auto")
-    assert asked == [processors()]
+    run("check", "Counter.tla", "--engine", "compiled")
+    assert asked == [processors()] * 2
