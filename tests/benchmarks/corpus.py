@@ -1,42 +1,41 @@
-"""Choose the models of the benchmark from copies of public repositories, by rule.
+"""Finds the models in a corpus, which has a folder `OWNER+NAME` for each repository, and splits it into halves.
 
-    python -m tests.benchmarks.corpus ../corpus --json survey.json
-
-The corpus has one folder for each repository. Every configuration in it gets a short trial with one worker. A model is
-a candidate for the benchmark if it passes within the trial. Models with a violation are left out, because their state
-counts depend on the order of the search. A model with a deadlock is tried again without that check, which many authors
-turn off on the command line.
+Nothing here parses a specification, so a model that Comitia cannot read is found like any other.
 """
 
 from __future__ import annotations
 
-import hashlib
-import json
 import re
-import subprocess
-import sys
-import time
-from collections import Counter
 from collections.abc import Iterator
-from concurrent.futures import ThreadPoolExecutor
-from dataclasses import dataclass, replace
+from dataclasses import dataclass
+from hashlib import sha256
 from pathlib import Path
-from typing import Any
-
-import click
 
 from ..differential.examples import examples
 
-MANIFEST_SECONDS = range(5, 301)
-"""A model of tlaplus/Examples is tried for the benchmark only if its manifest gives a running time in this range."""
-START_SECONDS = 20
-"""The time that a trial may spend on start-up and compilation, in addition to its search."""
-COMMENTS = re.compile(r"\\\*[^\n]*|\(\*.*?\*\)", re.DOTALL)
-STATEMENTS = (
-    "CONSTANTS?|INVARIANTS?|PROPERT(?:Y|IES)|INIT|NEXT|SPECIFICATION|SYMMETRY|VIEW|CONSTRAINTS?|ACTION_CONSTRAINTS?"
-    "|CHECK_DEADLOCK|ALIAS|POSTCONDITION"
+HALVES = TUNING, HELD_OUT = "tuning", "held-out"
+PROFILED = frozenset(
+    {
+        "dfinity+formal-models",
+        "distcompiler+pgo",
+        "elliotswart+pragmaticformalmodeling",
+        "josehu07+summerset",
+        "lemmy+blockingqueue",
+        "lorin+snapshot-isolation-tla",
+        "nano-o+tetrabft-tla",
+        "neondatabase+neon",
+        "pingcap+tla-plus",
+        "tlaplus+azure-cosmos-tla",
+        "tlaplus+examples",
+        "vanlightly+bookkeeper-tlaplus",
+        "vanlightly+raft-tlaplus",
+        "vanlightly+table-formats-tlaplus",
+    }
 )
-PROPERTIES = re.compile(rf"\bPROPERT(?:Y|IES)\b(?:\s+(?!(?:{STATEMENTS})\b)[\w!]+)*")
+"""The repositories on which Comitia was tuned before the corpus was split. They cannot be held out."""
+MANIFEST_SECONDS = 600
+"""A model of tlaplus/Examples is not tried unless its manifest says that TLC finishes it in this time."""
+RUNS_COMMANDS = re.compile(rb"\bIO(?:Env)?Exec")
 
 
 @dataclass(frozen=True, slots=True)
@@ -48,17 +47,21 @@ class Model:
     config: Path
     check_deadlock: bool = True
 
-    def command(self, *options: str) -> list[str]:
-        """Return the `comitia check` command line for this model."""
-        program = [sys.executable, "-c", "from comitia.checker.start import main; main()"]
-        deadlock = [] if self.check_deadlock else ["--no-deadlock"]
-        return [*program, "check", str(self.module), "--config", str(self.config), *deadlock, *options]
+    @property
+    def arguments(self) -> list[str]:
+        """The arguments of `comitia` that name this model, and nothing else."""
+        config = [] if self.config == self.module.with_suffix(".cfg") else ["--config", str(self.config)]
+        return ["check", str(self.module), *config, *([] if self.check_deadlock else ["--no-deadlock"])]
 
-    def safety_config(self) -> str | None:
-        """Return the configuration without its PROPERTY statements, or None if it has none."""
-        text = COMMENTS.sub("", self.config.read_text(encoding="utf-8"))
-        has_properties = any(len(statement.split()) > 1 for statement in PROPERTIES.findall(text))
-        return PROPERTIES.sub("", text) if has_properties else None
+
+def half_of(repository: str) -> str:
+    """Return the half of `OWNER+NAME`. A third of the new names join the profiled ones, which evens out the halves."""
+    name = repository.lower()
+    return TUNING if name in PROFILED or sha256(name.replace("+", "/").encode()).digest()[0] % 3 == 0 else HELD_OUT
+
+
+def repositories(corpus: Path) -> list[Path]:
+    return sorted(filter(Path.is_dir, corpus.absolute().iterdir()))
 
 
 def module_of(config: Path) -> Path | None:
@@ -75,71 +78,24 @@ def module_of(config: Path) -> Path | None:
     return beside[0] if len(beside) == 1 else None
 
 
-def models_in(corpus: Path) -> Iterator[Model]:
-    """Yield the models of all repositories, skipping exact duplicates."""
+def models_in(repository: Path) -> Iterator[Model]:
+    """Yield the models of a repository, ordered by the hashes of their names.
+
+    Skip exact duplicates, the Toolbox's snapshots of earlier runs, and models beside a module that runs commands.
+    """
+    if listed := list(examples(repository)):
+        modules = {one.config: one.module for one in listed if one.seconds <= MANIFEST_SECONDS}
+    else:
+        modules = {config: module_of(config) for config in repository.rglob("*.cfg") if config.is_file()}
+    names = {config: config.relative_to(repository.parent).with_suffix("").as_posix() for config in modules}
     seen: set[bytes] = set()
-    for repository in sorted(filter(Path.is_dir, corpus.iterdir())):
-        if listed := list(examples(repository)):
-            pairs = [(one.module, one.config) for one in listed if one.seconds in MANIFEST_SECONDS]
-        else:
-            pairs = [(module_of(config), config) for config in sorted(repository.rglob("*.cfg"))]
-        for module, config in pairs:
-            if module is None:
-                continue
-            files = [config, module, *sorted(module.parent.glob("*.tla"))]
-            digest = hashlib.sha256(b"".join(file.read_bytes() for file in files if file.is_file())).digest()
-            if digest not in seen:
-                seen.add(digest)
-                yield Model(config.relative_to(corpus).with_suffix("").as_posix(), module, config)
-
-
-def trial(model: Model, seconds: float) -> dict[str, Any]:
-    """Check a model with a time limit, and return its verdict, counts and times."""
-    start = time.monotonic()
-    command = model.command("--json", "-", "--stop-after", str(seconds))
-    with subprocess.Popen(command, stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True) as process:
-        try:
-            printed, errors = process.communicate(timeout=seconds + START_SECONDS)
-        except subprocess.TimeoutExpired:
-            process.terminate()
-            process.communicate()
-            return {"verdict": "timeout"}
-    found = json.loads(printed) if printed else {"verdict": "error", "error": {"message": errors.strip()}}
-    if found["verdict"] == "deadlock":
-        return trial(replace(model, check_deadlock=False), seconds)
-    kept = {key: found.get(key) for key in ("verdict", "engine", "generated", "distinct", "seconds", "error")}
-    return {**kept, "check_deadlock": model.check_deadlock, "wall_seconds": round(time.monotonic() - start, 2)}
-
-
-def is_candidate(found: dict[str, Any]) -> bool:
-    return found["verdict"] == "pass"
-
-
-def candidates(corpus: Path, survey: Path) -> Iterator[Model]:
-    """Yield the models that passed their short trial run, according to the results in the JSON file `survey`."""
-    found = json.loads(survey.read_text(encoding="utf-8"))
-    for model in models_in(corpus):
-        if model.name in found and is_candidate(found[model.name]):
-            yield replace(model, check_deadlock=found[model.name]["check_deadlock"])
-
-
-@click.command()
-@click.argument("corpus", type=click.Path(path_type=Path, exists=True, file_okay=False))
-@click.option("--json", "out", type=click.Path(path_type=Path), required=True, help="The survey to write or continue.")
-@click.option("--seconds", default=50.0, show_default=True, help="The time limit of each search.")
-@click.option("--jobs", default=1, show_default=True, help="Trials at the same time.")
-def main(corpus: Path, out: Path, seconds: float, jobs: int) -> None:
-    """Give each model a short trial run, unless the output JSON file already has its result."""
-    survey = json.loads(out.read_text(encoding="utf-8")) if out.exists() else {}
-    models = [model for model in models_in(corpus) if model.name not in survey]
-    with ThreadPoolExecutor(jobs) as pool:
-        for model, found in zip(models, pool.map(lambda model: trial(model, seconds), models), strict=True):
-            survey[model.name] = found
-            out.write_text(json.dumps(survey, indent=1), encoding="utf-8")
-    verdicts = Counter(found["verdict"] for found in survey.values())
-    click.echo(", ".join(f"{count} {verdict}" for verdict, count in verdicts.most_common()))
-    click.echo(f"{sum(map(is_candidate, survey.values()))} candidates")
-
-
-if __name__ == "__main__":
-    main()
+    for config in sorted(modules, key=lambda config: sha256(names[config].encode()).digest()):
+        module = modules[config]
+        if module is None or "_SnapShot_" in names[config]:
+            continue
+        files = [config, module, *sorted(module.parent.glob("*.tla"))]
+        text = b"".join(file.read_bytes() for file in files if file.is_file() and file.stem != "IOUtils")
+        digest = sha256(text).digest()
+        if digest not in seen and not RUNS_COMMANDS.search(text):
+            seen.add(digest)
+            yield Model(names[config], module, config)

@@ -9,7 +9,9 @@ summed over the rounds, because the speed of a shared machine changes from secon
 
 from __future__ import annotations
 
+import json
 import statistics
+import subprocess
 import sys
 from concurrent.futures import ThreadPoolExecutor
 from dataclasses import dataclass, field
@@ -18,8 +20,7 @@ from pathlib import Path
 import click
 from comitia.checker.catalog import find_target
 
-from .corpus import Model, models_in
-from .engines import run_ours
+from .corpus import Model, models_in, repositories
 
 MODELS = (
     "PaxosCommit",
@@ -58,19 +59,23 @@ class Times:
 
 def model_named(name: str, corpus: Path | None) -> Model:
     """Find a model of the corpus by the last part of its name, or else a model bundled with Comitia."""
-    for model in () if corpus is None else models_in(corpus):
-        if model.name.endswith(f"/{name}"):
-            return model
+    for repository in () if corpus is None else repositories(corpus):
+        for model in models_in(repository):
+            if model.name.endswith(f"/{name}"):
+                return model
     target = find_target(name)
     return Model(name, target.module, target.config, target.check_deadlock)
 
 
 def search(model: Model, workers: int) -> tuple[float, int]:
     """Run a search, and return its duration in seconds and its number of distinct states."""
-    run = run_ours(model, workers)
-    if run.verdict == "error" or run.distinct is None:
-        raise click.ClickException(f"{model.name}: {run.message}")
-    return run.search_seconds, run.distinct
+    options = ["--json", "-", "--engine", "compiled", "--workers", str(workers)]
+    command = [sys.executable, "-m", "comitia", *model.arguments, *options]
+    done = subprocess.run(command, capture_output=True, text=True, check=False)
+    found = json.loads(done.stdout) if done.stdout else {"error": {"message": done.stderr}}
+    if found["error"]:
+        raise click.ClickException(f"{model.name}: {found['error']['message']}")
+    return found["seconds"], found["distinct"]
 
 
 def row(name: str, distinct: int, times: Times) -> str:

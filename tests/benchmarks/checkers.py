@@ -1,0 +1,171 @@
+"""Runs TLC and Comitia on the files of a model, in its folder, and times the whole processes."""
+
+from __future__ import annotations
+
+import json
+import os
+import re
+import signal
+import subprocess
+import tempfile
+import time
+from collections import deque
+from collections.abc import Callable, Sequence
+from contextlib import suppress
+from dataclasses import asdict, dataclass
+from itertools import pairwise
+from pathlib import Path
+from threading import Timer
+
+from comitia.checker.result import EXIT_CODES, Verdict
+from comitia.checker.tlc import installation, parse_output
+from comitia.model.caching import CACHE_VARIABLE
+
+from .corpus import Model
+
+TIMEOUT = "timeout"
+VERDICTS = {code: str(verdict) for verdict, code in reversed(EXIT_CODES.items())}
+"""One verdict for each exit code."""
+FREQUENT_PROGRESS = "-Dtlc2.TLC.progressInterval=10"
+"""Makes TLC report every 10 seconds. It is not used with properties, since TLC may check those at each report."""
+TLC_PROGRESS = re.compile(r"Progress\(.* ([\d,]+) distinct states found.* ([\d,]+) states left on queue")
+COMITIA_COUNTS = re.compile(r"([\d,]+) states generated, ([\d,]+) distinct")
+WARM_SECONDS = 20
+"""The time for Java's JIT compiler to warm up, during which TLC's pace predicts nothing."""
+PACE_MARGIN = 2
+"""When predicting a timeout, assume that TLC may still get this many times faster than its best pace so far."""
+FEW_STATES = 1000
+"""Below this many expanded states TLC's pace predicts nothing: a few states may take nearly all the time."""
+GRACE_SECONDS = 5
+KEPT_LINES = 100_000
+
+
+@dataclass(frozen=True, slots=True)
+class Run:
+    """One checker's result for a model. `message` is the end of its output, if it failed."""
+
+    verdict: str
+    seconds: float
+    generated: int = 0
+    distinct: int = 0
+    message: str = ""
+
+    @property
+    def is_finished(self) -> bool:
+        return self.verdict not in (TIMEOUT, Verdict.ERROR, Verdict.INCOMPLETE)
+
+    @property
+    def figures(self) -> tuple[object, ...]:
+        """The results on which the checkers must agree. TLC's counts at a violation vary from run to run."""
+        return (self.verdict, self.generated, self.distinct) if self.verdict == Verdict.PASS else (self.verdict,)
+
+
+class RunLog:
+    """A JSON file of named runs, from which an interrupted command resumes."""
+
+    def __init__(self, path: Path) -> None:
+        self._path = path
+        stored = json.loads(path.read_text(encoding="utf-8")) if path.exists() else {}
+        self._runs = {name: Run(**run) for name, run in stored.items()}
+
+    def once(self, name: str, run: Callable[[], Run]) -> Run:
+        """Return the stored run of this name, or else call `run` and store its result."""
+        if name not in self._runs:
+            self._runs[name] = run()
+            draft = self._path.with_suffix(".draft")
+            draft.write_text(json.dumps(self._runs, default=asdict, indent=1), encoding="utf-8")
+            draft.replace(self._path)
+        return self._runs[name]
+
+
+def timed(
+    command: Sequence[str], folder: Path, timeout: float, gives_up: Callable[[float, str], bool] | None = None
+) -> tuple[int | None, str, float]:
+    """Run a command, and return its exit code, the end of its output, and its seconds.
+
+    The code is None after the timeout, or if `gives_up` returns True for the time and text of a line of output.
+    """
+    start = time.monotonic()
+    lines: deque[str] = deque(maxlen=KEPT_LINES)
+    streams = {"stdin": subprocess.DEVNULL, "stdout": subprocess.PIPE, "stderr": subprocess.STDOUT}
+    with subprocess.Popen(command, cwd=folder, errors="replace", start_new_session=True, **streams) as process:
+        timer = Timer(timeout, _stop, [process])
+        timer.start()
+        try:
+            for line in process.stdout:
+                lines.append(line)
+                if gives_up is not None and gives_up(time.monotonic() - start, line):
+                    return None, "".join(lines), time.monotonic() - start
+            code = process.wait()
+        finally:
+            timer.cancel()
+            _stop(process)
+    seconds = time.monotonic() - start
+    return code if seconds < timeout else None, "".join(lines), seconds
+
+
+def _stop(process: subprocess.Popen[str]) -> None:
+    """End a process group. SIGTERM comes first, so that Comitia can stop its compilers and its search."""
+    for number in (signal.SIGTERM, signal.SIGKILL):
+        if process.poll() is None:
+            with suppress(ProcessLookupError, subprocess.TimeoutExpired):
+                os.killpg(process.pid, number)
+                process.wait(GRACE_SECONDS)
+
+
+class Forecast:
+    """Reads TLC's progress reports, to stop it once it cannot even expand the states on its queue in time."""
+
+    def __init__(self, timeout: float) -> None:
+        self._timeout = timeout
+        self._expanded: list[tuple[float, int]] = []
+
+    def is_hopeless(self, seconds: float, line: str) -> bool:
+        if not (report := TLC_PROGRESS.match(line)):
+            return False
+        distinct, queued = map(_number, report.groups())
+        self._expanded.append((seconds, distinct - queued))
+        if seconds < WARM_SECONDS or distinct - queued < FEW_STATES:
+            return False
+        paces = [(b - a) / (late - early) for (early, a), (late, b) in pairwise(self._expanded) if late - early > 1]
+        pace = PACE_MARGIN * max(paces, default=0)
+        return pace > 0 and seconds + queued / pace > self._timeout
+
+
+def run_tlc(model: Model, workers: int, timeout: float) -> Run:
+    """Run TLC. $CLASSPATH may name further jars and folders of modules."""
+    tlc = installation()
+    options = ["-workers", str(workers), "-config", os.path.relpath(model.config, model.module.parent)]
+    options += ["-deadlock"] * (not model.check_deadlock) + ["-noGenerateSpecTE"] * (not tlc.is_old)
+    with tempfile.TemporaryDirectory(prefix="comitia-benchmark-") as scratch:
+        command = tlc.command_in(Path(scratch), *options, "-metadir", f"{scratch}/meta", model.module.stem)
+        paths = [tlc.jar, *filter(None, os.environ.get("CLASSPATH", "").split(os.pathsep))]
+        command[command.index("-cp") + 1] = os.pathsep.join(map(os.path.abspath, paths))
+        if b"PROPERT" not in model.config.read_bytes():
+            command.insert(1, FREQUENT_PROGRESS)
+        code, output, seconds = timed(command, model.module.parent, timeout, Forecast(timeout).is_hopeless)
+    if code is None:
+        return Run(TIMEOUT, seconds)
+    found = parse_output(output, code, seconds)
+    return _run(EXIT_CODES.get(found.verdict, code), seconds, found.generated or 0, found.distinct or 0, found.message)
+
+
+def run_comitia(program: Path, model: Model, timeout: float) -> Run:
+    """Run `comitia check` with an empty cache, and without the environment variables that tune it."""
+    unset = [word for name in os.environ if name.startswith("COMITIA_") for word in ("-u", name)]
+    with tempfile.TemporaryDirectory(prefix="comitia-benchmark-") as cache:
+        command = ["env", *unset, f"{CACHE_VARIABLE}={cache}", str(program.absolute()), *model.arguments]
+        code, output, seconds = timed(command, model.module.parent, timeout)
+    if code is None:
+        return Run(TIMEOUT, seconds)
+    generated, distinct = map(_number, [("0", "0"), *COMITIA_COUNTS.findall(output)][-1])
+    return _run(code, seconds, generated, distinct, output)
+
+
+def _run(code: int, seconds: float, generated: int, distinct: int, output: str) -> Run:
+    verdict = VERDICTS.get(code, str(Verdict.ERROR))
+    return Run(verdict, seconds, generated, distinct, output[-500:] if verdict == Verdict.ERROR else "")
+
+
+def _number(text: str) -> int:
+    return int(text.replace(",", ""))
