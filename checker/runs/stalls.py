@@ -21,9 +21,10 @@ NOT_REENTRANT = (program.__file__, os.path.dirname(__file__))
 def interrupting(callback: Callable[[], None]) -> Iterator[None]:
     """Call `callback` now and then from within the search's evaluations. It may generate code or raise an exception.
 
-    It is not called outside the main thread, or if a profiler uses the timer.
+    It is not called outside the main thread, or if the system's timer is in use.
     """
-    if threading.current_thread() is not threading.main_thread() or signal.getsignal(signal.SIGPROF) != signal.SIG_DFL:
+    is_in_use = signal.getsignal(signal.SIGPROF) != signal.SIG_DFL or any(signal.getitimer(signal.ITIMER_PROF))
+    if is_in_use or threading.current_thread() is not threading.main_thread():
         yield
         return
 

@@ -10,6 +10,7 @@ from pathlib import Path
 
 from ....model.diagnostics import InputError
 from ....model.structs import Struct
+from ...workers import control_groups
 
 DEFAULT_SHARE = 0.85
 """The share of the memory of the machine, or of the control group, that a search may use by default."""
@@ -53,14 +54,10 @@ def budget_of(memory_bytes: int | None, folder: Path | None, neighbours: int = 1
 
 def group_limits(root: Path = Path("/")) -> Iterator[int]:
     """Yield the memory limits of this process's control groups and their ancestors, of version 1 or 2."""
-    membership = root / "proc/self/cgroup"
-    for line in membership.read_text().splitlines() if membership.exists() else ():
-        _, controller, name = line.split(":", 2)
-        if controller in ("", "memory"):
-            group, file = Path(name.lstrip("/")), "memory.limit_in_bytes" if controller else "memory.max"
-            for folder in (group, *group.parents):
-                with suppress(OSError, ValueError):  # the group is not visible here, or its limit is "max"
-                    yield int((root / "sys/fs/cgroup" / controller / folder / file).read_text())
+    for folder in control_groups("memory", root):
+        for file in ("memory.max", "memory.limit_in_bytes"):
+            with suppress(OSError, ValueError):  # the group is not visible here, or its limit is "max"
+                yield int((folder / file).read_text())
 
 
 def resident_bytes() -> int:

@@ -243,3 +243,12 @@ def test_the_compiler_starts_during_a_long_evaluation(more, engine, tmp_path, mo
     result = AutoEngine(1, 0.0).check(model, options=Options(vacuity=False))
     assert (result.engine, result.stats.generated, len(result.warnings)) == (engine, 1003, bool(more))
     assert (signal.getsignal(signal.SIGPROF), signal.getitimer(signal.ITIMER_PROF)) == (signal.SIG_DFL, (0, 0))
+
+
+def test_a_timer_of_the_caller_keeps_running(tmp_path):
+    signal.setitimer(signal.ITIMER_PROF, 3600)
+    try:
+        check(tmp_path, patience_seconds=3600)
+    finally:
+        left, _ = signal.setitimer(signal.ITIMER_PROF, 0)
+    assert left > 0
