@@ -111,9 +111,17 @@ def bounded_outcome(seed: int) -> Outcome:
         return _compare_searches(module, [f"~({target})"]) if target else found
 
 
-def _lemmas(spec: Spec, module: Path, random: Random) -> dict[str, str]:
-    """Choose a candidate invariant: types, the spec's own invariant, and a list of states that may be inductive."""
+def _lemmas(spec: Spec, module: Path, random: Random) -> tuple[dict[str, str], list[str]]:
+    """Choose a candidate invariant: types, the spec's own invariant, and a list of states that may be inductive.
+
+    Also return a definition of each value in that list, so that it is compiled only once.
+    """
     model = comitia.load(module)
+    values: dict[str, str] = {}
+
+    def named(value: object) -> str:
+        return values.setdefault(model.to_tla(value), f"ListedValue{len(values)}")
+
     states = list(dict.fromkeys(model.initial_states(constrained=False)))
     for state in states:
         if len(states) < 30:
@@ -129,9 +137,9 @@ def _lemmas(spec: Spec, module: Path, random: Random) -> dict[str, str]:
         lemmas["Own"] = "Inv"
     if states and random.random() < 0.6:
         kept = [state for state in states[:40] if random.random() < 0.97]
-        rows = (f"<<{', '.join(model.to_tla(state[name]) for name in model.variables)}>>" for state in kept)
+        rows = (f"<<{', '.join(named(state[name]) for name in model.variables)}>>" for state in kept)
         lemmas["Listed"] = f"<<{', '.join(model.variables)}>> \\in {{{', '.join(rows)}}}"
-    return lemmas
+    return lemmas, [f"{name} == {text}" for text, name in values.items()]
 
 
 def _violated_lemmas(module: Path, lemmas: list[str]) -> set[tuple[str, str | None]]:
@@ -164,26 +172,26 @@ def inductive_outcome(seed: int) -> Outcome:
 
 def _compare_proofs(spec: Spec, module: Path, random: Random) -> Outcome:
     try:
-        lemmas = _lemmas(spec, module, random)
+        lemmas, values = _lemmas(spec, module, random)
     except comitia.SpecError as error:
         return NO_ORACLE, str(error)
     nodes = spec.model_values
     declared = [f"CONSTANT {', '.join(nodes)}"] if nodes else []
     # `TRUE /\\` keeps each definition one lemma.
     definitions = [f"{name} == TRUE /\\ ({text})" for name, text in lemmas.items()]
-    extend(module, [*declared, *definitions, "Candidate == " + " /\\ ".join(lemmas)])
+    extend(module, [*declared, *values, *definitions, "Candidate == " + " /\\ ".join(lemmas)])
     with module.with_suffix(".cfg").open("a", encoding="utf-8") as config:
         config.writelines(f"\nCONSTANT {node} = {node}" for node in nodes)
+    try:
+        proof = comitia.prove_inductive(module, "Candidate")
+    except comitia.SpecError as error:
+        return REFUSED, error.message
     try:
         expected = _violated_lemmas(module, list(lemmas))
     except comitia.SpecError as error:
         if error.kind != "evaluation":
             return NO_ORACLE, str(error)
         expected = None
-    try:
-        proof = comitia.prove_inductive(module, "Candidate")
-    except comitia.SpecError as error:
-        return REFUSED, error.message
     if proof.verdict == "undecided":
         return UNDECIDED, proof.report
     found = {(one["goal"], one["lemma"]) for one in proof.details["obligations"] if one["answer"] == "refuted"}
