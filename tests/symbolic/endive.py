@@ -13,6 +13,7 @@ from __future__ import annotations
 
 import argparse
 import json
+import re
 import sys
 import tempfile
 import time
@@ -21,10 +22,21 @@ from pathlib import Path
 import comitia
 
 
+def given_atoms(folder: Path, job: dict) -> dict:
+    """Return the atoms and quantifiers of a job. If it names a file of candidate lemmas, endive uses only those."""
+    if "load_inv_cache" not in job:
+        return {"quantifiers": [job["quant_inv"]], "atoms": job["preds"]}
+    lines = (folder.parent / job["load_inv_cache"]).read_text().splitlines()[1:]
+    prefixes, _, clauses = zip(*(line.rpartition(" : ") for line in lines), strict=True)
+    literals = (one.lstrip("~( ").rstrip(") ") for clause in clauses for one in re.split(r"\\/|/\\", clause))
+    atoms = {one + ")" * (one.count("(") - one.count(")")) for one in literals} - {"TRUE"}
+    return {"quantifiers": [max(prefixes, key=len)], "atoms": sorted(atoms)}
+
+
 def run(folder: Path, name: str, *, with_atoms: bool, seed: int, stop_after: float | None):
     job = json.loads((folder / f"{name}.config.json").read_text())
     lines = job["constants"].splitlines() if isinstance(job["constants"], str) else job["constants"]
-    given = {"quantifiers": [job["quant_inv"]], "atoms": job["preds"]} if with_atoms else {}
+    given = given_atoms(folder, job) if with_atoms else {}
     module, cut = folder / f"{name}.tla", [line for line in lines if line.startswith("Nat <-")]
     with tempfile.TemporaryDirectory() as scratch:
         config = Path(scratch, f"{name}.cfg")
