@@ -110,7 +110,7 @@ class Constants:
             if isinstance(value, frozenset) and _is_set_of_model_values(value):
                 for group in [group for group in groups if group[1] & value]:
                     groups.remove(group)
-                    label = group[0] if value <= group[1] else name if group[1] <= value else f"{group[0]} ∪ {name}"
+                    label = group[0] if value <= group[1] else name if group[1] <= value else f"({group[0]} ∪ {name})"
                     name, value = label, value | group[1]
                 groups.append((name, value))
         return {x: name for name, members in groups if not members & kept for x in members}
