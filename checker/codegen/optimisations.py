@@ -22,6 +22,7 @@ class Optimisations(NamedTuple):
     shared_continuations: bool = True
     field_prefilter: bool = True
     invariant_cache: bool = True
+    canonical_states: bool = True
     # The compiled engine
     constant_folding: bool = True
     packed_states: bool = True

@@ -3,21 +3,14 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Sequence
-from functools import cmp_to_key
 from typing import Protocol
 
-from ...model.diagnostics import EvaluationError
-from ...model.semantics import ir
-from ...model.source import Span
-from ...model.values.core import ModelValue, Value, is_function
-from ...model.values.order import compare, ordered
-from ...model.values.sets import cardinality, is_set
-from ...model.values.text import brief
+from ...model.values.core import Value
+from ...model.values.order import compare
 from .interning import InternTable
 from .program import State
-from .runtime import as_function, pairs_of, permuted
-
-Mapping = dict[Value, Value]
+from .runtime import permuted
+from .symmetry_group import Mapping
 
 
 class Identity(Protocol):
@@ -99,14 +92,17 @@ class SymmetricView:
         self.numbers: dict[Value, int] = {}
 
     def number(self, state: State, unused: int) -> int:
-        least = min([state, *(tuple(map(image.of, state)) for image in self.images)], key=cmp_to_key(self._compare))
+        least = state
+        for image in self.images:
+            if self._is_less(image, state, least):
+                least = tuple(map(image.of, state))
         return self.numbers.setdefault(self.view(least), unused)
 
-    def _compare(self, a: State, b: State) -> int:
+    def _is_less(self, image: Image, state: State, least: State) -> bool:
         for index in self.order:
-            if order := compare(a[index], b[index]):
-                return order
-        return 0
+            if order := compare(image.of(state[index]), least[index]):
+                return order < 0
+        return False
 
 
 def viewed_states(identity: Identity, state: State) -> list[State]:
@@ -128,71 +124,3 @@ class Image:
         if found is None:
             found = self.known[id(value)] = self.interned[permuted(value, self.mapping)]
         return found
-
-
-def lists_permutations(symmetry: ir.Expr, permutations: Value) -> bool:
-    r"""Return whether TLC would ignore this SYMMETRY set, as it does if the permutations are listed one by one.
-
-    TLC assumes a form such as `Permutations(A) \cup Permutations(B)`, with one operand for each symmetric set. It
-    compares the number of permutations with the number of operands. Unless there are more permutations, it concludes
-    that A and B have one element each, and so that there is no symmetry (Tool.java, getSymmetryPerms).
-    """
-    definition = symmetry.target if isinstance(symmetry, ir.Call) else None
-    match definition.body if isinstance(definition, ir.Definition) else symmetry:
-        case ir.Call(args=operands) | ir.Builtin(args=operands) | ir.SetEnumeration(elements=operands):
-            return len(operands) >= cardinality(permutations)
-        case ir.SetFilter() | ir.SetMap():
-            return cardinality(permutations) <= 1
-        case _:
-            return False
-
-
-MAX_GROUP = 50_000
-
-
-def symmetry_group(value: Value, span: Span | None) -> list[Mapping]:
-    """Return the group that the value of SYMMETRY generates, without the identity (as TLC's MVPerms does)."""
-    if not is_set(value):
-        raise EvaluationError(
-            f"SYMMETRY is {brief(value)}", span, expected="a set of permutations (TLC's Permutations)"
-        )
-    generators: list[tuple[tuple[Value, Value], ...]] = []
-    for permutation in ordered(value):
-        if not is_function(permutation):
-            raise EvaluationError(
-                f"SYMMETRY holds {brief(permutation)}", span, expected="a set of permutations (TLC's Permutations)"
-            )
-        pairs = tuple((a, b) for a, b in pairs_of(as_function(permutation)) if a is not b)
-        if any(type(item) is not ModelValue for pair in pairs for item in pair):
-            raise EvaluationError(
-                f"SYMMETRY permutes {brief(permutation)}", span, expected="permutations of model values alone"
-            )
-        if pairs:
-            generators.append(pairs)
-    return _closure(generators, span)
-
-
-def _closure(permutations: list[tuple[tuple[Value, Value], ...]], span: Span | None) -> list[Mapping]:
-    """Return the group that the permutations generate, without its identity.
-
-    To save time, a permutation is skipped if the earlier ones already generate it.
-    """
-    points = tuple(dict.fromkeys(item for pairs in permutations for pair in pairs for item in pair))
-    group = {points: None}  # a permutation p is stored as the tuple of p(x) for each x in `points`
-    generators: list[Mapping] = []
-    for pairs in permutations:
-        mapping = {point: point for point in points} | dict(pairs)
-        if tuple(mapping.values()) in group:
-            continue
-        generators.append(mapping)
-        frontier = list(group)
-        while frontier:
-            images = frontier.pop()
-            for generator in generators:
-                product = tuple(map(generator.__getitem__, images))
-                if product not in group:
-                    group[product] = None
-                    frontier.append(product)
-            if len(group) > MAX_GROUP:
-                raise EvaluationError(f"SYMMETRY generates more than {MAX_GROUP:,} permutations", span)
-    return [{a: b for a, b in zip(points, images, strict=True) if a is not b} for images in list(group)[1:]]

@@ -127,6 +127,9 @@ class Compilation:
             self._evaluate_constants_in_order()
         group = run.symmetry_group()
         packed = self._layouts(dependence, bool(group))
+        optimisations = run.program.optimisations
+        if self.checkpoints is not None and not self.checkpoints.allows_canonical_states:
+            optimisations = optimisations.without("canonical_states")
         # A simulation checks no temporal properties, so pass none to the C++ generator. Given fairness conditions, the
         # generator would split actions into several, which would change the simulation's random choice of an action.
         return Unit(
@@ -134,6 +137,7 @@ class Compilation:
             group,
             run.program.coverage,
             () if run.program.registers.is_simulation else run.obligations(),
+            optimisations=optimisations,
             # Labelling steps by fairness condition can give one action several numbers, but a checkpoint needs exactly
             # one number for each action.
             labels_fairness=run.checkpointing is None,

@@ -19,21 +19,14 @@ from ..analysis.apalache import stand_in_warnings
 from ..analysis.repeatable import unrepeatable_uses
 from ..codegen.coverage import Coverage
 from ..engine import Interrupted, Limits, Observer, Options, Simulation
+from ..interpreted.canonical import Canonical
 from ..interpreted.failures import constant_value, prepared_interpreter
 from ..interpreted.program import Program
 from ..interpreted.quantifiers import constant_truth, instances
-from ..interpreted.reduction import (
-    Exact,
-    Identity,
-    Mapping,
-    Symmetric,
-    SymmetricView,
-    View,
-    lists_permutations,
-    symmetry_group,
-)
+from ..interpreted.reduction import Exact, Identity, Symmetric, SymmetricView, View
 from ..interpreted.search import UNNAMED_ACTION, Search
 from ..interpreted.startup import create_startup_strings
+from ..interpreted.symmetry_group import Group, lists_permutations, symmetry_group
 from ..interpreted.vacuity import Implication, implications, missing_arguments, vacuity_warnings
 from ..liveness.plan import Obligation, atoms, make_plan, soundness_warnings
 from ..result import CheckResult, Stats, Verdict, Violation
@@ -129,7 +122,7 @@ class Run:
         self.samples_temporal = False
         """True if this is a simulation that checks the temporal properties, which only the interpreter can do."""
         self._obligations: list[Obligation] | None = None
-        self._group: list[Mapping] | None = None
+        self._group: Group | None = None
         self._ignores_symmetry = False
         self._assumptions_hold = False
         self.search = make_search(self)
@@ -291,24 +284,26 @@ class Run:
         view = self.program.compile_value(self.problem.view.expr) if self.problem.view else None
         group = self.symmetry_group()
         if group and view is not None:
-            return SymmetricView(group, self.program.interned, view, self.problem.module.comparison_order)
+            return SymmetricView(group.permutations, self.program.interned, view, self.problem.module.comparison_order)
+        if group.sets and self.program.optimisations.canonical_states:
+            return Canonical(group.sets)
         if group:
-            return Symmetric(group, self.program.interned)
+            return Symmetric(group.permutations, self.program.interned)
         return View(view) if view is not None else Exact()
 
-    def symmetry_group(self) -> list[Mapping]:
-        """Return the group that the SYMMETRY permutations generate, without the identity.
+    def symmetry_group(self) -> Group:
+        """Return the group that the SYMMETRY permutations generate.
 
-        The list is empty if there is no SYMMETRY, or if TLC would ignore it.
+        It has only the identity if there is no SYMMETRY, or if TLC would ignore it.
         """
         if self._group is None:
-            self._group = []
+            self._group = Group()
             symmetry = self.problem.symmetry
             if symmetry is not None:
                 value = constant_value(self.program, symmetry.expr)
                 self._group = symmetry_group(value, symmetry.span)
                 if lists_permutations(symmetry.expr, value):
-                    self._ignores_symmetry, self._group = bool(self._group), []
+                    self._ignores_symmetry, self._group = bool(self._group), Group()
         return self._group
 
     def obligations(self) -> list[Obligation]:

@@ -6,13 +6,13 @@ The unit has the constants, a function for each definition that is called, Init,
 
 from __future__ import annotations
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Sequence
 
 from ....model.problem import NamedExpr, Problem
 from ....model.semantics import ir
 from ....model.values import core
 from ....model.values.core import Value
-from ....model.values.order import rank_of, string_order
+from ....model.values.order import string_order
 from ...analysis.conjuncts import variables_of
 from ...codegen.bindings import INLINE_SIZE
 from ...codegen.context import Context
@@ -21,6 +21,7 @@ from ...codegen.optimisations import Optimisations
 from ...codegen.tree import Expr, Name, Return, call, prim, printed
 from ...interpreted.program import Program
 from ...interpreted.runtime import EVALUATION_FAILURES
+from ...interpreted.symmetry_group import Group
 from ...liveness.formula import Atom
 from ...liveness.plan import Obligation, atoms
 from ...operators import native_of, row_of
@@ -36,10 +37,10 @@ from .cpp_emitter import CppEmitter
 from .encoding import packed_value
 from .memo import is_memoisable, write_memoised
 from .predicates import emit_predicates
+from .symmetry import symmetry_tables
 from .temporal import Key, emit_questions
 from .unit_base import Function, NotCompilable, UnitBase
 
-Permutation = Mapping[Value, Value]
 MAX_WRITTEN_ELEMENTS = 5_000
 """The largest constant set that is written into the generated code.
 
@@ -56,7 +57,7 @@ class Unit(UnitBase):
     def __init__(
         self,
         program: Program,
-        group: Sequence[Permutation] = (),
+        group: Group | None = None,
         coverage: Coverage | None = None,
         obligations: Sequence[Obligation] = (),
         *,
@@ -71,7 +72,8 @@ class Unit(UnitBase):
             chosen = chosen.without("fairness_labels")
         layouts = Layouts() if layouts is None else layouts
         super().__init__(program, coverage, layouts, chosen, dependence, creates_strings=creates_strings)
-        self.group = group
+        self.group = group or Group()
+        self.has_canonical_states = chosen.canonical_states and bool(self.group.sets)
         self.obligations = obligations
         self.questions: dict[Key, int] = {}
         """For each compiled subformula of a temporal property, its index in the generated tables (see `temporal`)."""
@@ -296,7 +298,9 @@ class Unit(UnitBase):
         held = [f"&{held.name}" if (held := self.layout(index)) else "nullptr" for index in range(variable_count)]
         names = self.names = string_order()
         types = [core.model_value(name).type or "\0" for name in names]
-        permutations = self._permutations()
+        symmetry, symmetry_fields = symmetry_tables(
+            self.group, is_canonical=self.has_canonical_states, has_view=self._view != NULLPTR
+        )
         predicates = problem.invariants + problem.initial_properties + problem.action_properties + problem.constraints
         is_pure = not any(self.program.analysis.facts(predicate.expr).impure for predicate in predicates)
         may_skip = is_pure and self.optimisations.skipping_repeated_steps
@@ -312,7 +316,7 @@ class Unit(UnitBase):
             f"static const u32 starts[] = {{{', '.join(str(self.start_of(i)) for i in range(variable_count + 1))}}};",
             "",
             f"static const Name names[] = {{{', '.join([*map(_name, names), '{nullptr, 0}'])}}};",
-            f"static const u32 group[] = {{{', '.join(map(str, [*permutations, 0]))}}};",
+            *symmetry,
             f"static const u32 comparison_order[] = {{{compared}}};",
             "static const char constants[] =",
             *(f'    "{_escaped(text)}"' for text in self._constants),
@@ -330,7 +334,7 @@ class Unit(UnitBase):
             "    invariants, initial, constraints, steps, step_constraints,",
             f"    {{{', '.join(str(len(predicates)) for _, predicates, _ in _predicates(problem))}}},",
             f"    {printed(self._view)}, {printed(self._viewed)},",
-            f"    group, {len(self.group) + 1}, {len(permutations) // (len(self.group) + 1)},",
+            f"    {symmetry_fields},",
             f"    {len(self.points)}, {str(self.counts_all).lower()},",
             f"    state_tests, step_tests, {str(may_skip).lower()}, Dependence::{dependence.name}, comparison_order,",
             f"    {str(self._has_pure_init()).lower()}}};",
@@ -359,16 +363,6 @@ class Unit(UnitBase):
 
     def _constant(self, text: str) -> str:
         return f"C[{self._constant_number(text)}]"
-
-    def _permutations(self) -> list[int]:
-        """Return the symmetry group as a flat table with a row for each permutation, starting with the identity.
-
-        A row maps the number of each model value to the number of its image. Rows end at the last model value that any
-        permutation moves.
-        """
-        moved = [{rank_of(a.name): rank_of(b.name) for a, b in mapping.items()} for mapping in self.group]
-        width = max((place + 1 for row in moved for place in row), default=0)
-        return [row.get(place, place) for row in ({}, *moved) for place in range(width)]
 
 
 def _predicates(problem: Problem) -> list[tuple[str, Sequence[NamedExpr], bool]]:

@@ -137,6 +137,11 @@ class Checkpoints:
         """
         return self._header is not None and not has_names(self._header)
 
+    @property
+    def allows_canonical_states(self) -> bool:
+        """False if the fingerprints of the resumed checkpoint combine the hashes of all permutations of a state."""
+        return self._header is None or self._header.get("canonical", False)
+
     def adopt_layouts(self, layouts: Layouts) -> None:
         """Make `layouts` encode each variable in the same bits as the search that wrote the checkpoint did."""
         if self._header is not None and has_names(self._header):
@@ -163,6 +168,7 @@ class Checkpoints:
             strings=unit.names,
             layouts=packs,
             ordered=unit.is_ordered,
+            canonical=unit.has_canonical_states,
             variables=describe_layouts(unit.layouts, self.problem),
             labels=labels,
             points=None if self.lacks_hits else points,

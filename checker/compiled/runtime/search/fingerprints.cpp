@@ -1,11 +1,14 @@
-// State fingerprints. Under SYMMETRY, states are not permuted: each interned value caches its hash under every
-// permutation.
+// State fingerprints. Under SYMMETRY, states are not permuted. For a small or irregular group, each interned value caches
+// its hash under every permutation. Otherwise canonical.cpp hashes the state under one permutation.
 #include "fingerprints.hpp"
 
 #include <algorithm>
 #include <cstdlib>
+#include <map>
+#include <numeric>
 #include <vector>
 
+#include "canonical.hpp"
 #include "kinds.hpp"
 
 constexpr u64 VARIABLE_FACTOR = 0xa0761d6478bd642fu;
@@ -63,7 +66,7 @@ static const u64* hashes_of(V v) {
     return LIKELY(known != nullptr) ? known : known = compute_hashes(v);
 }
 
-static bool is_moved(V v) { return hashes_of(v) != UNMOVED; }
+static bool is_moved(V v) { return has_canonical_states() ? !is_fully_symmetric(v) : hashes_of(v) != UNMOVED; }
 
 // Add one element's contribution to the hash of a set or function. `sums` has one running total per symmetry
 // permutation. A contribution that is the same under all permutations is added to `common` instead.
@@ -105,26 +108,10 @@ static u64* hashes_of(Object* object) {
 
 // --- the VIEW of the least permutation of a state --------------------------------------------------------------------
 
-static V permuted(V v, u32 permutation);
-
-static V permuted_object(const Object* object, u32 permutation) {
-    u64 size = object->size;
-    V* items = static_cast<V*>(allocate((size + 1) * sizeof(V)));
-    for (u64 i = 0; i < size; i++) items[i] = permuted(object->items()[i], permutation);
-    if (object->kind == SET) return make_set(items, size);
-    if (object->kind == SEQUENCE) return make_sequence(items, size);
-    FunctionBuilder made(permuted(value_of(object->domain->set), permutation));
-    for (u64 i = 0; i < size; i++) {
-        i64 position = position_of(value_of(made.object), permuted(object->domain->keys[i], permutation));
-        made.object->items()[position] = items[i];
-    }
-    return value_of(made.object);
-}
-
 // Apply a symmetry permutation to an interned value, and return the interned result. States share most of their
 // subvalues, so each worker caches the results.
 static V permuted(V v, u32 permutation) {
-    if (permutation == 0 || !is_moved(v)) return v;
+    if (permutation == 0 || !(has_canonical_states() ? has_points(v) : is_moved(v))) return v;
     if (!is_pointer(v))
         return model_value(SPECIFICATION.permutations[permutation * SPECIFICATION.permuted_places + place_of(v)]);
     struct Image {
@@ -136,7 +123,7 @@ static V permuted(V v, u32 permutation) {
     if (UNLIKELY(known == nullptr)) known = static_cast<Image*>(new_rows(nullptr, CACHE_SIZE, sizeof(Image)));
     Image& kept = known[((u64(v) * SET_SALT >> 32) + permutation) % CACHE_SIZE];
     if (same(kept.of, v) && kept.permutation == permutation) return kept.image;
-    V image = intern(permuted_object(object_of(v), permutation));
+    V image = intern(mapped_object(object_of(v), [&](V part) { return permuted(part, permutation); }));
     kept = Image{v, image, permutation};
     return image;
 }
@@ -194,9 +181,60 @@ struct ImageOrder {
     }
 };
 
-// Return the least of a state's symmetry permutations, in TLC's order of values. Two permutations are compared variable
-// by variable, and the variables after the first difference are not permuted.
-static const V* least_image(const V* state) {
+// Return true if TLC can certainly compare all permutations of a state.
+static bool has_comparable_images(const V* state) {
+    for (u32 i = 0; i < SPECIFICATION.words; i++)
+        if (is_moved(state[i]) && !compares_with_images(i, state[i])) return false;
+    return true;
+}
+
+// A node of a cache: the permutations that give the least image of the first few variables, and those that remain for
+// each value of the next variable.
+struct Minimisers {
+    std::vector<u32> permutations;
+    std::map<V, Minimisers> by_value;
+};
+
+static std::vector<u32> minimisers_among(const std::vector<u32>& permutations, V v) {
+    std::vector<u32> least;
+    ImageOrder images{};
+    for (u32 permutation : permutations) {
+        int order = least.empty() ? 0 : images.compare_images(v, permutation, least[0]);
+        if (order < 0) least.clear();
+        if (order <= 0) least.push_back(permutation);
+    }
+    least.shrink_to_fit();
+    return least;
+}
+
+// Return the permutation that gives a state's least image, by narrowing the group down with each variable in turn.
+static u32 least_by_narrowing(const V* state) {
+    constexpr u64 CACHE_BYTES = 32 << 20;
+    static __thread Minimisers* root;
+    static __thread u64 bytes;
+    if (root == nullptr || bytes > CACHE_BYTES) {
+        delete root;
+        root = new Minimisers{std::vector<u32>(SPECIFICATION.permutation_count), {}};
+        std::iota(root->permutations.begin(), root->permutations.end(), 0);
+        bytes = 0;
+    }
+    Minimisers* node = root;
+    for (u32 place = 0; place < SPECIFICATION.words && node->permutations.size() > 1; place++) {
+        V v = state[SPECIFICATION.comparison_order[place]];
+        if (!is_moved(v)) continue;
+        Minimisers& next = node->by_value[v];
+        if (next.permutations.empty()) {
+            next.permutations = minimisers_among(node->permutations, v);
+            bytes += 2 * sizeof(Minimisers) + next.permutations.size() * sizeof(u32);
+        }
+        node = &next;
+    }
+    return node->permutations[0];
+}
+
+// Return the permutation that gives a state's least image, with the comparisons that TLC makes. The variables after the
+// first difference are not permuted.
+static u32 least_of_all(const V* state) {
     auto* orders = static_cast<ImageOrder*>(allocate(SPECIFICATION.words * sizeof(ImageOrder)));
     std::fill_n(orders, SPECIFICATION.words, ImageOrder{});
     u32 least = 0;
@@ -208,6 +246,13 @@ static const V* least_image(const V* state) {
         }
         if (order < 0) least = permutation;
     }
+    return least;
+}
+
+// Return the least of a state's symmetry permutations, in TLC's order of values.
+static const V* least_image(const V* state) {
+    bool may_narrow = has_canonical_states() && has_comparable_images(state);
+    u32 least = may_narrow ? least_by_narrowing(state) : least_of_all(state);
     V* image = static_cast<V*>(allocate(SPECIFICATION.words * sizeof(V)));
     for (u32 i = 0; i < SPECIFICATION.words; i++) image[i] = permuted(state[i], least);
     return image;
@@ -363,6 +408,7 @@ static void add_up(const V* state) {
 }
 
 u64 fingerprint(const V* state) {
+    if (has_canonical_states()) return finished(canonical_labelling(state).hash);
     before = nullptr;
     add_up(state);
     return fingerprint_of(sums.of_state);
@@ -380,6 +426,8 @@ u64 fingerprint_of_symmetric_successor(const V* state, const V* successor) {
     u64 difference = 0;
     for (u32 i = 0; i < words; i++) difference |= recent[i + 1] ^ u64(successor[i]);
     if (difference == 0 && recent[0] != 0) return recent[0];
+    std::memcpy(recent + 1, successor, words * sizeof(V));
+    if (has_canonical_states()) return recent[0] = fingerprint(successor);
     if (before != state) add_up(state);
     before = state;
     std::copy(sums.of_state, sums.of_state + count, sums.of_successor);
@@ -387,7 +435,6 @@ u64 fingerprint_of_symmetric_successor(const V* state, const V* successor) {
         if (same(state[variable], successor[variable])) continue;
         replace_terms(sums.of_successor, sums.terms + variable * u64(count), terms_of(variable, successor[variable]));
     }
-    std::memcpy(recent + 1, successor, words * sizeof(V));
     return recent[0] = fingerprint_of(sums.of_successor);
 }
 
@@ -443,8 +490,21 @@ static u64 second_hash(V v) {
     return hash;
 }
 
+static void write_canonical_words(const V* state, u64* words) {
+    Colouring colouring = canonical_labelling(state).colouring;
+    std::fill_n(words, extra_words(), 0);
+    for (u32 i = 0; i < SPECIFICATION.words; i++) {
+        if (identity == Identity::EXACT)
+            words[i] = u64(relabelled(state[i], colouring));
+        else
+            words[0] += mix(variable_term(i, coloured_hash(state[i], colouring)) * SECOND_FACTOR);
+    }
+}
+
 static void write_extra_words(const V* state, u64* words) {
-    if (SPECIFICATION.permutation_count > 1) {
+    if (has_canonical_states()) {
+        write_canonical_words(state, words);
+    } else if (SPECIFICATION.permutation_count > 1) {
         write_least_words(state, words);
     } else if (identity == Identity::EXACT) {
         std::memcpy(words, state, SPECIFICATION.words * sizeof(V));
@@ -502,15 +562,6 @@ static bool depends_on_hidden(const V* state) {
     return false;
 }
 
-// Throw if TLC would fail to compare the permutations of a state.
-static void require_comparable_images(const V* state) {
-    for (u32 i = 0; i < SPECIFICATION.words; i++) {
-        if (!is_moved(state[i]) || compares_with_images(i, state[i])) continue;
-        least_image(state);
-        return;
-    }
-}
-
 // Return the fingerprint of a state's VIEW under SYMMETRY.
 //
 // The VIEW is applied to the least permutation of the state. The result v is nearly always the least of its own
@@ -518,7 +569,7 @@ static void require_comparable_images(const V* state) {
 // permuting anything. Otherwise, use the plain hash of v.
 static u64 fingerprint_of_orbit(const V* state) {
     if (!depends_on_hidden(state)) {
-        require_comparable_images(state);
+        if (!has_comparable_images(state)) least_of_all(state);  // throws if TLC would
         return fingerprint(visible_part(state));
     }
     const V* part = visible_part(least_image(state));

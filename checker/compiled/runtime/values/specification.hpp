@@ -10,6 +10,12 @@ enum PredicateKind : u8 { INVARIANTS, INITIAL, STEPS, CONSTRAINTS, STEP_CONSTRAI
 // visits states in the interpreter's order and evaluates nothing twice.
 enum class Dependence : u8 { STATE, LEVEL, ORDER };
 
+// An element of a set that the symmetry group permutes in all ways. The elements of one set are listed together.
+struct SymmetricPoint {
+    u32 place;  // the index of the model value
+    u32 set;    // a bit for each entry of the list that is in the same set
+};
+
 // The entry points and tables of a compiled specification.
 //
 // A state is an array of 64-bit words, in the order of the TLA+ variables. A "component" is the value of one variable:
@@ -44,10 +50,12 @@ struct Specification {
     // null.
     const u8* viewed;
     // The symmetry group, with one row per permutation and the identity first. A row maps the index of each model value
-    // to the index of its image.
+    // to the index of its image. With canonical states and no VIEW, the rows only generate the group.
     const u32* permutations;
     u32 permutation_count;
     u32 permuted_places;  // the number of entries that each symmetry permutation has in `permutations`
+    const SymmetricPoint* symmetric;
+    u32 symmetric_count;  // 0 unless the search finds canonical states; see search/canonical.hpp
     u32 points;           // the number of expressions that have coverage counters
     bool counts_all;      // true if coverage counts every evaluation, so none may be skipped or repeated
 

@@ -1,0 +1,141 @@
+"""Canonical forms of states under SYMMETRY, by individualisation and refinement.
+
+`compiled/runtime/search/canonical.cpp` explains the method and its terms. The interpreter numbers the coloured values
+instead of hashing them, so its result is exact.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+
+from ...model.values.core import Value
+from .program import State
+
+COLOUR_BITS, MARKED = 4, 15
+
+Form = tuple[int, ...]
+"""The number of each variable's value under a colouring."""
+Cell = list[int]
+"""Points of one set with the same colour. Each is given by the position of its colour's bits in a colouring."""
+Partition = tuple[int, list[Cell]]
+"""A colouring, and its cells of several points in order."""
+
+
+class _Shape(dict[int, int]):
+    """Maps each colouring of a value's own points, whose bits are `mask`, to the number of the coloured value."""
+
+    __slots__ = ("is_unordered", "label", "mask", "numbers", "parts")
+
+    def __init__(self, numbers: dict[object, int], label: object, parts: Sequence[_Shape] = (), mask: int = 0) -> None:
+        super().__init__()
+        for part in parts:
+            mask |= part.mask
+        self.numbers, self.label, self.parts, self.mask = numbers, label, parts, mask
+        self.is_unordered = label in ("set", "function")
+
+    def __missing__(self, colouring: int) -> int:
+        items = [part[colouring & part.mask] for part in self.parts]
+        if self.is_unordered:
+            items.sort()
+        elif self.mask and not items:
+            items.append(colouring * MARKED // self.mask)  # the colour of a point
+        number = self[colouring] = self.numbers.setdefault((self.label, *items), len(self.numbers))
+        return number
+
+
+class Canonical:
+    """A table of seen states in which two states are the same if permuting each of `sets` maps one to the other."""
+
+    def __init__(self, sets: Sequence[Sequence[Value]]) -> None:
+        self._numbers: dict[object, int] = {}
+        self._shapes: dict[Value, _Shape] = {}
+        self._by_identity: dict[tuple[int, ...], int] = {}
+        self._by_form: dict[Form, int] = {}
+        self._cells: list[Cell] = [[] for _ in sets]
+        self._unpermuted = 0
+        for index, members in enumerate(sets):
+            for colour, member in enumerate(members):
+                point = COLOUR_BITS * len(self._shapes)
+                self._shapes[member] = _Shape(self._numbers, index, mask=MARKED << point)
+                self._cells[index].append(point)
+                self._unpermuted |= colour << point
+
+    def number(self, state: State, unused: int) -> int:
+        key = tuple(map(id, state))
+        known = self._by_identity.get(key)
+        if known is None:
+            labeller = _Labeller(list(map(self._shape, state)), self._unpermuted)
+            form = labeller.least(labeller.refined(0, self._cells))
+            known = self._by_identity[key] = self._by_form.setdefault(form, unused)
+        return known
+
+    def _shape(self, value: Value) -> _Shape:
+        shape, numbers = self._shapes.get(value), self._numbers
+        if shape is None:
+            if type(value) is frozenset:
+                shape = _Shape(numbers, "set", list(map(self._shape, value)))
+            elif type(value) is not tuple:
+                shape = _Shape(numbers, (value,))
+            elif self._shape(value[0].as_set).mask:
+                pairs = zip(map(self._shape, value[0].keys_in_order), map(self._shape, value[1:]), strict=True)
+                shape = _Shape(numbers, "function", [_Shape(numbers, "pair", pair) for pair in pairs])
+            else:
+                shape = _Shape(numbers, value[0], list(map(self._shape, value[1:])))
+            self._shapes[value] = shape
+        return shape
+
+
+class _Labeller:
+    """Searches for the canonical form of one state."""
+
+    def __init__(self, shapes: list[_Shape], unpermuted: int) -> None:
+        self._shapes = shapes
+        self._unpermuted = unpermuted
+        self._plain = self._form(unpermuted)
+
+    def _form(self, colouring: int) -> Form:
+        return tuple([shape[colouring & shape.mask] for shape in self._shapes])
+
+    def _are_twins(self, a: int, b: int) -> bool:
+        plain = self._unpermuted
+        change = (plain >> a ^ plain >> b) & MARKED
+        return self._form(plain ^ change << a ^ change << b) == self._plain
+
+    def refined(self, colouring: int, cells: list[Cell]) -> Partition:
+        """Split the cells by signature until nothing changes, and put the cells of twins in order."""
+        old = -1
+        while cells and old != colouring:
+            old, tied = colouring, list[Cell]()
+            for cell in cells:
+                groups: dict[Form, Cell] = {}
+                for point in cell:
+                    groups.setdefault(self._form(old | MARKED << point), []).append(point)
+                smaller = 0
+                for _, group in sorted(groups.items()):
+                    is_tied = not all(self._are_twins(group[0], other) for other in group[1:])
+                    for earlier, point in enumerate(group):
+                        colouring += (smaller if is_tied else smaller + earlier) << point
+                    smaller += len(group)
+                    if is_tied:
+                        tied.append(group)
+            cells = tied
+        return colouring, cells
+
+    def _with_first(self, partition: Partition, point: int) -> Partition:
+        colouring, (cell, *cells) = partition
+        others = [other for other in cell if other != point]
+        return self.refined(colouring + sum(1 << other for other in others), [others, *cells])
+
+    def _any(self, partition: Partition) -> Form:
+        while cells := partition[1]:
+            partition = self._with_first(partition, cells[0][0])
+        return self._form(partition[0])
+
+    def least(self, partition: Partition) -> Form:
+        """Return the least form that breaking the ties of a refined partition can give."""
+        colouring, cells = partition
+        if not cells:
+            return self._form(colouring)
+        branches = (self._with_first(partition, point) for point in cells[0])
+        # If two branches have one form in common, an automorphism maps one to the other.
+        return min(map(self.least, {self._any(branch): branch for branch in branches}.values()))
