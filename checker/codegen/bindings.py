@@ -258,20 +258,24 @@ class Binder(ABC, Generic[T]):
 
     def reads_unassigned(self, nodes: Sequence[ir.Node], context: Context) -> bool:
         """Test whether `nodes` read a variable that has no value yet in the state being built."""
-        if not isinstance(self.next_state, dict) and not isinstance(self.current_state, dict):
-            return False
-        parts = list(self._parts(nodes, context))
+        if isinstance(self.next_state, dict) and not self.next_reads(nodes, context) <= self.next_state.keys():
+            return True
+        current = self.current_state
+        return isinstance(current, dict) and any(
+            not self.analysis.facts(node).reads <= current.keys() for node, _ in self.parts(nodes, context)
+        )
+
+    def next_reads(self, nodes: Sequence[ir.Node], context: Context) -> set[int]:
+        """Return the indices of the variables that `nodes` may read from the state being built."""
+        parts = list(self.parts(nodes, context))
         if any(facts.under_prime - facts.free for facts in (self.analysis.facts(node) for node, _ in parts)):
             # An operator that is defined or passed inside `nodes` primes a parameter, whose argument may be any part.
-            parts += self._parts(nodes, context.under_prime())
-        return any(self._reads_missing(node, within) for node, within in parts)
-
-    def _reads_missing(self, node: ir.Node, within: Context) -> bool:
-        facts = self.analysis.facts(node)
-        primed_reads = facts.reads if within.primed or self.is_init else facts.primed_reads
-        if isinstance(self.next_state, dict) and not primed_reads <= self.next_state.keys():
-            return True
-        return isinstance(self.current_state, dict) and not facts.reads <= self.current_state.keys()
+            parts += self.parts(nodes, context.under_prime())
+        reads: set[int] = set()
+        for node, within in parts:
+            facts = self.analysis.facts(node)
+            reads |= facts.reads if within.primed or self.is_init else facts.primed_reads
+        return reads
 
     def _needed(self, nodes: Sequence[ir.Node], context: Context) -> Iterator[Needed]:
         """Yield the values that `nodes` may use and that should be evaluated at most once.
@@ -279,7 +283,7 @@ class Binder(ABC, Generic[T]):
         These are unevaluated arguments, LET definitions, and definitions without parameters that read the state.
         """
         seen: set[tuple[object, bool]] = set()
-        for node, within in self._parts(nodes, context):
+        for node, within in self.parts(nodes, context):
             for name, primed in self._names(node, within):
                 binding = within.env.get(name)
                 if binding is None or (binding, primed) in seen:
@@ -306,7 +310,7 @@ class Binder(ABC, Generic[T]):
             if name in facts.under_prime and not within.primed:
                 yield name, True
 
-    def _parts(self, nodes: Sequence[ir.Node], context: Context) -> Iterator[Part]:
+    def parts(self, nodes: Sequence[ir.Node], context: Context) -> Iterator[Part]:
         """Yield `nodes`, then the arguments and LET bodies that their free names stand for, and so on recursively."""
         seen: set[tuple[object, bool]] = set()
         stack: list[Part] = [(node, context) for node in nodes]
@@ -470,7 +474,7 @@ class Binder(ABC, Generic[T]):
         """
         if param not in self.analysis.body(definition).enabled:
             return False
-        return any(self.analysis.facts(part).primed for part, _ in self._parts([arg], context))
+        return any(self.analysis.facts(part).primed for part, _ in self.parts([arg], context))
 
     def require_value(self, definition: ir.Definition, index: int, arg: ir.Argument, context: Context) -> None:
         """Raise UnsupportedError if an argument of a recursive operator cannot be passed as a value."""
@@ -530,7 +534,7 @@ class Binder(ABC, Generic[T]):
         # Inline the call if an argument may create a string. Strings compare in the order of their creation, so timing
         # matters. TLC evaluates an argument at its first use, but a generated function would get it evaluated in
         # advance.
-        return any(Traits.CREATION in self.program.strings.traits(part) for part, _ in self._parts(args, context))
+        return any(Traits.CREATION in self.program.strings.traits(part) for part, _ in self.parts(args, context))
 
     def is_lazy_set(self, node: ir.Expr, context: Context) -> bool:
         """Test whether TLC represents a set lazily, and so also filters it lazily (SetPredValue.java)."""

@@ -23,6 +23,7 @@ class Optimisations(NamedTuple):
     field_prefilter: bool = True
     invariant_cache: bool = True
     canonical_states: bool = True
+    choice_pruning: bool = True
     # The compiled engine
     constant_folding: bool = True
     packed_states: bool = True
@@ -58,6 +59,7 @@ class Optimisations(NamedTuple):
         return self.without(
             "field_prefilter",
             "invariant_cache",
+            "choice_pruning",
             "packed_states",
             "bit_set_prefilter",
             "subset_pruning",

@@ -20,6 +20,7 @@ from .tree import Expr, Name, NextValue, Role
 
 Outcome = frozenset[int]
 """The indices of the variables that have been assigned a next-state value at the end of one branch of an action."""
+Formula = tuple[ir.Expr, Context]
 
 
 class Continuation(NamedTuple):
@@ -27,6 +28,8 @@ class Continuation(NamedTuple):
 
     emit: Callable[[], None]
     weight: int
+    formulas: tuple[Formula, ...] = ()
+    """The conjuncts with which the rest begins, as far as they are known."""
 
 
 class Instances(NamedTuple):
@@ -77,6 +80,8 @@ class PathWriter(ABC):
     `is_step`, the formula is Next, so its conjuncts are tracked for coverage.
     """
 
+    variable_count: int
+
     def __init__(self, emitter: Any, *, is_test: bool, is_step: bool) -> None:
         self.emitter = emitter
         self.is_test = is_test
@@ -102,6 +107,8 @@ class PathWriter(ABC):
         """The innermost disjunct that contains the formula being translated, within the current action's definition."""
         self.is_once = emitter.is_init and not is_test
         """True while the code being written runs only once per search."""
+        self.is_probing = False
+        """True while the code being written prunes a choice, and generates no state. See the module `choices`."""
         self.splitting = True
         """True while Next's top-level disjunction is being translated. TLC treats its disjuncts as named actions."""
 
@@ -157,6 +164,18 @@ class PathWriter(ABC):
     @abstractmethod
     def assigns(self, node: ir.Expr, context: Context) -> bool:
         """Test whether a formula refers to a variable that has no value yet in the state being built."""
+
+    @abstractmethod
+    def assignable(self, node: ir.Argument, context: Context) -> int | None:
+        """Return the index of the state variable that `node = e` would assign, or None if it is only a test."""
+
+    @abstractmethod
+    def assign(self, index: int, value: Expr, then: Continuation) -> None:
+        """Write code that gives a variable its next-state value, and runs `then`."""
+
+    def stored(self, index: int, value: Any) -> Expr:
+        """Convert the code for a value to the form in which states store variable number `index`."""
+        return value.boxed
 
     def branches(self, node: ir.Expr, context: Context) -> bool:
         """Test whether a formula is more than a guard: it assigns a variable, or it can hold in several ways."""
@@ -236,6 +255,19 @@ class PathWriter(ABC):
 
         With `of_powerset`, the loop runs over the subsets of the set instead.
         """
+
+    @property
+    def prunes_choices(self) -> bool:
+        """True if the loop of a choice may skip the elements that fail the conjuncts after it."""
+        return self.emitter.optimisations.choice_pruning and not (self.coverage and self.coverage.everything)
+
+    def has_faster_filter(self, bound: ir.Bound, body: ir.Expr, context: Context, conjuncts: int) -> bool:
+        """Test whether the generator has a better way than probes to apply the first `conjuncts` of a loop's body."""
+        return False
+
+    @abstractmethod
+    def candidates(self, source: Expr) -> AbstractContextManager[Any]:
+        """Start a loop over the probes or the elements of a pruned choice, and yield the loop variable."""
 
     @abstractmethod
     def begin_iteration(self) -> None:

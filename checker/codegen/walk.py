@@ -15,14 +15,15 @@ supplies the statements of its language.
 from __future__ import annotations
 
 from abc import abstractmethod
-from collections.abc import Callable, Sequence
-from contextlib import AbstractContextManager
+from collections.abc import Callable, Iterator, Sequence
+from contextlib import AbstractContextManager, contextmanager
 from typing import Any
 
 from ...model.semantics import ir
 from .applications import walk_application
 from .bindings import is_current_word, is_lazy
-from .context import Context, Deferred
+from .choices import pruned_assignment, pruned_witness
+from .context import Context, Deferred, Evaluated
 from .continuations import share
 from .coverage import Point
 from .paths import Continuation, Instances, PathWriter
@@ -149,7 +150,8 @@ class Walk(PathWriter):
             then.emit()
             return
         weight = then.weight + sum(self.emitter.analysis.facts(item).size for item in items[1:])
-        self.walk(items[0], context, Continuation(lambda: self.conjuncts(items[1:], context, then), weight))
+        formulas = (*[(item, context) for item in items[1:]], *then.formulas)
+        self.walk(items[0], context, Continuation(lambda: self.conjuncts(items[1:], context, then), weight, formulas))
 
     def disjuncts(self, items: Sequence[ir.Expr], context: Context, then: Continuation) -> None:
         def walk(item: ir.Expr, shared: Continuation) -> None:
@@ -171,10 +173,21 @@ class Walk(PathWriter):
             self.call(call(name))
             return
         self.is_once = False
-        with self.path(), self.search_loops(node.bounds, node.body, context) as (inner, body):
+        with self.path(), self._witness_loops(node.bounds, node.body, context) as (inner, body):
             self.begin_iteration()
             self.passed(node)
             self.witnessed(node, body, inner, then)
+
+    @contextmanager
+    def _witness_loops(self, bounds: Sequence[ir.Bound], body: ir.Expr, context: Context) -> Iterator[LoopBody]:
+        r"""Start the loops of an `\E`, over a pruned set if `body` allows that."""
+        choice = pruned_witness(self, bounds[0], body, context) if len(bounds) == 1 else None
+        if choice is None:
+            with self.search_loops(bounds, body, context) as opened:
+                yield opened
+        else:
+            with self.candidates(prim("{}.elements()", choice)) as element:
+                yield context.bind({bounds[0].locals[0]: Evaluated(element)}), body
 
     def witnessed(self, node: ir.Quantifier, body: ir.Expr, context: Context, then: Continuation) -> None:
         r"""Translate the body of an `\E` in an action, inside the loops over its bound variables.
@@ -291,7 +304,7 @@ class Walk(PathWriter):
             self.record(point, holds=True)
             then.emit()
 
-        return Continuation(held, then.weight + 1)
+        return Continuation(held, then.weight + 1, then.formulas)
 
     def deferred(self, node: ir.Expr, binding: Deferred, context: Context, then: Continuation) -> None:
         """Translate a parameter or LET definition that is used as part of an action.
@@ -312,7 +325,6 @@ class Walk(PathWriter):
     # --- assignments --------------------------------------------------------------------------------------------------
 
     def assignable(self, node: ir.Argument, context: Context) -> int | None:
-        """Return the index of the state variable that `node = e` would assign, or None if it is only a test."""
         if isinstance(node, ir.Prime):
             variable = self.variable(node.expr, context)
         elif self.emitter.is_init or context.primed:
@@ -377,10 +389,16 @@ class Walk(PathWriter):
             self.chosen(node, index, right, context, then)
             return
         self.is_once = False
-        with self.path(), self.elements(index, right, context, of_powerset=name != r"\in") as element:
-            self.begin_iteration()
-            self.passed(node)
-            self.assign(index, self.stored(index, element), then)
+        with self.path():
+            choice = pruned_assignment(self, index, (right, context), then, of_powerset=name != r"\in")
+            if choice is None:
+                loop = self.elements(index, right, context, of_powerset=name != r"\in")
+            else:
+                loop = self.candidates(prim("{}.elements()", choice))
+            with loop as element:
+                self.begin_iteration()
+                self.passed(node)
+                self.assign(index, self.stored(index, element), then)
 
     def chosen(self, node: ir.Builtin, index: int, right: ir.SetFilter, context: Context, then: Continuation) -> None:
         """Translate `x \\in {y \\in S : p}` as a loop over S that tests p on each element, without building the set.
@@ -418,10 +436,6 @@ class Walk(PathWriter):
         store it.
         """
         return self.stored(index, self.emitter.value(node, context))
-
-    def stored(self, index: int, value: Any) -> Expr:
-        """Convert the code for a value to the form in which states store variable number `index`."""
-        return value.boxed
 
     def implication(self, node: ir.Builtin, context: Context, then: Continuation) -> None:
         """Translate `P => A` in an action: test P as a Boolean, and if it is TRUE, treat A as an action."""

@@ -16,6 +16,7 @@ from ...codegen.paths import Entry, Instances
 from ...codegen.tree import Do, Expr, Let, Name, NextValue, Return, Statement, StateWord, call, prim, printed
 from ...codegen.walk import LoopBody, Walk
 from ..optimise.layouts import Array, Enumeration, Layout
+from ..optimise.prefilter_plans import BitSetPrefilter, SubsetPruning
 from ..optimise.prefilters import choose_prefilter
 from .bits import word_count
 from .cpp import CURRENT_STATE, FALSE, NULLPTR, TRUE, UNSET, Cpp, Elements, atom, equality, method, type_of
@@ -195,9 +196,18 @@ class CppWalk(Walk):
         with field_loops(emitter, layout, fields) as element:
             yield context.bind({bound.locals[0]: atom(element)}), rest
 
+    def has_faster_filter(self, bound: ir.Bound, body: ir.Expr, context: Context, conjuncts: int) -> bool:
+        prefilter, _ = choose_prefilter(self.emitter, bound, body, context, self.action_name)
+        if isinstance(prefilter, SubsetPruning):
+            return len(prefilter.conditions) >= conjuncts
+        return isinstance(prefilter, BitSetPrefilter)
+
+    def candidates(self, source: Expr) -> AbstractContextManager[Cpp]:
+        return self.emitter.each(Elements(source), "e")
+
     def begin_iteration(self) -> None:
         emitter = self.emitter
-        if emitter.is_init and not self.is_test:
+        if emitter.is_init and not self.is_test and not self.is_probing:
             loop = emitter.writer.let(emitter.name("round", "InitialLoop"))
             iterator = [] if emitter.innermost is None else [emitter.innermost]
             emitter.writer.when(method(loop, "skips", *iterator), CONTINUE)

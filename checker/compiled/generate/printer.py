@@ -61,6 +61,12 @@ class Path(Block):
     __slots__ = ()
 
 
+class Tentative(Block):
+    """Evaluations made in advance. An error only ends the block: the code after it repeats those that are needed."""
+
+    __slots__ = ()
+
+
 class Closure(Func):
     """A C++ lambda that initialises a local name. With `is_argument`, the lambda is the last argument of a call."""
 
@@ -104,6 +110,8 @@ def _brackets(block: Block) -> tuple[str, str]:
     """Return the first and the last line of a block."""
     if isinstance(block, Path):
         return "do {", "} while (0);"
+    if isinstance(block, Tentative):
+        return "try {", "} catch (const Fault&) {}"
     assert block.header is not None
     header = printed(block.header)
     match block:

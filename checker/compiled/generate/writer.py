@@ -7,7 +7,7 @@ from contextlib import AbstractContextManager
 
 from ...codegen.tree import Expr, Func, Loop, Name, Statement, join, prim
 from ...codegen.writer import BaseWriter
-from .printer import Closure, Construct, LetArray, Path, When
+from .printer import Closure, Construct, LetArray, Path, Tentative, When
 
 
 class Writer(BaseWriter):
@@ -43,6 +43,10 @@ class Writer(BaseWriter):
     def path(self) -> AbstractContextManager[None]:
         """Open a `do { } while (0)` block, which `continue` leaves."""
         return self._open(Path(), self.loops + 1)
+
+    def tentative(self) -> AbstractContextManager[None]:
+        """Open a block that an evaluation error leaves."""
+        return self._open(Tentative(), self.loops)
 
     def func(
         self, name: Name, result: str, parameters: Sequence[Name] = (), *, maybe_unused: Collection[Name] = ()

@@ -3,4 +3,5 @@
 
 #include "search/effects.hpp"
 #include "search/search.hpp"
+#include "values/choices.hpp"
 #include "values/library.hpp"

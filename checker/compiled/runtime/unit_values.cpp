@@ -6,6 +6,7 @@
 #include "values/sets.cpp"
 #include "values/lazy.cpp"
 #include "values/subsets.cpp"
+#include "values/choices.cpp"
 #include "values/interning.cpp"
 #include "values/layouts.cpp"
 #include "values/memo.cpp"

@@ -107,15 +107,23 @@ class PythonWalk(Walk):
                     with self.when(prim("is_changed(lambda: {})", self.differ(after, before))):
                         self.record(point, holds=True)
 
-    @contextmanager
-    def elements(self, index: int, node: ir.Expr, context: Context, *, of_powerset: bool) -> Iterator[Py]:
+    def elements(self, index: int, node: ir.Expr, context: Context, *, of_powerset: bool) -> AbstractContextManager[Py]:
         if of_powerset:
             domain = prim("iterate(Subset({}))", self.emitter.value(node, context).code)
         else:
             domain = membership.loop_domain(self.emitter, node, context)
+        return self.candidates(domain)
+
+    @property
+    def prunes_choices(self) -> bool:
+        program = self.emitter.program
+        return super().prunes_choices and program.probe is None and not program.runs_in_any_order
+
+    @contextmanager
+    def candidates(self, source: Expr) -> Iterator[Py]:
         element = self.emitter.name("e")
-        with self.emitter.writer.loop(element, domain):
-            yield Py(element)
+        with self.emitter.writer.loop(element, source):
+            yield self.emitter.operand(element)
 
     @contextmanager
     def search_loops(self, bounds: Sequence[ir.Bound], body: ir.Expr, context: Context) -> Iterator[LoopBody]:

@@ -19,6 +19,7 @@ from ...codegen.coverage import Coverage
 from ...codegen.optimisations import Optimisations, configured
 from ...codegen.tree import Const, Name, Role, call
 from .. import library, runtime
+from ..choices import choice_of, subset_choice, tentatively
 from ..closures import detached
 from ..interning import InternTable
 from .operands import FALSE_VALUE, TRUE_VALUE, Py, literal
@@ -106,6 +107,9 @@ class Namespace(AnalysedProblem):
             "Bool": core.Bool,
             "ONCE": (0,),
             "ATOMIC": core.ATOMIC,
+            "choice_of": choice_of,
+            "subset_choice": subset_choice,
+            "tentatively": tentatively,
             "detached": detached,
             "registers": self.registers,
             "incomplete": self._incomplete,

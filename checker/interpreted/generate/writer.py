@@ -49,6 +49,14 @@ class Writer(BaseWriter):
     def loop(self, name: Name, iterable: Expr) -> AbstractContextManager[None]:
         return self._open(Loop(prim("{} in {}", name, iterable), (name,)), self.loops + 1)
 
+    def count(self, index: Name, limit: Expr) -> AbstractContextManager[None]:
+        """Open a loop in which `index` runs from 0 to just below `limit`."""
+        return self.loop(index, call("range", limit))
+
+    def tentative(self) -> AbstractContextManager[None]:
+        """Open a block that an evaluation error leaves. Python counts it towards its limit on nested loops."""
+        return self._open(Block(prim("with tentatively()")), self.loops + 1)
+
     def function(self, name: Name, *parameters: Name) -> AbstractContextManager[None]:
         """Start a nested Python function. It can read the variables of the enclosing code, but not assign to them."""
         return self._open(Func(name, call(name, *parameters), parameters), 0, name)

@@ -1,0 +1,274 @@
+r"""Finds the conjuncts that can prune a choice: `x' \in S` or `\E x \in S`, where S holds functions or subsets.
+
+A conjunct qualifies if it reads the chosen value only in a few known places, such as `x'[s]`. Its result for one
+candidate then holds for all candidates that agree in those places. A plan takes the conjuncts in order, and ends before
+the first that does not qualify: that one might fail to evaluate for a candidate which a later one would remove.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Collection, Iterable, Iterator
+from enum import IntEnum
+from typing import NamedTuple
+
+from ...model.semantics import ir
+from ...model.semantics.names import bound_by
+from ...model.structs import replace
+from ..analysis.reachable import nodes_of
+from .context import Context, Deferred, Evaluated
+from .paths import Formula, PathWriter
+
+MAX_CONJUNCT_SIZE, MAX_KEY_SIZE = 600, 12
+"""The most IR nodes in a conjunct, whose code is written twice, and in a key, which is evaluated in advance."""
+MAX_KEYS = 8
+INNER = Evaluated(None)
+"""The binding of the names that a conjunct itself binds. A key cannot depend on them."""
+
+
+class Reads(IntEnum):
+    """The ways in which a conjunct may depend on the chosen x. `runtime/values/choices.hpp` has the same numbers."""
+
+    KEYS = 0
+    r"""Through `x[key]` or `key \in x`, for each of some keys."""
+    SIZE = 1
+    """Through the number of elements."""
+    MEMBERS = 2
+    r"""It tests each element of x on its own, as `x \subseteq T` does."""
+    NON_MEMBERS = 3
+    r"""It tests each value that x lacks on its own, as `T \subseteq x` does."""
+
+
+class Test(NamedTuple):
+    """A conjunct that qualifies. If `is_action`, TLC evaluates all its branches, and not only until one is TRUE."""
+
+    formula: Formula
+    is_action: bool
+    reads: Reads = Reads.KEYS
+    keys: tuple[Formula, ...] = ()
+
+
+class ForAll(NamedTuple):
+    r"""An `\A` whose instances are tested one by one. `bindings` are to receive the values of its bound variables."""
+
+    bounds: tuple[ir.Bound, ...]
+    context: Context
+    is_action: bool
+    bindings: dict[ir.Local, Evaluated]
+    steps: list[Step]
+
+
+Step = Test | ForAll
+
+
+def _prunes(step: Step) -> bool:
+    return any(map(_prunes, step.steps)) if isinstance(step, ForAll) else bool(step.keys or step.reads)
+
+
+def builtin_name(node: ir.Node) -> str | None:
+    """Return the name of the built-in operator that a node applies, if any."""
+    return node.operator.name if isinstance(node, ir.Builtin) else None
+
+
+class Planner:
+    """Plans the pruning of one choice. `chosen` is the index of a state variable, or a bound variable's binding."""
+
+    def __init__(self, walk: PathWriter, chosen: int | Evaluated, *, of_subsets: bool) -> None:
+        self.domain = Evaluated(None)
+        """The binding that is to receive the domain of the chosen functions."""
+        self._walk, self._emitter = walk, walk.emitter
+        self._chosen, self._of_subsets = chosen, of_subsets
+        self._others = set(range(walk.variable_count)) - walk.assigned.keys() - {chosen}
+        """The other state variables that have no value at the choice."""
+        self._unassigned = set(self._others)
+
+    def plan(self, formulas: Iterable[Formula]) -> list[Step]:
+        """Return the steps for the conjuncts that follow the choice, or [] if they cannot prune it."""
+        steps: list[Step] = []
+        for node, context in (one for formula in formulas for one in self._conjuncts(*formula)):
+            if not self._is_repeatable(node, context):
+                break
+            if self._reads_variables(node, context, self._others):
+                step = self._assignment(node, context)
+            else:
+                step = self._step(node, context, is_action=bool(self._unassigned))
+            if step is None:
+                break
+            steps.append(step)
+        while steps and not _prunes(steps[-1]):
+            steps.pop()
+        return steps
+
+    def _conjuncts(self, node: ir.Expr, context: Context) -> Iterator[Formula]:
+        if isinstance(node, ir.Junction) and node.is_and:
+            for item in node.items:
+                yield from self._conjuncts(item, context)
+        elif isinstance(node, ir.Let):
+            yield from self._conjuncts(node.body, self._emitter.bind_let(node, context))
+        elif (
+            isinstance(node, ir.Call)
+            and self._depends(node, context)
+            and (body := self._emitter.entered(node, context))
+        ):
+            yield from self._conjuncts(*body)
+        else:
+            yield node, context
+
+    def _is_repeatable(self, node: ir.Expr, context: Context) -> bool:
+        """Test whether a conjunct is short and pure, and the analysis knows all that it reads."""
+        analysis = self._emitter.analysis
+        parts = [part for part, _ in self._emitter.parts([node], context)]
+        facts = list(map(analysis.facts, parts))
+        if any(one.impure for one in facts) or sum(one.size for one in facts) > MAX_CONJUNCT_SIZE:
+            return False
+        return not any(
+            isinstance(one, (ir.Enabled, ir.TemporalOperator, ir.ActionSubscript))
+            or (isinstance(one, ir.Definition) and one.is_recursive and analysis.is_let_bound(one))
+            for one in nodes_of(self._emitter.program, *parts)
+        )
+
+    def _assignment(self, node: ir.Expr, context: Context) -> Test | None:
+        """Return the test of a conjunct that assigns other variables. Later tests cannot read their values."""
+        read = {index for index in self._others if self._reads_variables(node, context, [index])}
+        if not read <= self._unassigned:
+            return None
+        self._unassigned -= read
+        match node:
+            case ir.Unchanged() if not self._depends(node, context):
+                return Test((node, context), True)
+            case ir.Builtin(args=(left, right)) if node.operator.name in ("=", r"\in"):
+                if {self._walk.assignable(left, context)} != read:
+                    return None
+                if node.operator.name == "=" and self._is_chosen(right, context):
+                    return Test((node, context), True)
+                # An assignment to x' removes nothing, so it is not worth an evaluation for each value of some keys.
+                return None if self._depends(right, context) else Test((node, context), True)
+            case _:
+                return None
+
+    def _step(self, node: ir.Expr, context: Context, *, is_action: bool) -> Step | None:
+        if self._of_subsets and (reads := self._elementwise(node, context)):
+            return Test((node, context), is_action, reads)
+        uses = list(self._uses(node, context))
+        keys = tuple(use for use in uses if isinstance(use, tuple))
+        if len(keys) == len(uses) <= MAX_KEYS:
+            return Test((node, context), is_action, Reads.KEYS, keys)
+        if all(use is Reads.SIZE for use in uses):
+            return Test((node, context), is_action, Reads.SIZE)
+        if isinstance(node, ir.Quantifier) and node.is_forall:
+            return self._for_all(node, context, is_action=is_action and self._emitter.has_several_ways(node, context))
+        return None
+
+    def _for_all(self, node: ir.Quantifier, context: Context, *, is_action: bool) -> ForAll | None:
+        domain = ir.LocalRef(node.span, ir.Local("domain"))
+        bounds = tuple(replace(one, set=domain) if self._is_domain(one.set, context) else one for one in node.bounds)
+        if any(self._depends(bound.set, context) for bound in bounds):
+            return None
+        bindings = {local: Evaluated(None) for bound in bounds for local in bound.locals}
+        steps: list[Step] = []
+        for formula in self._conjuncts(node.body, context.bind({**bindings})):
+            step = self._step(*formula, is_action=is_action)
+            if step is None:
+                return None
+            steps.append(step)
+        return ForAll(bounds, context.bind({domain.local: self.domain}), is_action, bindings, steps)
+
+    def _elementwise(self, node: ir.Expr, context: Context) -> Reads | None:
+        def relates(subset: ir.Node, other: ir.Node) -> bool:
+            return self._is_chosen(subset, context) and not self._depends(other, context)
+
+        match builtin_name(node), node:
+            case _, ir.Quantifier(is_forall=True, bounds=(ir.Bound(locals=(_,)) as bound,), body=body):
+                return Reads.MEMBERS if relates(bound.set, body) else None
+            case r"\subseteq", ir.Builtin(args=(left, right)):
+                return Reads.MEMBERS if relates(left, right) else Reads.NON_MEMBERS if relates(right, left) else None
+            case "=", ir.Builtin(args=(ir.Builtin(args=(left, right)) as both, ir.SetEnumeration(elements=()))):
+                is_disjoint = builtin_name(both) == r"\cap" and (relates(left, right) or relates(right, left))
+                return Reads.MEMBERS if is_disjoint else None
+            case _:
+                return None
+
+    # --- uses of the chosen value -------------------------------------------------------------------------------------
+
+    def _uses(self, node: ir.Node, context: Context) -> Iterator[Formula | Reads | None]:
+        """Yield for each use of the chosen value its key, or SIZE, or None if it may read all of the value."""
+        if not self._depends(node, context) or self._is_domain(node, context):
+            return
+        if (use := self._direct_use(node, context)) is not None:
+            yield use
+        elif (meaning := self._meaning(node, context)) is not None:
+            yield from self._uses(*meaning)
+        elif isinstance(node, ir.Unchanged):
+            yield from self._uses(node.expr, context)
+            yield from self._uses(node.expr, context.under_prime())
+        elif isinstance(node, (ir.VariableRef, ir.LocalRef, ir.OperatorRef, ir.Lambda)) or self._hides(node, context):
+            yield None
+        else:
+            inner = context.bind(dict.fromkeys(bound_by(node), INNER))
+            for child in ir.children(node):
+                yield from self._uses(child, inner)
+
+    def _hides(self, node: ir.Node, context: Context) -> bool:
+        """Test whether a node calls an operator that can read the chosen value other than through its arguments."""
+        if not isinstance(node, ir.Call):
+            return False
+        operator = ir.OperatorRef(node.span, node.target)
+        parts = self._emitter.parts([operator], context)
+        return self._depends(operator, context) or any(self._emitter.analysis.facts(part).primed for part, _ in parts)
+
+    def _direct_use(self, node: ir.Node, context: Context) -> Formula | Reads | None:
+        match self._of_subsets, builtin_name(node), node:
+            case (False, _, ir.FunctionApplication(function=whole, arg=key)) | (
+                True,
+                r"\in" | r"\notin",
+                ir.Builtin(args=(key, whole)),
+            ):
+                assert isinstance(key, ir.Expr)
+                return (key, context) if self._is_chosen(whole, context) and self._is_key(key, context) else None
+            case (True, "Cardinality", ir.Builtin(args=(whole,))) | (
+                True,
+                "=" | "#",
+                ir.Builtin(args=(whole, ir.SetEnumeration(elements=()))),
+            ):
+                return Reads.SIZE if self._is_chosen(whole, context) else None
+            case _:
+                return None
+
+    def _is_key(self, node: ir.Expr, context: Context) -> bool:
+        size = sum(self._emitter.analysis.facts(part).size for part, _ in self._emitter.parts([node], context))
+        return size <= MAX_KEY_SIZE and not self._depends(node, context) and not self._mentions(node, context, INNER)
+
+    def _meaning(self, node: ir.Node, context: Context) -> Formula | None:
+        """Return the expression that a name, a call, a LET or a prime stands for."""
+        match node:
+            case ir.Prime():
+                return node.expr, context.under_prime()
+            case ir.Let():
+                return node.body, self._emitter.bind_let(node, context)
+            case ir.LocalRef(local=name) | ir.Call(target=name) if isinstance(found := context.env.get(name), Deferred):
+                return found.expr, found.context.primed_if(context.primed)
+            case ir.Call():
+                return self._emitter.entered(node, context)
+            case _:
+                return None
+
+    def _is_chosen(self, node: ir.Node, context: Context) -> bool:
+        while (meaning := self._meaning(node, context)) is not None:
+            node, context = meaning
+        return isinstance(node, (ir.VariableRef, ir.LocalRef)) and self._depends(node, context)
+
+    def _is_domain(self, node: ir.Node, context: Context) -> bool:
+        return (
+            not self._of_subsets and builtin_name(node) == "DOMAIN" and self._is_chosen(ir.children(node)[0], context)
+        )
+
+    def _depends(self, node: ir.Node, context: Context) -> bool:
+        if isinstance(self._chosen, int):
+            return self._reads_variables(node, context, [self._chosen])
+        return self._mentions(node, context, self._chosen)
+
+    def _mentions(self, node: ir.Node, context: Context, binding: Evaluated) -> bool:
+        facts, parts = self._emitter.analysis.facts, self._emitter.parts([node], context)
+        return any(within.env.get(name) is binding for part, within in parts for name in facts(part).free)
+
+    def _reads_variables(self, node: ir.Node, context: Context, indices: Collection[int]) -> bool:
+        return not self._emitter.next_reads([node], context).isdisjoint(indices)

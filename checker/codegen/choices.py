@@ -1,0 +1,148 @@
+r"""Writes the code that prunes a choice from a set of functions, records, tuples or subsets.
+
+Before the choice's loop, each conjunct of the plan (`choice_plans`) is evaluated on a few candidates ("probes").
+The runtime selects them, and concludes which elements the loop can skip:
+
+    choice = choice_of([S -> T])
+    for s in S:
+        for x' in choice.probes(KEYS, s):
+            if Extends(x[s], x'[s]): choice.accept()
+    for x' in choice.elements(): ...
+
+The body of the loop stays whole. If a probe fails to evaluate, the pruning ends there, and the loop meets the error at
+the same element as TLC.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from contextlib import ExitStack, suppress
+
+from ...model.diagnostics import EvaluationError
+from ...model.semantics import ir
+from ...model.values import sets
+from .choice_plans import ForAll, Planner, Step, Test, builtin_name
+from .context import Context, Deferred, Evaluated
+from .paths import Continuation, Formula, PathWriter
+from .tree import Const, Name, call, join, prim
+
+FEW_ELEMENTS = 64
+"""A set of at most this many elements is faster to enumerate than to prune."""
+
+
+def pruned_assignment(
+    walk: PathWriter, index: int, values: Formula, then: Continuation, *, of_powerset: bool
+) -> Name | None:
+    r"""Write the pruning of `x' \in S`, or of `x' \subseteq S`. Return the runtime's choice, if any."""
+    planner = _planner(walk, index, *values, of_powerset=of_powerset) if then.formulas else None
+    if planner is None:
+        return None
+    return _write(walk, index, planner, planner.plan(then.formulas), values, of_powerset=of_powerset)
+
+
+def pruned_witness(walk: PathWriter, bound: ir.Bound, body: ir.Expr, context: Context) -> Name | None:
+    r"""Write the pruning of `\E x \in S : body`. Return the runtime's choice, if any."""
+    chosen = Evaluated(None)
+    planner = None if bound.is_tuple or len(bound.locals) > 1 else _planner(walk, chosen, bound.set, context)
+    if planner is None:
+        return None
+    steps = planner.plan([(body, context.bind({bound.locals[0]: chosen}))])
+    if not steps or walk.has_faster_filter(bound, body, context, len(steps)):
+        return None
+    walk.emitter.prepare_loop([body], context)
+    return _write(walk, chosen, planner, steps, (bound.set, context))
+
+
+def _planner(
+    walk: PathWriter, chosen: int | Evaluated, node: ir.Expr, context: Context, *, of_powerset: bool = False
+) -> Planner | None:
+    emitter = walk.emitter
+    if not walk.prunes_choices or walk.is_probing or context.primed or isinstance(emitter.current_state, dict):
+        return None
+    if of_powerset:
+        return Planner(walk, chosen, of_subsets=True)
+    match node:
+        case ir.LocalRef(local=name) | ir.Call(target=name) if isinstance(found := context.env.get(name), Deferred):
+            return _planner(walk, chosen, found.expr, found.context)
+        case ir.Call() if (body := emitter.entered(node, context)) is not None:
+            return _planner(walk, chosen, *body)
+        case _:
+            pass
+    if not isinstance(node, (ir.RecordSet, ir.Times)) and builtin_name(node) not in ("FunctionSet", "SUBSET"):
+        return None
+    with suppress(EvaluationError):  # the loop reports a set that cannot be counted
+        if (value := emitter.constant_value(node)) is not None and not sets.is_larger(value, FEW_ELEMENTS):
+            return None
+    return Planner(walk, chosen, of_subsets=builtin_name(node) == "SUBSET")
+
+
+def _write(
+    walk: PathWriter,
+    chosen: int | Evaluated,
+    planner: Planner,
+    steps: Sequence[Step],
+    values: Formula,
+    *,
+    of_powerset: bool = False,
+) -> Name | None:
+    if not steps or walk.is_deep(_depth(steps) + 2):
+        return None
+    emitter = walk.emitter
+    with emitter.at(*values):
+        made = call("subset_choice" if of_powerset else "choice_of", emitter.value(*values).boxed, FEW_ELEMENTS)
+        choice = emitter.writer.let(emitter.name("choice", "Choice&"), made)
+    planner.domain.value = emitter.operand(prim("{}.domain", choice))
+    walk.is_probing = True
+    with emitter.writer.tentative():
+        _write_steps(walk, choice, chosen, steps)
+    walk.is_probing = False
+    return choice
+
+
+def _depth(steps: Sequence[Step]) -> int:
+    return max((len(step.bindings) + _depth(step.steps) for step in steps if isinstance(step, ForAll)), default=1)
+
+
+def _write_steps(walk: PathWriter, choice: Name, chosen: int | Evaluated, steps: Sequence[Step]) -> None:
+    for step in steps:
+        with walk.when(prim("{}.is_open", choice)), walk.path():
+            if isinstance(step, Test):
+                _write_test(walk, choice, chosen, step)
+            else:
+                _write_for_all(walk, choice, chosen, step)
+
+
+def _write_for_all(walk: PathWriter, choice: Name, chosen: int | Evaluated, step: ForAll) -> None:
+    emitter, span = walk.emitter, step.bounds[0].span
+    # The loops are not told of the body. They would cache its LET definitions, which differ from probe to probe.
+    with ExitStack() as loops:
+        if step.is_action:
+            instances = walk.instances(ir.Quantifier(span, True, step.bounds, ir.Literal(span, True)), step.context)
+            index = emitter.name("i", emitter.INDEX_TYPE)
+            loops.enter_context(emitter.writer.count(index, instances.size))
+            context = Context(instances.bind(index))
+        else:
+            context = loops.enter_context(emitter.loops(step.bounds, step.context, []))
+        for local, binding in step.bindings.items():
+            binding.value = emitter.local(local, context)
+        _write_steps(walk, choice, chosen, step.steps)
+
+
+def _write_test(walk: PathWriter, choice: Name, chosen: int | Evaluated, test: Test) -> None:
+    emitter = walk.emitter
+    accept = Continuation(lambda: walk.statement(prim("{}.accept()", choice)), 1)
+
+    def evaluate() -> None:
+        if test.is_action:
+            walk.walk(*test.formula, accept)
+        else:
+            emitter.guard(*test.formula, walk.fail())
+            accept.emit()
+
+    keys = dict.fromkeys(emitter.keep(emitter.value(*key)).boxed for key in test.keys)
+    with walk.candidates(prim("{}.probes({})", choice, join(", ", [Const(int(test.reads)), *keys]))) as probe:
+        if isinstance(chosen, int):
+            walk.assign(chosen, walk.stored(chosen, probe), Continuation(evaluate, 1))
+        else:
+            chosen.value = probe
+            evaluate()
