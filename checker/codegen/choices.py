@@ -46,7 +46,7 @@ def pruned_witness(walk: PathWriter, bound: ir.Bound, body: ir.Expr, context: Co
     planner = None if bound.is_tuple or len(bound.locals) > 1 else _planner(walk, chosen, bound.set, context)
     if planner is None:
         return None
-    steps = planner.plan([(body, context.bind({bound.locals[0]: chosen}))])
+    steps = planner.plan([(body, context.bind(dict.fromkeys(bound.locals, chosen)))])
     if not steps or walk.has_faster_filter(bound, body, context, len(steps)):
         return None
     walk.emitter.prepare_loop([body], context)

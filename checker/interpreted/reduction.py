@@ -5,12 +5,13 @@ from __future__ import annotations
 from collections.abc import Callable, Sequence
 from typing import Protocol
 
+from ...model.diagnostics import EvaluationError
 from ...model.values.core import Value
-from ...model.values.order import compare
+from ...model.values.order import compare, sort
 from .interning import InternTable
 from .program import State
 from .runtime import permuted
-from .symmetry_group import Mapping
+from .symmetry_group import Group, Mapping
 
 
 class Identity(Protocol):
@@ -92,17 +93,50 @@ class SymmetricView:
         self.numbers: dict[Value, int] = {}
 
     def number(self, state: State, unused: int) -> int:
+        return self.numbers.setdefault(self.view(self._least(state)), unused)
+
+    def _least(self, state: State) -> State:
         least = state
         for image in self.images:
             if self._is_less(image, state, least):
                 least = tuple(map(image.of, state))
-        return self.numbers.setdefault(self.view(least), unused)
+        return least
 
     def _is_less(self, image: Image, state: State, least: State) -> bool:
         for index in self.order:
             if order := compare(image.of(state[index]), least[index]):
                 return order < 0
         return False
+
+
+class OrbitView(SymmetricView):
+    """A `SymmetricView` for a large group. It visits each distinct image of a state once, and not each permutation."""
+
+    def __init__(
+        self, group: Group, interned: InternTable, view: Callable[[State], Value], order: Sequence[int]
+    ) -> None:
+        super().__init__(group.permutations, interned, view, order)
+        cycles = [cycle for members in group.sets for cycle in (members[:2], members)]
+        self._generators = [Image(dict(zip(one, one[1:] + one[:1], strict=True)), interned) for one in cycles]
+        self._ranks: dict[int, int] = {}
+        """Maps the `id` of a value to its position among its own images."""
+
+    def _least(self, state: State) -> State:
+        orbit, pending = {tuple(map(id, state)): state}, [state]
+        for reached in pending:
+            for generator in self._generators:
+                image = tuple(map(generator.of, reached))
+                if (key := tuple(map(id, image))) not in orbit:
+                    orbit[key] = image
+                    pending.append(image)
+        try:
+            for index, value in enumerate(state):
+                if id(value) not in self._ranks:
+                    values = sort({key[index]: image[index] for key, image in orbit.items()}.values())
+                    self._ranks.update((id(one), rank) for rank, one in enumerate(values))
+        except EvaluationError:
+            return super()._least(state)  # it is an error only if TLC compares those images
+        return orbit[min(orbit, key=lambda key: [self._ranks[key[index]] for index in self.order])]
 
 
 def viewed_states(identity: Identity, state: State) -> list[State]:

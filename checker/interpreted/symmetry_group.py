@@ -21,7 +21,7 @@ Mapping = dict[Value, Value]
 MAX_GROUP = 50_000
 """The size of the largest group whose permutations may be listed."""
 SMALL_GROUP = 48
-"""Up to this size, trying every permutation is faster than finding the canonical one."""
+"""Up to this size, trying every permutation is as fast as finding the canonical one."""
 MAX_POINTS, MAX_SET = 32, 15
 """The most model values, in all and in one set, for which canonical states can be found."""
 

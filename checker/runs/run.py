@@ -23,7 +23,7 @@ from ..interpreted.canonical import Canonical
 from ..interpreted.failures import constant_value, prepared_interpreter
 from ..interpreted.program import Program
 from ..interpreted.quantifiers import constant_truth, instances
-from ..interpreted.reduction import Exact, Identity, Symmetric, SymmetricView, View
+from ..interpreted.reduction import Exact, Identity, OrbitView, Symmetric, SymmetricView, View
 from ..interpreted.search import UNNAMED_ACTION, Search
 from ..interpreted.startup import create_startup_strings
 from ..interpreted.symmetry_group import Group, lists_permutations, symmetry_group
@@ -283,10 +283,11 @@ class Run:
         """Create an empty table of seen states that applies the VIEW and SYMMETRY of the configuration."""
         view = self.program.compile_value(self.problem.view.expr) if self.problem.view else None
         group = self.symmetry_group()
+        if group.sets and self.program.optimisations.canonical_states:
+            order = self.problem.module.comparison_order
+            return Canonical(group.sets) if view is None else OrbitView(group, self.program.interned, view, order)
         if group and view is not None:
             return SymmetricView(group.permutations, self.program.interned, view, self.problem.module.comparison_order)
-        if group.sets and self.program.optimisations.canonical_states:
-            return Canonical(group.sets)
         if group:
             return Symmetric(group.permutations, self.program.interned)
         return View(view) if view is not None else Exact()

@@ -15,6 +15,8 @@ from comitia.checker.runs.interpreted import InterpretedEngine
 from ..checker.interpreted.models import behaviour, check, problem
 from .generator.reductions import CONFIG, FAMILIES, HEAD
 
+pytestmark = pytest.mark.usefixtures("compiler")
+
 ENGINES = [
     pytest.param(InterpretedEngine, id="interpreted"),
     pytest.param(lambda: CompiledEngine(2), id="compiled", marks=pytest.mark.slow),
@@ -35,7 +37,7 @@ def compare(folder: Path, switch: str, seed: int, engine) -> CheckResult:
         patch.setenv(DISABLE_VARIABLE, switch)
         expected = summary(check(posed))
     result = engine.check(posed)
-    assert summary(result) == expected, (summary(result), expected)
+    assert summary(result) == expected
     return result
 
 
@@ -50,7 +52,6 @@ def test_a_generated_spec(tmp_path: Path, switch: str, seed: int) -> None:
 
 @pytest.mark.slow
 @pytest.mark.sampled(10)
-@pytest.mark.usefixtures("compiler")
 @pytest.mark.parametrize(("switch", "seed"), [(switch, seed) for switch in FAMILIES for seed in range(30)])
 def test_a_generated_spec_compiled(tmp_path: Path, switch: str, seed: int) -> None:
     compare(tmp_path, switch, seed, CompiledEngine(2))

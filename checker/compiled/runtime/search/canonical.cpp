@@ -91,7 +91,8 @@ static u64 hash_items(const Object* object, Colouring colouring) {
 
 static u64 hash_state(const V* state, Colouring colouring) {
     u64 sum = 0;
-    for (u32 i = 0; i < SPECIFICATION.words; i++) sum += mix(coloured_hash(state[i], colouring) + (i + 1) * WORD_FACTOR);
+    for (u32 i = 0; i < SPECIFICATION.words; i++)
+        sum += mix(coloured_hash(state[i], colouring) + (i + 1) * WORD_FACTOR);
     return sum;
 }
 

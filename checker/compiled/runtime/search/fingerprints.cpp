@@ -1,5 +1,5 @@
-// State fingerprints. Under SYMMETRY, states are not permuted. For a small or irregular group, each interned value caches
-// its hash under every permutation. Otherwise canonical.cpp hashes the state under one permutation.
+// State fingerprints. Under SYMMETRY, states are not permuted. For a small or irregular group, each interned value
+// caches its hash under every permutation. Otherwise canonical.cpp hashes the state under one permutation.
 #include "fingerprints.hpp"
 
 #include <algorithm>

@@ -209,7 +209,8 @@ public:
         for (u32 i = 0; i < count; i++) {
             bool is_added = places[i] == FREE && more > 0;
             more -= is_added;
-            if ((is_added || places[i] == FIXED) != (reads != SIZE && i == at)) made->items()[size++] = base->items()[i];
+            if ((is_added || places[i] == FIXED) != (reads != SIZE && i == at))
+                made->items()[size++] = base->items()[i];
         }
         made->size = u32(size);
         return value_of(made);
