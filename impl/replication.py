@@ -70,6 +70,11 @@ class Compaction:
 Input: TypeAlias = Tick | Receipt | Proposal | Read | Compaction
 
 
+def wrong_input(cause: object, module: str = __name__) -> TypeError:
+    """Return the error for something that is no input of a core. Several modules have inputs with the same names."""
+    return TypeError(f"this core takes the inputs of {module}, not {type(cause).__module__}.{type(cause).__name__}")
+
+
 @dataclass(frozen=True, slots=True)
 class Decided:
     """A command to apply. All servers give a command the same `number`, and never give that number to another.

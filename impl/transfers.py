@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import math
 from collections.abc import Callable
 from dataclasses import dataclass
 from typing import Generic, TypeVar
@@ -58,6 +59,43 @@ class RetryTimer:
         if self._first_sent_at is not None:
             self._wait = 2 * (now - self._first_sent_at)
         self._first_sent_at, self._due_at = None, now
+
+
+class CatchUp:
+    """Decides if compaction must keep the log for a follower that gets a snapshot in parts, and then the later entries.
+
+    Without them it would need the next snapshot as soon as it has this one. But it holds nothing back if it stops
+    making progress, keeps starting over, or falls twice as far behind as it was when the snapshot arrived.
+    """
+
+    def __init__(self) -> None:
+        self._max_lag = 0.0
+        self._furthest = 0, 0
+        self._advanced_at = 0
+        self._patience = 0
+
+    def begin(self, now: int) -> None:
+        """Record that a transfer has begun."""
+        self._max_lag, self._furthest, self._advanced_at = math.inf, (0, 0), now
+
+    def sent(self, timer: RetryTimer) -> None:
+        """Allow for the time that the part just sent may take."""
+        self._patience = max(self._patience, 2 * timer.longest_wait)
+
+    def reached(self, index: int, offset: int, now: int) -> None:
+        """Record that the follower has reached `offset` bytes of the snapshot at `index`, or that entry of the log."""
+        if (index, offset) > self._furthest:
+            self._furthest, self._advanced_at = (index, offset), now
+
+    def acknowledged(self, index: int, last: int, now: int) -> None:
+        """Record that the transfer is over, and that the follower has the entries up to `index` of `last`."""
+        if self._max_lag == math.inf or index >= last:
+            self._max_lag, self._advanced_at = 2 * (last - index), now
+        self.reached(index, 0, now)
+
+    def holds_log(self, lag: int, now: int) -> bool:
+        """Return True if the log must be kept for the follower, which lacks `lag` entries."""
+        return lag <= self._max_lag and now - self._advanced_at <= self._patience
 
 
 @dataclass(slots=True)

@@ -9,7 +9,7 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
-from ..replication import Compaction, Effects, Input, Proposal, Read, Receipt, Tick
+from ..replication import Compaction, Effects, Input, Proposal, Read, Receipt, Tick, wrong_input
 from .catch_up import CatchingUpReplica
 from .log import DurableState
 from .messages import (
@@ -82,8 +82,11 @@ class EPaxosCore(CatchingUpReplica):
                     self._tick()
                 case Read(context):
                     self._reads.ask(context)
-                case Compaction(data) if self._restore is None:  # else `data` predates the snapshot being restored
-                    self._compact(data)
+                case Compaction(data):
+                    if self._restore is None:  # else `data` predates the snapshot being restored
+                        self._compact(data)
+                case _:
+                    raise wrong_input(cause)
         self._conclude_all()
         return self._effects()
 

@@ -15,7 +15,7 @@ from typing import Any, TypeAlias
 from ..ballots import Ballots
 from ..quorum import distinct_peers, index_held_by_majority, majority
 from ..reads import Reads, ReadStep
-from ..replication import Decided, Effects, Input, Proposal, Read, Receipt, Tick
+from ..replication import Compaction, Decided, Effects, Input, Proposal, Read, Receipt, Tick, wrong_input
 from ..transfers import SnapshotTransfers, backoff_factor
 from .log import DurableState, Log
 from .messages import (
@@ -149,8 +149,10 @@ class MultiPaxosCore:
                     self._tick()
                 case Read(context):
                     self._read(context)
+                case Compaction(data):
+                    self._compact(data)
                 case _:
-                    self._compact(cause.data)
+                    raise wrong_input(cause)
         if self.role is Role.LEADER:
             self._lead()
         return self._effects()

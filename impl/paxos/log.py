@@ -19,7 +19,7 @@ from dataclasses import dataclass, field
 from typing import Protocol, TypeAlias, TypeGuard
 
 from ..ballots import is_ballot
-from ..replication import Decided, Effects, Input, Proposal, Read, Receipt, Tick
+from ..replication import Compaction, Decided, Effects, Input, Proposal, Read, Receipt, Tick, wrong_input
 from ..transfers import SnapshotTransfers
 from . import core
 from .core import DurableState, PaxosCore, Snapshot
@@ -221,8 +221,10 @@ class PaxosLog:
                     self._reads_asked += 1
                     self._reads.append((self._reads_asked, context))
                     self.read_steps.asked.append(self._reads_asked)
+                case Compaction(data):
+                    self._compact(data)
                 case _:
-                    self._compact(cause.data)
+                    raise wrong_input(cause)
         self._propose()
         return self._effects()
 

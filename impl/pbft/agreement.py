@@ -327,9 +327,11 @@ class NormalCase(Guards):
         certificate, state = message.certificate, message.state
         self._make_stable(certificate, state)
         self.executed = certificate.sequence
+        oldest = self.clients.oldest
         self.clients.restore(state.clients)
         self._restore = state.service
-        self._elapsed_ticks = 0
+        if self._restarts_timer(oldest):
+            self._elapsed_ticks = 0
         self._next = max(self._next, self.executed + 1)
         self._propose()
         self._execute_next()

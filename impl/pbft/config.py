@@ -18,6 +18,8 @@ class Config:
     timeout doubles after each view that executes nothing, at most `max_timeout_doublings` times. A replica reports its
     progress every `status_ticks`. A client resends its request to all replicas after `client_timeout_ticks`, which
     doubles in the same way.
+
+    A replica refuses a state above `max_state_bytes`, so with a larger service a lagging replica cannot catch up.
     """
 
     replicas: tuple[str, ...]

@@ -25,8 +25,8 @@ An input is either refused before it changes anything, and counted in `refusals`
 queues messages. `_effects` then collects what to persist.
 
 A faulty member cannot fill the memory. A replica stores one vote of each kind per replica and sequence number between
-the water marks, one view change per replica, one request and one reply per client, and `log.MAX_BODIES` batches per
-sequence number.
+the water marks, one view change per replica, one request and one reply per client, and one batch per sequence
+number and view until that number is committed. Faulty members alone cannot make more than f views fail in a row.
 """
 
 from __future__ import annotations

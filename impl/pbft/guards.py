@@ -241,7 +241,7 @@ class Guards:
         return self.config.witness
 
     def _restarts_timer(self, oldest: Signed[Request] | None) -> bool:
-        """Return True if an execution restarts the view-change timer. `oldest` was first in the queue before it.
+        """Return True if an execution or a fetched state restarts the timer. `oldest` was first in the queue before.
 
         The timer belongs to the request that has waited longest. If any execution restarted it, as in section 4.4, a
         faulty primary could ignore one client for ever by serving the others.

@@ -10,10 +10,6 @@ from .encoding import Digest
 from .messages import NULL_BATCH, NULL_DIGEST, Batch, PreparedCertificate, PrePrepare, Signed
 from .state import SlotPicture
 
-# The most batches that a slot keeps: that of its pre-prepare, and those of earlier views, which may be proposed again.
-# A dropped batch is fetched from another replica, which fails only if every correct replica has dropped it too.
-MAX_BODIES = 4
-
 
 @dataclass(frozen=True, slots=True)
 class Ballot:
@@ -53,13 +49,11 @@ class Slot:
         return NULL_BATCH if digest == NULL_DIGEST else self.bodies.get(digest)
 
     def keep_body(self, digest: Digest, batch: Batch) -> None:
-        """Store a batch. Above `MAX_BODIES`, drop the oldest batch that is neither prepared nor currently proposed."""
-        self.bodies.pop(digest, None)
+        """Store a batch until the slot is collected. Each view adds at most one.
+
+        None may be dropped: another replica may have prepared it with this one's vote, and a later view may choose it.
+        """
         self.bodies[digest] = batch
-        if len(self.bodies) > MAX_BODIES:
-            prepared = self.certificate.digest if self.certificate is not None else None
-            oldest = next(other for other in self.bodies if other not in (prepared, self.digest))
-            del self.bodies[oldest]
 
     def enter_view(self) -> None:
         """Forget the previous view's pre-prepare and votes, but keep the prepared certificate and the batches."""

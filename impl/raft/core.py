@@ -35,6 +35,7 @@ from __future__ import annotations
 
 from collections.abc import Callable, Iterable, Sequence
 
+from ..replication import wrong_input
 from .config import Config
 from .effects import Effects, MachineSnapshot, Outcome, Persist, Position, Refusal
 from .elections import Elections
@@ -183,7 +184,7 @@ class RaftCore(Elections):
             case Proposal(command):
                 outcome = self._on_proposals((command,))
             case Proposals(commands):
-                outcome = self._on_proposals(commands)
+                outcome = self._on_proposals(tuple(commands))
             case Tick():
                 outcome = self._on_tick()
             case Read(context):
@@ -192,8 +193,10 @@ class RaftCore(Elections):
                 outcome = self._on_change(membership)
             case Transfer(successor):
                 outcome = self._on_transfer(successor)
+            case Compaction(index, data):
+                outcome = self._on_compaction(index, data)
             case _:
-                outcome = self._on_compaction(cause.index, cause.data)
+                raise wrong_input(cause, "comitia.impl.raft")
         if isinstance(outcome, Refusal):
             self.refusals[outcome] += 1
         return outcome

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections import deque
 
-from ..transfers import RetryTimer
+from ..transfers import CatchUp, RetryTimer
 from .config import Config
 from .effects import MachineSnapshot
 from .messages import AppendResponse
@@ -22,8 +22,8 @@ class Flow:
         "_config",
         "_omits_joined_at",
         "_requests",
-        "answered_at",
         "awaits_part_answer",
+        "catch_up",
         "commit_index_sent",
         "is_probing",
         "joined_at",
@@ -42,12 +42,11 @@ class Flow:
         self._bytes = 0
         self.is_probing = True
         self.commit_index_sent = 0
-        # The snapshot being sent, how much of it the follower has, whether the next part is in flight, and the tick
-        # at which the follower last answered a part.
+        # The snapshot being sent, how much of it the follower has, and whether the next part is in flight.
         self.snapshot: MachineSnapshot | None = None
         self.snapshot_offset = 0
         self.awaits_part_answer = False
-        self.answered_at = 0
+        self.catch_up = CatchUp()
         self.part_timer = RetryTimer()
 
     @property
@@ -100,7 +99,7 @@ class Flow:
         self.snapshot_offset = 0
         self.awaits_part_answer = False
         self.part_timer = RetryTimer()
-        self.answered_at = now
+        self.catch_up.begin(now)
 
     def received_part(self, last_index: int, offset: int, now: int) -> None:
         """Record that the follower has `offset` bytes of the snapshot that ends at `last_index`.
@@ -109,7 +108,7 @@ class Flow:
         """
         if self.snapshot is None or last_index != self.snapshot.index or offset >= len(self.snapshot.data):
             return
-        self.answered_at = now
+        self.catch_up.reached(last_index, offset, now)
         if offset != self.snapshot_offset:
             self.snapshot_offset = offset
             self.awaits_part_answer = False

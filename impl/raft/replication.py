@@ -99,6 +99,7 @@ class Replication(Server):
         data = snapshot.data[offset : offset + self.config.max_bytes_per_message]
         flow.awaits_part_answer = True
         flow.part_timer.sent(self._ticks, len(data), _PATIENCE * self.config.heartbeat_ticks)
+        flow.catch_up.sent(flow.part_timer)
         flow.commit_index_sent = self.commit_index
         self._outbox.append(
             SnapshotRequest(
@@ -119,14 +120,13 @@ class Replication(Server):
     def _entries_to_retain(self, index: int) -> int:
         """Return how many entries before `index` to keep although a snapshot covers them.
 
-        Besides the configured number, these are all entries after a snapshot that a follower is receiving. Otherwise it
-        would need the next snapshot as soon as it has this one.
+        Besides the configured number, these are the entries that followers need to catch up after a snapshot.
         """
-        receiving = [
-            flow.snapshot.index
-            for flow in self._flows.values()
-            if flow.snapshot is not None and self._ticks - flow.answered_at < 2 * flow.part_timer.longest_wait
-        ]
+        receiving: list[int] = []
+        for peer, flow in self._flows.items():
+            held = self.match_index[peer] if flow.snapshot is None else flow.snapshot.index
+            if held >= self.log.first_index - 1 and flow.catch_up.holds_log(self.log.last_index - held, self._ticks):
+                receiving.append(held)
         return max(self.config.retained_entries, index - min(receiving, default=index))
 
     # Responses to a leader --------------------------------------------------------------------------------------------
@@ -144,6 +144,8 @@ class Replication(Server):
             self.match_index[peer] = self._matched_index(response)
             self.next_index[peer] = max(self.next_index[peer], response.index + 1)
             flow.acknowledged(response.index)
+            if flow.snapshot is None:
+                flow.catch_up.acknowledged(response.index, self.log.last_index, self._ticks)
             self._act("HandleAppendResponse", m=response)
             self._advance_commit_index()
             if not self._has_handed_over:

@@ -18,7 +18,7 @@ from enum import Enum
 
 from ..quorum import distinct_peers, index_held_by_majority, majority
 from ..reads import Reads, ReadStep
-from ..replication import Decided, Effects, Input, Proposal, Read, Receipt, Tick
+from ..replication import Compaction, Decided, Effects, Input, Proposal, Read, Receipt, Tick, wrong_input
 from .history import DurableState, History
 from .messages import (
     MAX_NUMBER,
@@ -149,8 +149,10 @@ class ZabCore:
                         self._read(context)
                     else:
                         self._refused.append(context)
+                case Compaction(data):
+                    self._compact(applied, data)
                 case _:
-                    self._compact(applied, cause.data)
+                    raise wrong_input(cause)
         if commands:
             self._propose(commands)
         if self.role is Role.LEADING:
@@ -179,7 +181,7 @@ class ZabCore:
 
     def _compact(self, place: int, data: bytes) -> None:
         if place > self.history.snapshot_place:
-            needed = (follower.needed_after(self._ticks) for follower in self._followers.values())
+            needed = (follower.needed_after(self.history.last, self._ticks) for follower in self._followers.values())
             self.history.compact(place, data, [after for after in needed if after is not None])
 
     def _effects(self) -> Effects:

@@ -10,7 +10,7 @@ from __future__ import annotations
 import math
 from collections import deque
 
-from ..transfers import BYTES_PER_BACKOFF, BYTES_PER_TIMEOUT, RetryTimer
+from ..transfers import BYTES_PER_BACKOFF, BYTES_PER_TIMEOUT, CatchUp, RetryTimer
 from .history import History, Snapshot
 from .messages import Diff, Received, Snap, Transaction
 
@@ -40,9 +40,7 @@ class Follower:
         self._until = 0
         self._retry_ticks = retry_ticks
         self._timer = RetryTimer()
-        # When the follower last made progress, and the end of the leader's history when its last transfer ended.
-        self._advanced_at = 0
-        self._backlog_end = 0
+        self._catch_up = CatchUp()
 
     @property
     def is_in_broadcast(self) -> bool:
@@ -54,17 +52,10 @@ class Follower:
         """True if another proposal may be sent. After a loss, few bytes may be in flight, and more with each answer."""
         return self._window_bytes == math.inf or sum(size for _, size in self.unanswered) < self._window_bytes
 
-    def needed_after(self, now: int) -> int | None:
-        """Return the place after which compaction must keep transactions for this follower, or None.
-
-        A follower that is catching up would otherwise need the next snapshot as soon as it has this one. A follower
-        that has stopped making progress holds nothing back.
-        """
-        if now - self._advanced_at > 2 * self._timer.longest_wait:
-            return None
-        if self.is_synchronising:
-            return self._after
-        return self.acked if self.acked < self._backlog_end else None
+    def needed_after(self, last: int, now: int) -> int | None:
+        """Return the place after which compaction must keep the history up to `last` for this follower, or None."""
+        held = self._after if self.is_synchronising else self.acked
+        return held if self._catch_up.holds_log(last - held, now) else None
 
     def synchronise(self, history: History, common: int, initial_last: int, now: int) -> None:
         """Start a transfer of the history after `common`, with a snapshot first if that place is compacted away."""
@@ -74,7 +65,7 @@ class Follower:
         self._offset, self._has_snapshot, self._after = 0, False, self._keep
         self._until = max(initial_last, self._keep)
         self._timer = RetryTimer()
-        self._advanced_at = now
+        self._catch_up.begin(now)
 
     def next_part(
         self, source: str, dest: str, epoch: int, history: History, limit: int, now: int
@@ -88,11 +79,15 @@ class Follower:
         if snapshot is not None and not self._has_snapshot:
             data = snapshot.data[self._offset : self._offset + limit]
             size = len(snapshot.data)
-            self._timer.sent(now, len(data), self._retry_ticks)
+            self._sent_part(len(data), now)
             return Snap(source, dest, epoch, snapshot.place, snapshot.epoch, size, self._offset, data)
         transactions = history.part(self._after, limit)[: self._until - self._after]
-        self._timer.sent(now, sum(len(one.command) for one in transactions), self._retry_ticks)
+        self._sent_part(sum(len(one.command) for one in transactions), now)
         return Diff(source, dest, epoch, snapshot is not None, self._keep, self._after, self._until, transactions)
+
+    def _sent_part(self, size: int, now: int) -> None:
+        self._timer.sent(now, size, self._retry_ticks)
+        self._catch_up.sent(self._timer)
 
     def received(self, answer: Received, now: int) -> None:
         """Continue the transfer from the position that the follower reports.
@@ -105,7 +100,7 @@ class Follower:
         if is_new and self.is_synchronising and self._keep <= answer.last <= self._until:
             self._offset, self._has_snapshot, self._after = position
             self._timer.answered(now)
-            self._advanced_at = now
+            self._catch_up.reached(self._after, self._offset, now)
 
     def acknowledged(self, last: int, leader_last: int, now: int) -> None:
         """Record that the follower has entered the epoch and logged everything up to `last`.
@@ -114,12 +109,12 @@ class Follower:
         """
         if not self.has_entered or (self.is_synchronising and last >= self._until):
             self.has_entered, self.is_synchronising = True, False
-            self._backlog_end = leader_last
             self.sent = last
             self.unanswered.clear()
+        if not self.is_synchronising:
+            self._catch_up.acknowledged(last, leader_last, now)
         if last > self.acked:
             self.acked = last
-            self._advanced_at = now
             self._silent_pings = 0
         self.sent = max(self.sent, last)
         while self.unanswered and self.unanswered[0][0] <= last:

@@ -16,7 +16,6 @@ from __future__ import annotations
 from ...pbft import Effects, PbftCore, Request, Snapshot
 from ...pbft.encoding import Digest
 from ...pbft.inputs import Executed, Input, Receipt
-from ...pbft.log import MAX_BODIES
 from ..byzantine.oracles import History
 from ..violations import Finding
 
@@ -30,6 +29,7 @@ class Oracles:
         self._states: dict[int, tuple[str, bytes]] = {}
         self._asked: set[Request] = set()
         self._timestamps: dict[str, dict[str, int]] = {}
+        self._bodies: dict[str, set[tuple[int, Digest]]] = {}
         self._latest: dict[str, Snapshot] = {}
 
     @property
@@ -97,10 +97,14 @@ class Oracles:
         return None
 
     def _check_bounds(self, node: str, core: PbftCore) -> Finding | None:
+        bodies = {(slot.sequence, digest) for slot in core.log for digest in slot.bodies}
+        dropped, self._bodies[node] = self._bodies.get(node, set()) - bodies, bodies
+        if any(sequence > core.low for sequence, _ in dropped):
+            return Finding("durability", f"{node} drops a batch at {max(dropped)[0]} that a later view may choose")
         for slot in core.log:
             if not core.low < slot.sequence <= core.low + core.config.window:
                 return Finding("bounds", f"{node} stores {slot.sequence} with low water mark {core.low}")
-            if len(slot.bodies) > MAX_BODIES or not len(slot.commits) <= len(core.config.replicas):
+            if len(slot.bodies) > core.view + 1 or not len(slot.commits) <= len(core.config.replicas):
                 return Finding("bounds", f"{node} stores too much at {slot.sequence}")
         return None
 

@@ -8,6 +8,7 @@ from comitia.impl.pbft.messages import (
     GENESIS,
     Checkpoint,
     FetchState,
+    Prepare,
     Proposal,
     Request,
     StableCheckpoint,
@@ -158,3 +159,53 @@ def test_a_single_replica_that_restarts_executes_its_log_without_a_view_change()
     cluster.restart("r1")
     cluster.tick()
     assert (cluster.cores["r1"].view, cluster.cores["r1"].executed) == (0, 1)
+
+
+def test_a_primary_cannot_hide_an_ignored_client_behind_state_transfers() -> None:
+    cluster = Cluster(make_config(checkpoint_interval=4, window=8, request_timeout_ticks=20))
+    primary, backups = cluster.cores["r1"], ("r2", "r3", "r4")
+
+    def passes(source, dest, message):
+        if source == "r1" and isinstance(message, Proposal):
+            return dest != backups[(message.pre_prepare.content.sequence - 1) // 4 % 3]
+        return not (dest == "r1" and content_type(message) is Request and message.sender == "c1")
+
+    cluster.passes = passes
+    cluster.invoke("c1", b"x")
+    for _ in range(100):
+        if not cluster.clients["c2"].is_waiting:
+            cluster.invoke("c2", b"y")
+        cluster.tick()
+        for name in backups if primary.state else ():
+            cluster.carry_out(name, cluster.cores[name].step(StateBody(primary.stable, primary.state)))
+    assert len(cluster.results["c1"]) == 1
+
+
+def test_a_batch_that_one_replica_has_prepared_survives_many_failed_views() -> None:
+    cluster = Cluster()
+
+    def request(number):
+        for name, core in cluster.cores.items():
+            cluster.carry_out(name, core.step(cluster.request("c1", number, b"%d" % number)))
+        cluster.deliver()
+
+    def enter(view):
+        for _ in range(2000):
+            if cluster.cores["r2"].view >= view and cluster.cores["r2"].is_active:
+                return
+            cluster.tick()
+        pytest.fail(f"view {view} does not begin")
+
+    cluster.passes = lambda source, dest, message: content_type(message) is not Prepare or dest == "r1"
+    request(1)
+    prepared = cluster.cores.pop("r1").log.prepared()
+    cluster.passes = lambda source, dest, message: content_type(message) is not Prepare
+    for view in (1, 2, 3, 5):
+        request(view + 1)
+        enter(view)
+    cluster.carry_out("r3", cluster.cores["r3"].step(sign("r1", ViewChange(6, GENESIS, prepared))))
+    enter(6)
+    assert cluster.cores["r2"].log.get(1).digest == prepared[0].digest
+    cluster.passes = lambda source, dest, message: True
+    cluster.tick(50)
+    assert all(core.executed for core in cluster.cores.values())

@@ -11,7 +11,6 @@ from typing import Any, TypeAlias
 
 from comitia.impl.pbft import DurableState, Effects, Outcome, PbftCore, Refusal, Request, Scheme, Signed
 from comitia.impl.pbft.encoding import digest_of
-from comitia.impl.pbft.log import MAX_BODIES
 from comitia.impl.pbft.messages import (
     GENESIS,
     NULL_DIGEST,
@@ -207,7 +206,7 @@ def test_nothing_grows_beyond_its_bounds(steps: list[Step]) -> None:
         slots = list(core.log)
         assert all(core.low < slot.sequence <= core.low + CONFIG.window for slot in slots)
         for slot in slots:
-            assert len(slot.bodies) <= MAX_BODIES
+            assert len(slot.bodies) <= core.view + 1
             assert set(slot.prepares) <= set(CONFIG.replicas) - ({core.primary} if core.is_active else set())
             assert set(slot.commits) <= set(CONFIG.replicas)
         snapshot = core.snapshot()
