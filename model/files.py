@@ -7,7 +7,9 @@ is invalid in UTF-8 is decoded on its own as Windows-1252, so a stray byte in a 
 
 from __future__ import annotations
 
+import errno
 import re
+import stat
 from collections.abc import Iterator
 from contextlib import contextmanager
 from pathlib import Path
@@ -22,14 +24,25 @@ _BYTE_OF_ESCAPED = 0xDC00
 
 def is_file(path: Path) -> bool:
     """Test whether `path` is a file. Raises InputError if its folder is inaccessible or its name is too long."""
-    with _as_input_error(path):
-        return path.is_file()
+    return stat.S_ISREG(_mode(path))
 
 
 def is_folder(path: Path) -> bool:
     """Test whether `path` is a folder. Raises InputError in the same cases as `is_file`."""
+    return stat.S_ISDIR(_mode(path))
+
+
+def _mode(path: Path) -> int:
+    """Return a file's mode, or 0 if there is no such file. Since Python 3.14, `Path.is_file` hides all other errors."""
     with _as_input_error(path):
-        return path.is_dir()
+        try:
+            return path.stat().st_mode
+        except ValueError:  # no file can have this name
+            return 0
+        except OSError as error:
+            if error.errno in (errno.ENOENT, errno.ENOTDIR, errno.ELOOP):
+                return 0
+            raise
 
 
 @contextmanager
