@@ -405,13 +405,10 @@ def tlc_conjunction_order(items: Sequence[T]) -> list[T]:
     return [*items[:1], *items[:0:-1]]
 
 
-def is_changed(differ: Callable[[], bool]) -> bool:
-    """Return whether a step changes a variable. The callback `differ` compares its current and next-state values.
-
-    Values that cannot be compared count as changed.
-    """
+def is_changed(after: Value, before: Value) -> bool:
+    """Return whether a step changes a variable. Values that cannot be compared count as changed."""
     try:
-        return differ()
+        return not equal(after, before)
     except EVALUATION_FAILURES:
         return True
 

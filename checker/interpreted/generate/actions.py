@@ -104,7 +104,7 @@ class PythonWalk(Walk):
             for index, value in self.assigned.items():
                 if value != emitter.component(index, primed=False):
                     after, before = (emitter.variable(index, primed=primed) for primed in (True, False))
-                    with self.when(prim("is_changed(lambda: {})", self.differ(after, before))):
+                    with self.when(call("is_changed", after.code, before.code)):
                         self.record(point, holds=True)
 
     def elements(self, index: int, node: ir.Expr, context: Context, *, of_powerset: bool) -> AbstractContextManager[Py]:
