@@ -37,7 +37,7 @@ _NO_BARRIERS = (EPaxos._compact, "not self._is_ordered", "False")
 
 BUGS = {
     # Bugs that the cores have had.
-    "epaxos-reuses-read-rounds": _bug(4, "linearizability", (EPaxos.__init__, "self.log.last_round", "0")),
+    "epaxos-reuses-read-rounds": _bug(55, "linearizability", (EPaxos.__init__, "self.log.last_round", "0")),
     "epaxos-starves-execution": _bug(
         33,
         "progress",
