@@ -1,7 +1,7 @@
 r"""Confirms a solver's counterexample with the interpreter, which shares no evaluation code with the encoder.
 
 Both states of a step are known, so an action is only tested, never enumerated. The interpreter cannot enumerate a set
-such as Int, so for an `\E` over a large set it tries only the elements that the solver chose.
+such as Int, so for an `\E` over a large set it first tries the elements that the solver chose.
 """
 
 from __future__ import annotations
@@ -36,6 +36,7 @@ class Replay(Evaluator):
         self._witnesses = witnesses
         self._chosen: dict[ir.Expr, Sequence[Value]] = {}
         self._element = ir.Local("element")
+        self._tries_all = False
 
     def spend(self) -> None:
         """Do nothing: unlike an explanation, a replay must run to its end."""
@@ -54,16 +55,25 @@ class Replay(Evaluator):
     def first_step(self, predicate: ir.Expr, state: State) -> Step:
         """Confirm that a state satisfies `predicate`, and return it as the start of a counterexample."""
         step = Step(self._named(state))
-        confirm(self._holds(predicate, Scope.at([step])), "the first state")
+        confirm(any(self._holds(predicate, Scope.at([step])) for _ in self._attempts()), "the first state")
         return step
 
     def next_step(self, relation: ir.Expr, steps: Sequence[Step], state: State) -> Step:
         """Confirm that `relation` leads from the last of `steps` to `state`, and return that step with its action."""
-        actions = split(self, relation, Scope.at(steps, state))
+        actions = (one for _ in self._attempts() for one in split(self, relation, Scope.at(steps, state)))
         action = next((one for one in actions if not one.is_empty and self._holds(one.expr, one.scope)), None)
         confirm(action is not None, f"step {len(steps) + 1}")
         assert action is not None
         return Step(self._named(state), action.name, action.span, {one.name: value for one, value in action.arguments})
+
+    def _attempts(self) -> Iterator[None]:
+        r"""Yield for a test with the solver's choices, and again for one with all elements, which may be slow.
+
+        The solver chooses nothing for an `\E` that is evaluated again once every variable has a value.
+        """
+        for tries_all in (False, True):
+            self._tries_all = tries_all
+            yield
 
     def _named(self, state: State) -> dict[str, object]:
         return dict(zip((variable.name for variable in self.problem.module.variables), state, strict=True))
@@ -75,6 +85,8 @@ class Replay(Evaluator):
         match expr:
             case ir.Junction():
                 return (all if expr.is_and else any)(self._holds(item, scope) for item in expr.items)
+            case ir.Quantifier() if self._tries_all and self.truth(expr, scope):
+                return True
             case ir.Quantifier() if (scopes := self.instances(expr.bounds, scope)) is not None:
                 return (all if expr.is_forall else any)(self._holds(expr.body, inner) for inner in scopes)
             case ir.Let():

@@ -305,3 +305,32 @@ def test_a_type_is_found_behind_parameters(tmp_path, invariant):
 @pytest.mark.slow
 def test_a_parameter_that_stands_for_a_variable_is_no_type(tmp_path):
     assert small(tmp_path, r"In(x, {x}) /\ In(x, Nat)", definitions=r"In(e, S) == e \in S").exit_code == 0
+
+
+def proof_of(folder, constants, *lines):
+    module = folder / "M.tla"
+    head = ["---- MODULE M ----", "EXTENDS Integers", "CONSTANTS A, B", "VARIABLE x"]
+    module.write_text("\n".join([*head, *lines, "===="]), encoding="utf-8")
+    return comitia.prove_inductive(module, "Inv", constants=constants, any_size=True)
+
+
+def test_a_constant_whose_type_depends_on_itself_is_reported_as_kept(tmp_path):
+    assumption = r"ASSUME A \subseteq Nat \ B /\ B \subseteq Nat \ A"
+    lines = assumption, "Init == x = 0", r"Next == x' \in A", r"Inv == x \in 0..2"
+    scope = proof_of(tmp_path, {"A": "{0, 2}", "B": "{1}"}, *lines).details["any_size"]
+    assert "A = {0, 2}" in scope["kept"]
+    assert [text[0] for text in scope["generalised"]] == ["B"]
+
+
+@pytest.mark.parametrize(
+    ("step", "verdict"),
+    [
+        (r"Zero(n) /\ x' = x", "undecided"),
+        (r"(\A m \in A : m = n => IF m = n THEN Zero(m) ELSE TRUE) /\ x' = x", "undecided"),
+        (r"x' = x /\ Zero(n)", "proved"),
+        (r"Zero(n) = TRUE /\ x' = x", "proved"),
+    ],
+)
+def test_every_disjunct_must_be_defined_while_a_variable_has_no_value(tmp_path, step, verdict):
+    lines = r"Zero(n) == n \notin B \/ x[n] = 0", r"Init == x = [n \in B |-> 0]", r"Inv == x \in [B -> {0}]"
+    assert proof_of(tmp_path, dict.fromkeys("AB", "{a, b}"), *lines, r"Next == \E n \in A : " + step).verdict == verdict

@@ -228,3 +228,9 @@ def test_folds(write):
         "VARIABLE x\nInit == x \\in SUBSET (1..12)\nNext == UNCHANGED x\nSum == ApaFoldSet(LAMBDA a, b : a + b, 0, x)"
     )
     assert check(module, 1, invariants=["Sum # 77"]).trace[0]["x"] == frozenset(range(2, 13))
+
+
+@pytest.mark.parametrize("step", [r"Even(x) /\ x' = x + 2 /\ Even(x')", r"\A k \in {0, 2} : Even(x + k) /\ x' = x + 2"])
+def test_a_large_choice_that_is_evaluated_twice_in_a_step_is_replayed(write, step):
+    text = "VARIABLE x\nEven(v) == \\E j \\in 0..600 : v = 2 * j\nSmall == x < 2\nInit == x = 0\nNext == "
+    assert check(write(text + step, "INVARIANT Small")).verdict == "invariant"

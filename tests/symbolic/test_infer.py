@@ -171,3 +171,9 @@ def test_voting_is_proved_and_the_text_depends_only_on_the_seed(tmp_path):
     runs = (subprocess.check_output(command, env=os.environ | {"PYTHONHASHSEED": seed}) for seed in "12")
     first, second = ([report[key] for key in ("text", "counterexamples")] for report in map(json.loads, runs))
     assert first == second and "ShowsSafe" in first[0]
+
+
+def test_a_proof_that_rests_on_a_default_bound_warns(write):
+    body = "\nEXTENDS Naturals, Sequences\nVARIABLE q\nInit == q = <<>>\nNext == q' = Append(q, 1)"
+    found = comitia.prove_infer(write(body), "Len(q) <= 200")
+    assert found.bounds and infer.BEYOND_BOUNDS in found.warnings

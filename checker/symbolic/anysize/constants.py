@@ -3,7 +3,7 @@ r"""Decides which constants are generalised, from the model's values and the spe
 - A set of model values becomes any finite, non-empty set. Sets that overlap are subsets of one such set.
 - A constant that is built from their elements becomes any value of that shape, such as any set of subsets.
 - A number that an ASSUME mentions becomes any integer.
-- A constant with an `ASSUME C \in S` or `C \subseteq S` becomes any such value, unless S is merely listed.
+- A constant with an `ASSUME C \in S` or `C \subseteq S` becomes any such value, unless S is merely listed or uses C.
 
 All others keep the model's value. The ASSUMEs are the only premises about the generalised constants.
 """
@@ -134,13 +134,15 @@ class Constants:
             given = self._given[name]
             typed = self._types.pop(name, None)  # removed, in case the type mentions the constant itself
             general = None if name.name in self._keep else self._generalised(name, given, typed)
+            if name in self._values:  # its type has used the model's value, so it is kept
+                return self._values[name]
             if general is not None:
                 meaning, self.generalised[name.name] = general
             elif isinstance(given, ir.Definition):
                 meaning, self.kept[name.name] = given, f"{name.name} <- {given.name}"
             else:
                 meaning, self.kept[name.name] = self._lifted(name, given), f"{name.name} = {concrete.show(given)}"
-            self._values.setdefault(name, meaning)
+            self._values[name] = meaning
         return self._values[name]
 
     def _generalised(self, name: Name, given: object, typed: tuple[ir.Expr, bool] | None) -> tuple[Value, str] | None:

@@ -40,15 +40,16 @@ class Steps:
 
     def _cases(self, expr: ir.Expr, context: Context) -> Iterator[Context]:
         self._translator.count_step(expr.span)
-        found = self._split(expr, context) if self._may_assign(expr, context) else None
-        for case in found if found is not None else [context.assuming(self._translator.formula(expr, context))]:
+        is_open = len(self.assigned(context)) < len(self._translator.problem.module.variables)
+        found = self._split(expr, context) if is_open and self._may_assign(expr, context) else None
+        if found is None:
+            found = [context.assuming(self._translator.formula(expr, context, branches=is_open))]
+        for case in found:
             if case.path is not FALSE:
                 yield replace(case, names=context.names)
 
     def _may_assign(self, expr: ir.Expr, context: Context) -> bool:
         """Test whether `expr` mentions a variable that has no value yet."""
-        if len(self.assigned(context)) == len(self._translator.problem.module.variables):
-            return False
         if (inlined := self._translator.inlined(expr, context)) is not None:
             return self._may_assign(*inlined)
         match expr:

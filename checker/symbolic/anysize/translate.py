@@ -53,8 +53,9 @@ class Translator:
         self._steps = 0
         self._numbers: dict[object, int] = {}
 
-    def formula(self, expr: ir.Expr, context: Context) -> Term:
-        return truth(self.value(expr, context))
+    def formula(self, expr: ir.Expr, context: Context, branches: bool = False) -> Term:
+        """Translate a formula. With `branches`, all disjuncts must be defined, as in an action that still assigns."""
+        return truth(self.value(expr, context, branches))
 
     def set(self, expr: ir.Expr, context: Context) -> Set:
         return as_set(self.value(expr, context))
@@ -64,10 +65,10 @@ class Translator:
         if self._steps > MAX_STEPS:
             raise unsupported(f"a specification that expands to more than {MAX_STEPS:,} expressions", span)
 
-    def value(self, expr: ir.Expr, context: Context) -> Value:
+    def value(self, expr: ir.Expr, context: Context, branches: bool = False) -> Value:
         self.count_step(expr.span)
         if (inlined := self.inlined(expr, context)) is not None:
-            return self.value(*inlined)
+            return self.value(*inlined, branches)
         match expr:
             case ir.Literal():
                 return literal(expr.value)
@@ -76,13 +77,13 @@ class Translator:
             case ir.LocalRef() | ir.Call():
                 return self._name(expr, context)
             case ir.Builtin():
-                return self._listed(self._builtin(expr, context), expr.span, context)
+                return self._listed(self._builtin(expr, context, branches), expr.span, context)
             case ir.Junction():
-                return self._junction(expr, context)
+                return self._junction(expr, context, branches)
             case ir.Quantifier():
-                return self._quantifier(expr, context)
+                return self._quantifier(expr, context, branches)
             case ir.If() | ir.Case():
-                arms = [(condition, self.value(body, inner)) for condition, body, inner in self.arms(expr, context)]
+                arms = [(test, self.value(body, inner, branches)) for test, body, inner in self.arms(expr, context)]
                 last = arms.pop()[1] if arms else self._abstract("CASE", expr, context)
                 return reduce(lambda rest, arm: choice(*arm, rest), reversed(arms), last)
             case ir.Prime():
@@ -250,12 +251,13 @@ class Translator:
 
     # --- logic --------------------------------------------------------------------------------------------------------
 
-    def _builtin(self, expr: ir.Builtin, context: Context) -> Value:
+    def _builtin(self, expr: ir.Builtin, context: Context, branches: bool) -> Value:
         name = expr.operator.name
         operands = [arg for arg in expr.args if isinstance(arg, ir.Expr)]
         if name == "=>":
             premise = self.formula(operands[0], context)
-            return TRUE if premise is FALSE else implies(premise, self.formula(operands[1], context.assuming(premise)))
+            inner = context.assuming(premise)
+            return TRUE if premise is FALSE else implies(premise, self.formula(operands[1], inner, branches))
         if name == "Assert":
             context.require(self.formula(operands[0], context), expr.span, "the assertion may fail")
             return TRUE
@@ -267,10 +269,12 @@ class Translator:
             self.abstracted.setdefault(f"the size in `{expr.span.brief()}`", expr.span)
         return result
 
-    def _junction(self, expr: ir.Junction, context: Context) -> Term:
+    def _junction(self, expr: ir.Junction, context: Context, branches: bool) -> Term:
+        if branches and not expr.is_and:
+            return or_(*[self.formula(item, context, branches) for item in expr.items])
         items: list[Term] = []
         for item in expr.items:
-            items.append(self.formula(item, context))
+            items.append(self.formula(item, context, branches))
             if items[-1] is literal(not expr.is_and):
                 break
             context = context.assuming(items[-1] if expr.is_and else not_(items[-1]))
@@ -315,8 +319,8 @@ class Translator:
         items = {local: self._apply(element, literal(i), bound.span, context) for i, local in parts}
         return context.binding({local: self._listed(item, bound.span, context) for local, item in items.items()})
 
-    def _quantifier(self, expr: ir.Quantifier, context: Context) -> Term:
-        rows = [(row, self.formula(expr.body, inner)) for row, inner in self.rows(expr.bounds, context)]
+    def _quantifier(self, expr: ir.Quantifier, context: Context, branches: bool) -> Term:
+        rows = [(row, self.formula(expr.body, inner, branches)) for row, inner in self.rows(expr.bounds, context)]
         if expr.is_forall:
             return and_(*(forall(row.variables, implies(row.guard, body)) for row, body in rows))
         return or_(*(terms.exists(row.variables, and_(row.guard, body)) for row, body in rows))

@@ -39,6 +39,7 @@ from .vocabulary import Unusable
 
 SOURCE_NAME = "<inferred>"
 UNCONFIRMED = "the final check does not confirm the lemmas"
+BEYOND_BOUNDS = "the invariant may still be violated by a behaviour that exceeds the bounds"
 
 
 class Round(NamedTuple):
@@ -119,7 +120,8 @@ def infer_lemmas(
                 raise failure.error  # Init cannot be evaluated
         answer = proof.answer if proof.answer in (Answer.PROVED, Answer.VACUOUS) else Answer.UNDECIDED
         reason = {Answer.PROVED: None, Answer.VACUOUS: "the proof would be vacuous"}.get(answer, UNCONFIRMED)
-        result = dataclasses.replace(result, answer=answer, proof=proof, reason=reason)
+        warnings = (*result.warnings, BEYOND_BOUNDS) if answer is Answer.PROVED and proof.bounds else result.warnings
+        result = dataclasses.replace(result, answer=answer, proof=proof, reason=reason, warnings=warnings)
     return dataclasses.replace(result, seconds=time.monotonic() - started)
 
 
