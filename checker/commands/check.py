@@ -79,16 +79,30 @@ def check(
         raise click.UsageError("--html cannot be used with --emit-cpp")
     outputs = (html_file, parsed.emit_cpp, parsed.json, parsed.itf, parsed.graph)
     require_distinct(outputs)
-    if any(outputs):
-        protect_named_files(target)
-    for file in outputs:
-        require_output(file, [target] if is_toolbox_model else [config] if config else [])
+
+    def lead() -> int:
+        if any(outputs):
+            protect_named_files(target)
+        for file in outputs:
+            require_output(file, [target] if is_toolbox_model else [config] if config else [])
+        return _check(target, find, parsed, None if html_file is None or diagram is None else _Page(html_file, diagram))
+
+    if not given["distributed"]:
+        ctx.exit(lead())
+    from ..compiled.external.mpi import World
+
+    world = World(parsed.interruption)
+    with STOP_REQUESTS.stopping(parsed.interruption):
+        ctx.exit(world.run(lead, parsed.request.workers, parsed.request.options))
+
+
+def _check(target: str, find: Callable[[], Target], parsed: CheckOptions, page: _Page | None) -> int:
+    """Run and report the check, and return its exit code."""
     if parsed.request.options.checkpointing is not None:
         require_output_folder(parsed.request.options.checkpointing.folder)
     if parsed.emit_cpp is not None:
         write_output(parsed.emit_cpp, [generate_cpp(find(), parsed.request)])
-        return
-    page = None if html_file is None or diagram is None else _Page(html_file, diagram)
+        return 0
     with STOP_REQUESTS.stopping(parsed.interruption, parsed.seconds):
         result, name = _run(target, find, parsed.request, page)
         STOP_REQUESTS.report()
@@ -96,7 +110,7 @@ def check(
         if page is not None:
             page.write(result, name)
     stopped = STOP_REQUESTS.exit_code if result.verdict is Verdict.INCOMPLETE else None
-    ctx.exit(result.exit_code if stopped is None else stopped)
+    return result.exit_code if stopped is None else stopped
 
 
 class _Page:

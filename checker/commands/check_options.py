@@ -102,9 +102,12 @@ OPTIONS: tuple[Callable[..., Any], ...] = (
     ),
     click.option(
         "--spill",
-        type=click.Path(path_type=Path, exists=True, file_okay=False, writable=True),
+        type=_FOLDER,
         metavar="DIR",
         help="Folder for the states that do not fit in memory.  [default: $TMPDIR, or /var/tmp]",
+    ),
+    click.option(
+        "--distributed", is_flag=True, is_eager=True, help="Share the search among the processes that mpiexec starts."
     ),
     click.option(
         "--queue-megabytes",
@@ -182,7 +185,7 @@ SEARCH_OPTIONS = (
 )
 EXPLICIT_OPTIONS = (
     *(name for name in SEARCH_OPTIONS if name != "--max-depth"),
-    *("--workers", "--fingerprint", "--emit-cpp", "--simulate", "--show", *SIMULATION_OPTIONS),
+    *("--workers", "--distributed", "--fingerprint", "--emit-cpp", "--simulate", "--show", *SIMULATION_OPTIONS),
 )
 """The options that have no effect on the symbolic engine."""
 
@@ -235,9 +238,11 @@ def parse_check_options(given: dict[str, Any]) -> CheckOptions:
     several: int = given["counterexamples"] or 1
     if several > 1 and (given["engine"] == "compiled" or given["checkpoint"] or given["resume"]):
         raise click.UsageError("--counterexamples cannot be used with --engine compiled, --checkpoint or --resume")
-    for name in ("memory", "spill"):
-        if given[name] is not None and (given["engine"] == "interpreted" or several > 1):
+    for name in ("memory", "spill", "distributed"):
+        if given[name] and (given["engine"] == "interpreted" or several > 1):
             raise click.UsageError(f"--{name} cannot be used with --engine interpreted or --counterexamples")
+    if given["spill"] is not None and not given["distributed"] and not given["spill"].is_dir():
+        raise click.UsageError(f"--spill needs an existing folder, not {given['spill']}")
     interruption = Interruption()
     options = Options(
         keep_going=given["keep_going"] or given["counterexamples"] is not None,
@@ -254,10 +259,9 @@ def parse_check_options(given: dict[str, Any]) -> CheckOptions:
         spill=given["spill"],
     )
     limits = Limits(given["max_states"], given["max_depth"])
+    engine = "compiled" if given["distributed"] else given["engine"]
     return CheckOptions(
-        request=Request(
-            given["engine"], given["workers"], limits, options, simulation, given["no_deadlock"], given["watch"]
-        ),
+        request=Request(engine, given["workers"], limits, options, simulation, given["no_deadlock"], given["watch"]),
         emit_cpp=given["emit_cpp"],
         json=given["json"],
         itf=given["itf"],

@@ -12,13 +12,13 @@ from ...model.files import is_folder
 from ..catalog import CONSTANT
 
 
-def _folders(_context: click.Context, _option: click.Parameter, given: Sequence[str]) -> tuple[Path, ...]:
+def _folders(context: click.Context, _option: click.Parameter, given: Sequence[str]) -> tuple[Path, ...]:
     """Split the values of `--library` into folders. Raise click.BadParameter if one does not exist."""
     folders = [Path(name) for value in given for name in value.split(os.pathsep) if name]
     for folder in folders:
         if folder.suffix == ".jar":
             raise click.BadParameter(f"{folder} is a jar file; the community modules need no option, leave it out")
-        if not is_folder(folder):
+        if not is_folder(folder) and not context.params.get("distributed"):  # only rank 0 needs the folder
             raise click.BadParameter(f"there is no folder {folder}")
     return tuple(folders)
 

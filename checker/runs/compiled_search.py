@@ -13,9 +13,10 @@ from ...model.semantics import ir
 from ...model.structs import Struct, replace
 from ..compiled.driver import process
 from ..compiled.driver.answer import OUTGROWN, Answer, Known, contradiction
-from ..compiled.driver.budget import resident_bytes
+from ..compiled.driver.budget import budget_of, resident_bytes
 from ..compiled.driver.callbacks import NO_VALUE, HostCallbacks
 from ..compiled.driver.replay import Unrepeatable, replay
+from ..compiled.external.ranks import JOINED, Resources
 from ..compiled.generate.unit import Unit
 from ..compiled.optimise.effects import Dependence
 from ..engine import Limits, Simulation
@@ -29,7 +30,7 @@ from ..result import CheckResult, Fingerprints, StateGraph, Stats, Usage, Verdic
 from .compilation import Built, Compilation
 from .constants import Offloading
 from .run import Run
-from .spilling import Spilling
+from .spilling import Spilling, require_distributable
 from .temporal import TemporalCheck
 
 if TYPE_CHECKING:
@@ -364,11 +365,16 @@ class CompiledSearch:
         """Run the simulation in a child process, and continue in a new one whenever the child has used up its
         memory.
         """
+        from ..compiled.external.simulation import SpreadSimulation
         from ..interpreted.simulation import nothing_to_simulate
 
         run, registers = self._run, self._run.program.registers
         search, total = self._start_traversal(Limits()), Stats(behaviours=0)
         callbacks = HostCallbacks(run.program, unit, self._labels(unit), is_simulation=True)
+        workers, spread = self._worker_count(unit), None
+        if (ranks := JOINED.get()) is not None:
+            require_distributable(run, unit)
+            spread = SpreadSimulation(ranks, Resources(executable, workers, budget_of(None, None)), callbacks.answer)
         registers.random.seed(simulation.seed)
         registers.begin_attempt()
 
@@ -379,16 +385,14 @@ class CompiledSearch:
             search.stats = total
             self._remember_hits()
             with registers.searching(callbacks):
-                answer = process.simulate(
-                    executable,
-                    self._worker_count(unit),
-                    _started(total),
-                    simulation,
-                    run.problem.check_deadlock,
-                    progress,
-                    callbacks.answer,
-                    is_exiting=registers.is_exiting,
-                )
+                share = (_started(total), simulation, run.problem.check_deadlock)
+                if spread is None:
+                    answer = process.simulate(
+                        executable, workers, *share, progress, callbacks.answer, is_exiting=registers.is_exiting
+                    )
+                else:
+                    answer = spread.round(*share)
+                    progress(answer.generated, answer.behaviours, answer.depth, 0)
             seconds = time.monotonic() - search.started
             total = search.stats = _added(total, answer.generated, answer.behaviours, answer.depth, seconds)
             self._add_hits(unit, answer.hits)

@@ -4,13 +4,16 @@ from __future__ import annotations
 
 import os
 import time
-from contextlib import closing
+from contextlib import ExitStack
+from functools import partial
 from pathlib import Path
 from typing import TYPE_CHECKING
 
+from ...model.diagnostics import InputError, UnsupportedModelError
 from ..compiled.driver import process
 from ..compiled.driver.answer import Answer
 from ..compiled.driver.budget import QUEUE_SHARE, SPILL_SHARE, budget_of
+from ..compiled.external.ranks import JOINED, Ranks, Resources
 from ..compiled.generate.unit import Unit
 from ..engine import Checkpointing, Limits
 from ..interpreted.search import Search
@@ -31,7 +34,8 @@ class Spilling:
         self, run: Run, unit: Unit, saving: process.CheckpointArguments | None, *, records_graph: bool, packs: bool
     ) -> None:
         self._run, self._unit, self._saving, self._packs = run, unit, saving, packs
-        self._budget = budget_of(run.options.memory_bytes, run.options.spill)
+        self._ranks = JOINED.get() or Ranks()
+        self._budget = budget_of(run.options.memory_bytes, run.options.spill, self._ranks.neighbours)
         self._obstacle = _obstacle(run, unit, records_graph)
         self._resumes = saving is not None and saving.resume is not None
         self._resumes_on_disk = False
@@ -41,11 +45,13 @@ class Spilling:
             self._resumes_on_disk = "stores" in read_header(saving.resume)
         if self._resumes_on_disk and self._obstacle is not None:
             raise process.Renumbered(self._obstacle)
+        self.starts_on_disk = self._resumes_on_disk or JOINED.get() is not None
+        if JOINED.get() is not None:
+            require_distributable(run, unit, self._obstacle)
+            if self._resumes and not self._resumes_on_disk:
+                hint = "resume it without --distributed until it has moved to disk"
+                raise InputError("--distributed cannot resume a search in memory", hint=hint)
         self.not_saved: list[str] = []
-
-    @property
-    def starts_on_disk(self) -> bool:
-        return self._resumes_on_disk
 
     def memory(self) -> process.MemoryArguments:
         """Return the limits of the search in memory."""
@@ -76,8 +82,7 @@ class Spilling:
         outgrown: tuple[process.SearchProcess, Answer] | None,
     ) -> Answer:
         """Search on disk: from where the search `outgrown` has stopped, from the checkpoint, or from the beginning."""
-        from ..compiled.external.ranks import Ranks
-        from ..compiled.external.search import ExternalSearch, Host
+        from ..compiled.external.search import ExternalSearch, Leader, follow
 
         run = self._run
 
@@ -86,22 +91,22 @@ class Spilling:
             if run.observer is not None:
                 run.observer.progress(stats)
 
-        host = Host(executable, workers, self._budget, lambda: run.is_interrupted, answering, progress, self._publish)
-        try:
-            search = ExternalSearch(self._job(traversal.limits), host, Ranks(), traversal.started)
-        except OSError as error:
-            raise self._disk_failure(error, None) from error
-        with closing(search):
+        leader = Leader(lambda: run.is_interrupted, answering, progress, self._publish, traversal.started)
+        job, search = self._job(traversal.limits), None
+        with ExitStack() as stack:
             try:
-                if outgrown is None:
-                    run.program.registers.begin_attempt()
-                else:
-                    search.take_over(*outgrown)
-                answer = search.run()
+                with self._ranks.leading(partial(follow, job), executable):
+                    search = ExternalSearch(job, Resources(executable, workers, self._budget), self._ranks, leader)
+                    stack.callback(search.close)
+                    if outgrown is None:
+                        run.program.registers.begin_attempt()
+                    else:
+                        search.take_over(*outgrown)
+                    answer = search.run()
             except BrokenPipeError:
                 raise
             except OSError as error:
-                raise self._disk_failure(error, self._rescue(search)) from error
+                raise self._disk_failure(error, search and self._rescue(search)) from error
         traversal.started, self.not_saved = time.monotonic() - search.seconds, search.not_saved
         return answer
 
@@ -137,6 +142,8 @@ class Spilling:
         from .checkpoints.header import STATES
 
         if self._saving is None:
+            if self._ranks.count > 1:  # the ranks may have no folder in common
+                return None
             folder = self._budget.folder / f"comitia-checkpoint-{os.urandom(4).hex()}"
             search.save(folder / STATES)
         else:
@@ -148,6 +155,17 @@ class Spilling:
         saved = f"the search is saved: make room or change --spill and --checkpoint, and add `--resume {checkpoint}`"
         hint = process.DISK_HINT if checkpoint is None else saved
         return process.DiskFailed(f"the search ended without a verdict: {reason}", hint=hint)
+
+
+def require_distributable(run: Run, unit: Unit, obstacle: str | None = None) -> None:
+    """Raise UnsupportedModelError if there is an `obstacle`, or if the model needs the interpreter of rank 0."""
+    site = unit.sites[0] if unit.sites else None
+    if site is not None:
+        obstacle = f"Python evaluates `{site.key[1]}`"
+    elif unit.is_ordered or run.program.registers.is_exiting:
+        obstacle = "it depends on evaluation order"
+    if obstacle is not None:
+        raise UnsupportedModelError(f"--distributed cannot check this model, since {obstacle}", site and site.span)
 
 
 def _obstacle(run: Run, unit: Unit, records_graph: bool) -> str | None:

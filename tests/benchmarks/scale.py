@@ -18,6 +18,13 @@ FOLDER = Path(__file__).parents[1] / "testdata" / "scale"
 MODELS = {"Counters": 10, "Messages": 5}
 """Each model has this number, to the power of N, of states."""
 SAMPLE_SECONDS = 0.05
+ISOLATED = ["unshare", "--map-root-user", "--net", "sh", "-c", 'ip link set lo up && exec "$@"', "sh"]
+"""Runs a command in a network namespace that has only a loopback interface, since MPICH listens on all interfaces."""
+
+
+def mpiexec(ranks: int) -> list[str]:
+    program = str(Path(sys.executable).with_name("mpiexec"))
+    return [program, "-launcher", "fork", "-hosts", "127.0.0.1", "-localhost", "127.0.0.1", "-n", str(ranks)]
 
 
 @lru_cache(maxsize=2048)
@@ -60,10 +67,12 @@ def main() -> None:
     parser.add_argument("model", choices=MODELS)
     parser.add_argument("size", type=int, metavar="N")
     parser.add_argument("--folder", type=Path, help="save the search there, and resume it if it was stopped")
+    parser.add_argument("--ranks", type=int, help="distribute the search over so many processes on this machine")
     given, options = parser.parse_known_args()
     if given.folder is not None:
         options += ["--resume" if (given.folder / "search.checkpoint").exists() else "--checkpoint", str(given.folder)]
-    found = measure(given.model, given.size, options)
+    launcher = [*ISOLATED, *mpiexec(given.ranks)] if given.ranks else []
+    found = measure(given.model, given.size, options + ["--distributed"] * bool(launcher), launcher)
     print({key: found.get(key) for key in ("verdict", "distinct", "seconds", "cpu_seconds", "resident_bytes", "usage")})
     sys.exit(found["verdict"] != "pass" or found["distinct"] != MODELS[given.model] ** given.size)
 

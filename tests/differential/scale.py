@@ -9,6 +9,7 @@ import tempfile
 from collections import Counter
 from collections.abc import Iterator
 from contextlib import contextmanager
+from contextvars import Context
 from fnmatch import fnmatch
 from pathlib import Path
 from random import Random
@@ -16,7 +17,8 @@ from unittest import mock
 
 from comitia.checker.catalog import catalog, find_target
 from comitia.checker.compiled.external import seen, slices
-from comitia.checker.engine import Limits, Options
+from comitia.checker.compiled.external.mpi import World
+from comitia.checker.engine import Interruption, Limits, Options
 from comitia.checker.loading import load_problem
 from comitia.checker.result import CheckResult
 from comitia.checker.runs import spilling
@@ -48,13 +50,14 @@ def compare(problem: Problem, max_states: int, random: Random) -> str:
     """Check a model as it is, then with random limits and options. Return the first verdict, or what went wrong."""
     limits, options, verdicts = Limits(max_states), Options(), []
     for _ in range(2):
-        expected = CompiledEngine().check(problem, limits, None, options)
+        expected = Context().run(CompiledEngine().check, problem, limits, None, options)  # not distributed
         wanted, states = facts(expected), expected.stats.distinct
         search = mock.patch.object(spilling.Spilling, "search", autospec=True, side_effect=spilling.Spilling.search)
-        with on_disk(states // random.randint(10, 30) + 1), search as spilled:
+        plan = mock.patch.object(spilling.Spilling, "__init__", autospec=True, side_effect=spilling.Spilling.__init__)
+        with on_disk(states // random.randint(10, 30) + 1), search as spilled, plan as planned:
             found = facts(CompiledEngine(random.randint(1, 2)).check(problem, limits, None, options))
-        if not spilled.called:
-            break
+        if not spilled.called or spilled.call_args.args[0] is not planned.call_args.args[0]:
+            break  # the last attempt had to stay in memory, or was refused
         if found != wanted:
             print(f"{limits} {options}\nin memory: {wanted}\non disk:   {found}", file=sys.stderr)
             return "different"
@@ -82,7 +85,12 @@ def main() -> None:
     parser.add_argument("--count", type=int, default=0, help="the number of generated specs")
     parser.add_argument("--max-states", type=int, default=200_000)
     parser.add_argument("--out", type=Path, required=True, help="the log, from which the comparison resumes")
+    parser.add_argument("--distributed", action="store_true", help="use the ranks that mpiexec starts")
     given = parser.parse_args()
+    sys.exit(World(Interruption()).run(lambda: run_all(given), 1, Options()) if given.distributed else run_all(given))
+
+
+def run_all(given: argparse.Namespace) -> int:
     cases = [model.name for model in catalog() if any(fnmatch(model.name, pattern) for pattern in given.models)]
     done = dict(map(json.loads, given.out.read_text().splitlines())) if given.out.exists() else {}
     for case in [*cases, *map(str, range(given.count))]:
@@ -91,7 +99,7 @@ def main() -> None:
             with given.out.open("a") as log:
                 print(json.dumps([case, done[case]]), file=log)
     print(dict(Counter(done.values())))
-    sys.exit("different" in done.values())
+    return int("different" in done.values())
 
 
 if __name__ == "__main__":

@@ -2,17 +2,42 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable
-from typing import TypeVar
+from collections.abc import Callable, Mapping
+from contextlib import AbstractContextManager, nullcontext
+from contextvars import ContextVar
+from pathlib import Path
+from typing import Any, TypeVar
+
+from ....model.structs import Struct
+from ..driver.budget import Budget
+from ..driver.process import Answering
 
 T = TypeVar("T")
 
 
+class Resources(Struct):
+    """The compiled program of one rank, its number of threads, and its memory."""
+
+    executable: Path
+    workers: int
+    budget: Budget
+
+
+Task = Callable[[Resources, "Ranks"], object]
+"""The part that the other ranks take in a search of rank 0. It must be picklable."""
+
+
 class Ranks:
-    """A group of one process."""
+    """A group of one process. `mpi.World` is a group of several."""
 
     index = 0
     count = 1
+    neighbours = 1
+    """The number of ranks on this machine."""
+
+    @property
+    def is_interrupted(self) -> bool:
+        return False
 
     def gather(self, value: T) -> list[T]:
         """Return the values of all ranks."""
@@ -25,3 +50,32 @@ class Ranks:
     def attempt(self, action: Callable[[], T]) -> T:
         """Return the result of `action`. If it fails on any rank, raise the same exception on all."""
         return action()
+
+    def leading(self, task: Task, executable: Path) -> AbstractContextManager[None]:
+        """On rank 0, let the other ranks run `task` during a `with` block."""
+        return nullcontext()
+
+
+JOINED: ContextVar[Ranks | None] = ContextVar("ranks", default=None)
+"""The group over which this process distributes its compiled searches, if any."""
+
+
+class Relay:
+    """Brings the output of all ranks to rank 0, which alone has an `answering` function."""
+
+    def __init__(self, ranks: Ranks, answering: Answering | None) -> None:
+        self._ranks, self._answering = ranks, answering
+        self._held: list[Mapping[str, Any]] = []
+
+    def answer(self, message: Mapping[str, Any]) -> bytes:
+        if self._answering is not None:
+            return self._answering(message)
+        assert "output" in message, "a distributed search called back into Python"
+        self._held.append(message)
+        return b""
+
+    def flush(self, senders: int) -> None:
+        """Print what the first `senders` ranks hold, in their order, and drop the rest. All ranks call this."""
+        held, self._held = self._held, []
+        received = self._ranks.exchange([held, *([] for _ in range(1, self._ranks.count))])
+        self._ranks.attempt(lambda: [self.answer(message) for part in received[:senders] for message in part])

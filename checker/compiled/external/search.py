@@ -13,6 +13,7 @@ from __future__ import annotations
 
 import time
 from collections.abc import Callable, Mapping, Sequence
+from contextlib import closing
 from functools import partial
 from pathlib import Path
 from typing import Any, NamedTuple
@@ -22,12 +23,12 @@ import numpy as np
 from ...engine import Limits
 from ...result import Stats, Usage
 from ..driver.answer import Answer, answer_of
-from ..driver.budget import Budget, resident_bytes
+from ..driver.budget import resident_bytes
 from ..driver.process import Answering, OverBudget, Renumbered, SearchProcess
 from . import seen, slices
 from .files import Scratch, synchronise
 from .position import Position
-from .ranks import Ranks
+from .ranks import Ranks, Relay, Resources
 from .slices import PREDICATE_KINDS, Reply, SliceProcess
 from .store import LINK, ORDINALS, ORIGIN, Block, LinkIndex, Store, restore, verify
 
@@ -61,16 +62,14 @@ class Job(NamedTuple):
     block_states: int
 
 
-class Host(NamedTuple):
-    """The resources of one rank. Only rank 0 needs `progress`, and `publish`, which writes a checkpoint's header."""
+class Leader(NamedTuple):
+    """The connection of rank 0 to the check. `publish` writes the header of a checkpoint."""
 
-    executable: Path
-    workers: int
-    budget: Budget
     is_interrupted: Callable[[], bool]
-    answering: Answering | None = None
-    progress: Callable[[Stats], None] | None = None
-    publish: Callable[[Saved], None] | None = None
+    answering: Answering
+    progress: Callable[[Stats], None]
+    publish: Callable[[Saved], None]
+    started: float
 
 
 class Slice(NamedTuple):
@@ -85,17 +84,19 @@ class Slice(NamedTuple):
 class ExternalSearch:
     """One rank of a search on disk. Its methods raise OSError on all ranks if the disk of one fails."""
 
-    def __init__(self, job: Job, host: Host, ranks: Ranks, started: float) -> None:
-        self._job, self._host, self._ranks = job, host, ranks
+    def __init__(self, job: Job, own: Resources, ranks: Ranks, leader: Leader | None = None) -> None:
+        self._job, self._own, self._ranks, self._leader = job, own, ranks, leader
+        self._relay = Relay(ranks, leader.answering if leader else None)
         self._key_type = seen.KEY_TYPES[job.fingerprint]
         self._child: SliceProcess | None = None
-        self._child_limit = int(ranks.attempt(host.budget.free_bytes) * CHILD_SHARE)
-        self._scratch = ranks.attempt(lambda: Scratch(host.budget.folder))
+        self._child_limit = int(ranks.attempt(own.budget.free_bytes) * CHILD_SHARE)
+        self._scratch = ranks.attempt(lambda: Scratch(own.budget.folder))
         self._store = Store()
         self._capacity = self._timely = slices.FIRST_SLICE
         """The states that a child can expand within its memory, and within the time for a round."""
         self._usage = Usage(0, 0)
-        self._started, self._saved_at = started, time.monotonic()
+        self._saved_at = time.monotonic()
+        self._started = leader.started if leader else self._saved_at
         self._is_begun = False
         self.position = Position()
         self.not_saved: list[str] = []
@@ -134,8 +135,7 @@ class ExternalSearch:
         distinct = self.position.distinct
         for state in range(distinct - 1, -1, -(distinct // AUDITED_PATHS + 1)):
             keys = np.sort(seen.keys_of(self._path(state)[0], self._key_type))
-            if any(self._ranks.gather(len(self._look_up(keys)[1]))):
-                raise Renumbered("the stored fingerprints differ from those of this program")
+            self._ranks.attempt(partial(_require_none_missing, self._look_up(keys)[1]))
         self._end_child()
         self._is_begun = True
 
@@ -186,7 +186,8 @@ class ExternalSearch:
                 return self._answer("pass", at)
             at = self.position = at.next_level()
         is_due = time.monotonic() - self._saved_at >= job.checkpoint_seconds
-        own = (self._host.is_interrupted(), is_due, min(self._capacity, self._timely))
+        is_interrupted = self._ranks.is_interrupted or bool(self._leader and self._leader.is_interrupted())
+        own = (is_interrupted, is_due, min(self._capacity, self._timely))
         interrupts, dues, sizes = zip(*self._ranks.gather(own), strict=True)
         is_stopped = any(interrupts) or at.is_beyond(job.limits)
         if is_stopped or any(dues):
@@ -279,7 +280,9 @@ class ExternalSearch:
     def _counted(self, own: Slice, parent: int, successors: int) -> Position:
         """Add the counts of the round, up to and including the first `successors` successors of `parent`."""
         end = max(0, min((parent - own.start) * ORDINALS + successors, (own.stop - own.start) * ORDINALS))
-        return self.position.plus(self._ranks.gather(self._ranks.attempt(lambda: self._running().counts(end))))
+        counts = self._ranks.attempt(lambda: self._running().counts(end))
+        self._relay.flush(self._ranks.count)
+        return self.position.plus(self._ranks.gather(counts))
 
     # --- results ------------------------------------------------------------------------------------------------------
 
@@ -342,7 +345,7 @@ class ExternalSearch:
         try:
             stores = self._ranks.gather(self._ranks.attempt(preserve))
             saved = Saved(folder, self.position._replace(seconds=self.seconds), stores)
-            self._ranks.attempt(lambda: self._host.publish and self._host.publish(saved))
+            self._ranks.attempt(lambda: self._leader and self._leader.publish(saved))
             self.not_saved.append("")
         except OSError as error:
             self.not_saved.append(error.strerror or str(error))
@@ -357,9 +360,9 @@ class ExternalSearch:
 
     def _running(self) -> SliceProcess:
         if self._child is None:
-            job, host = self._job, self._host
-            arguments = [host.workers, int(job.check_deadlock), f"fingerprint={job.fingerprint}", self._child_limit]
-            self._child = SliceProcess(host.executable, [*arguments, job.block_states], host.answering)
+            job, own = self._job, self._own
+            arguments = [own.workers, int(job.check_deadlock), f"fingerprint={job.fingerprint}", self._child_limit]
+            self._child = SliceProcess(own.executable, [*arguments, job.block_states], self._relay.answer)
             self._child.prepare((one["found"], one["index"]) for one in self.position.violations)
         return self._child
 
@@ -378,9 +381,20 @@ class ExternalSearch:
         return Usage(max(memories), max(disks))
 
     def _report(self) -> None:
-        at, progress = self.position, self._host.progress
+        at = self.position
         stats = Stats(at.generated, at.distinct, at.level, at.queue, self.seconds, usage=self._total_usage())
-        self._ranks.attempt(lambda: progress and progress(stats))
+        self._ranks.attempt(lambda: self._leader and self._leader.progress(stats))
+
+
+def follow(job: Job, own: Resources, ranks: Ranks) -> None:
+    """Take part in the search that rank 0 leads."""
+    with closing(ExternalSearch(job, own, ranks)) as search:
+        search.run()
+
+
+def _require_none_missing(missing: seen.Keys) -> None:
+    if len(missing):
+        raise Renumbered("the stored fingerprints differ from those of this program")
 
 
 def _finding_fields(reply: Reply) -> Reply:

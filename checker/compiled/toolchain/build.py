@@ -357,13 +357,13 @@ def runtime_digest() -> str:
 
 def _digest(compiler: Compiler, optimisation: str, *texts: str) -> str:
     """Return a cache key that covers the platform, the compiler, its flags, the runtime's sources and `texts`."""
-    tools = (_machine(), *compiler.command, compiler.version, *compiler.flags(optimisation))
+    tools = (machine(), *compiler.command, compiler.version, *compiler.flags(optimisation))
     whole = "\0".join((*tools, runtime_digest(), *texts))
     return blake2b(whole.encode()).hexdigest()[:32]
 
 
 @cache
-def _machine() -> str:
+def machine() -> str:
     """Return a text that identifies the processor type and C library, for use in cache keys.
 
     Different machines may share a cache folder, and their compilers may report the same version.

@@ -18,10 +18,12 @@ from .header import EXTERNAL_VERSION, FILE, STATES, line_of, read_header, versio
 
 def publish(line: bytes, saved: Saved) -> None:
     """Replace the header atomically, and remove the files of earlier checkpoints. `line` is a header of format 4."""
+    needed = {name for store in saved.stores for name in store["files"]}
+    if not all((saved.folder / name).exists() for name in needed):
+        raise OSError("the ranks do not share this folder")
     more = {"version": version_text(EXTERNAL_VERSION), "position": saved.position._asdict(), "stores": saved.stores}
     with open_output(saved.folder.with_name(FILE), is_durable=True) as file:
         file.write(line_of(json.loads(line) | more))
-    needed = {name for store in saved.stores for name in store["files"]}
     for path in saved.folder.iterdir():
         if path.name not in needed:
             path.unlink()

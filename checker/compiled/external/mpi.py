@@ -1,0 +1,163 @@
+"""Joins the processes that `mpiexec` has started. Rank 0 runs the check, and sends the others the program to run."""
+
+from __future__ import annotations
+
+import hashlib
+import os
+import pickle
+import sys
+import time
+from collections.abc import Callable, Iterator
+from contextlib import contextmanager
+from functools import partial
+from importlib.metadata import version
+from pathlib import Path
+from typing import Any
+
+from ....model.diagnostics import InputError, InternalError, SpecError
+from ...engine import Interruption, Options
+from ..driver.budget import budget_of
+from ..toolchain.build import machine
+from ..toolchain.cache import PROGRAM, find_or_make
+from .ranks import JOINED, Ranks, Resources, T, Task
+
+MIN_SLEEP_SECONDS, MAX_SLEEP_SECONDS = 0.0001, 0.01
+SLOT_BYTES = 256
+"""Values up to this size are gathered in one operation."""
+SHARED = "is_raised_on_all_ranks"
+"""Marks an exception after which the ranks are still in step."""
+
+
+def installation() -> str:
+    """Describe what must be equal on all ranks: the version, the code that they run together, and the platform."""
+    code = hashlib.sha256(b"".join(path.read_bytes() for path in sorted(Path(__file__).parent.glob("*.py"))))
+    return f"comitia {version('comitia')} ({code.hexdigest()[:8]}), numpy {version('numpy')}, {machine()}"
+
+
+class World(Ranks):
+    """All ranks of the MPI job."""
+
+    def __init__(self, interruption: Interruption) -> None:
+        try:
+            from mpi4py import MPI
+            from mpi4py.util import pkl5
+        except (ImportError, RuntimeError) as missing:
+            raise InputError("--distributed needs MPI", hint="pip install 'comitia[mpi]'") from missing
+        self._group = pkl5.Intracomm(MPI.COMM_WORLD)  # allows messages of more than 2 GB
+        self._interruption = interruption
+        self._is_in_step = True
+        self.index, self.count = self._group.Get_rank(), self._group.Get_size()
+        self.neighbours = self.gather(os.uname().nodename).count(os.uname().nodename)
+
+    @property
+    def is_interrupted(self) -> bool:
+        return self._interruption.is_requested
+
+    def gather(self, value: T) -> list[T]:
+        data, slots = pickle.dumps(value), bytearray(SLOT_BYTES * self.count)
+        own = (data if len(data) <= SLOT_BYTES else b"").ljust(SLOT_BYTES, b"\0")
+        _wait(self._group.Iallgather(own, slots))
+        if not all(slots[::SLOT_BYTES]):
+            return self.exchange([value] * self.count)
+        return [pickle.loads(slots[start : start + SLOT_BYTES]) for start in range(0, len(slots), SLOT_BYTES)]
+
+    def exchange(self, values: list[T]) -> list[T]:
+        _wait(self._group.Ibarrier())
+        others = [rank for rank in range(self.count) if rank != self.index]
+        sends, received = [self._group.isend(values[rank], rank) for rank in others], list(values)
+        for rank in others:
+            while not self._group.iprobe(rank):
+                time.sleep(MIN_SLEEP_SECONDS)
+            received[rank] = self._group.recv(source=rank)
+        for send in sends:
+            while not send.test()[0]:
+                time.sleep(MIN_SLEEP_SECONDS)
+        return received
+
+    def attempt(self, action: Callable[[], T]) -> T:
+        result: Any = None
+        failure = None
+        try:
+            result = action()
+        except (SpecError, OSError) as error:
+            failure = error
+        for rank, error in enumerate(self.gather(failure)):
+            if error is not None:
+                setattr(error, SHARED, True)
+                if isinstance(error, SpecError):
+                    error.notes.append((f"on rank {rank}", None))
+                else:
+                    error.strerror = f"{error.strerror or error} on rank {rank}"
+                raise error
+        return result
+
+    def run(self, lead: Callable[[], int], workers: int, options: Options) -> int:
+        """Call `lead` on rank 0, while the others serve its searches. Return this rank's exit code."""
+        installations = self.gather(installation())
+        if other := next((rank for rank, one in enumerate(installations) if one != installations[0]), None):
+            if self.index != 0:
+                return SpecError.exit_code
+            raise InputError(f"rank {other} has another version", expected=installations[0], got=installations[other])
+        if self.index != 0:
+            self._follow(workers, options)
+            return 0
+        token = JOINED.set(self)
+        try:
+            return lead()
+        finally:
+            JOINED.reset(token)
+            if not self._is_in_step:
+                self._abort()
+            self.gather(None)
+
+    @contextmanager
+    def leading(self, task: Task, executable: Path) -> Iterator[None]:
+        program = executable.read_bytes()
+        with self._interruption.polled():
+            try:
+                self.gather((task, program))
+                self.attempt(lambda: None)  # the others store the program
+                yield
+            except BaseException as error:
+                self._is_in_step = hasattr(error, SHARED)
+                raise
+
+    def _follow(self, workers: int, options: Options) -> None:
+        budget = budget_of(options.memory_bytes, options.spill, self.neighbours)
+        with self._interruption.polled():
+            while True:
+                try:
+                    order: Any = self.gather(None)[0]
+                    if order is None:
+                        return
+                    task, program = order
+                    task(Resources(self.attempt(partial(_stored, program)), workers, budget), self)
+                except KeyboardInterrupt:
+                    self._abort()
+                except Exception as error:
+                    if not hasattr(error, SHARED):  # otherwise rank 0 reports it, or starts another search
+                        print(f"rank {self.index}: {InternalError(error)}", file=sys.stderr)
+                        self._abort()
+
+    def _abort(self) -> None:
+        """End all ranks, because they would wait for this one for ever."""
+        try:
+            sys.stderr.flush()
+            sys.stdout.flush()
+        finally:
+            self._group.Abort(SpecError.exit_code)
+
+
+def _wait(request: Any) -> None:
+    """Sleep until an operation is complete. A blocking call would spin, and take a processor from the search."""
+    started = time.monotonic()
+    while not request.Test():
+        time.sleep(min(MAX_SLEEP_SECONDS, MIN_SLEEP_SECONDS + (time.monotonic() - started) / 8))
+
+
+def _stored(program: bytes) -> Path:
+    def write(target: Path, _folder: Path) -> None:
+        target.write_bytes(program)
+        target.chmod(0o755)
+
+    return find_or_make(hashlib.sha256(program).hexdigest()[:32], PROGRAM, write)

@@ -1,0 +1,67 @@
+"""Spreads a simulation over ranks. A behaviour depends only on the seed and its number, so the result is the same."""
+
+from __future__ import annotations
+
+import time
+from functools import partial
+
+from ....model.structs import replace
+from ...engine import Simulation
+from ..driver import process
+from ..driver.answer import Answer
+from .ranks import Ranks, Relay, Resources
+
+FIRST_SHARE = 256
+ROUND_SECONDS = 2.0
+"""The number of behaviours in a round doubles until a round takes this long."""
+
+
+class SpreadSimulation:
+    """Runs the rounds of a simulation from rank 0."""
+
+    def __init__(self, ranks: Ranks, own: Resources, answering: process.Answering) -> None:
+        self._ranks, self._own, self._answering = ranks, own, answering
+        self._share = FIRST_SHARE
+
+    def round(self, first: int, simulation: Simulation, check_deadlock: bool) -> Answer:
+        """Run some behaviours from number `first` on. Raise KeyboardInterrupt if a stop was requested."""
+        ranks, started = self._ranks, time.monotonic()
+        if ranks.is_interrupted:
+            raise KeyboardInterrupt
+        count = min(simulation.behaviours - first, self._share * ranks.count)
+        starts = [first - (-count * rank // ranks.count) for rank in range(ranks.count + 1)]
+        task = partial(_simulate, starts, simulation.depth, simulation.seed, check_deadlock)
+        with ranks.leading(task, self._own.executable):
+            answer = task(self._own, ranks, self._answering)
+        if answer.behaviours < count:
+            self._share = max(1, self._share // 2)
+        elif time.monotonic() - started < ROUND_SECONDS:
+            self._share *= 2
+        return answer
+
+
+def _simulate(
+    starts: list[int],
+    depth: int,
+    seed: int,
+    check_deadlock: bool,
+    own: Resources,
+    ranks: Ranks,
+    answering: process.Answering | None = None,
+) -> Answer:
+    """Run this rank's behaviours. Return the sum of all answers, up to the first rank that has stopped early."""
+    relay, share = Relay(ranks, answering), Simulation(starts[ranks.index + 1], depth, seed)
+    arguments = (own.executable, own.workers, starts[ranks.index], share, check_deadlock)
+    answers: list[Answer] = []
+    for answer in ranks.gather(ranks.attempt(lambda: process.simulate(*arguments, lambda *_: None, relay.answer))):
+        answers.append(answer)
+        if answer.verdict != "incomplete" or answer.behaviours < starts[len(answers)] - starts[len(answers) - 1]:
+            break
+    relay.flush(len(answers))
+    return replace(
+        answers[-1],
+        generated=sum(answer.generated for answer in answers),
+        behaviours=sum(answer.behaviours for answer in answers),
+        depth=max(answer.depth for answer in answers),
+        hits=list(map(sum, zip(*(answer.hits for answer in answers), strict=True))),
+    )

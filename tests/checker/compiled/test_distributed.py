@@ -1,0 +1,88 @@
+"""Tests of `--distributed`. The ranks run in a network namespace of their own."""
+
+from __future__ import annotations
+
+import json
+import shutil
+import subprocess
+import sys
+from pathlib import Path
+
+import pytest
+
+from ...benchmarks.scale import ISOLATED, mpiexec
+from .test_external import PLAIN, VIOLATED, mail
+
+pytestmark = [pytest.mark.slow, pytest.mark.usefixtures("compiler", "namespaces")]
+
+START = """
+from comitia.checker.compiled.external import mpi, simulation, slices
+from comitia.checker.runs import spilling
+from comitia.checker.start import main
+spilling.BLOCK_STATES, slices.MAX_SLICE, simulation.FIRST_SHARE = 2, 7, 1
+{}
+main()
+"""
+
+
+@pytest.fixture(scope="module")
+def namespaces() -> None:
+    if not shutil.which("unshare") or subprocess.run([*ISOLATED, "true"], check=False).returncode != 0:
+        pytest.skip("no network namespace can be made")
+
+
+def check(folder: Path, ranks: int, options: str = "", fault: str = "") -> tuple[int, dict, str]:
+    """Return the exit code, report and standard error. Only rank 0 sees the model, and only the others run `fault`."""
+    (module,), (config,) = folder.glob("*.tla"), folder.glob("*.cfg")
+    arguments = ["check", module.name, "--config", config.name, "--workers", "1", "--json", "-", *options.split()]
+    command = [sys.executable, "-m", "comitia", *arguments, "--engine", "compiled"]
+    if ranks:
+        (folder / "empty").mkdir(exist_ok=True)
+        first, other = ([sys.executable, "-c", START.format(one), *arguments, "--distributed"] for one in ("", fault))
+        command = [*ISOLATED, *mpiexec(1), *first, ":", "-n", str(ranks - 1), "-wdir", str(folder / "empty"), *other]
+    done = subprocess.run(command, cwd=folder, capture_output=True, text=True, timeout=120, check=False)
+    report = json.loads(done.stdout) if '"verdict"' in done.stdout else {}
+    return done.returncode, report and report | dict.fromkeys(("seconds", "usage", "fingerprints")), done.stderr
+
+
+@pytest.mark.sampled(5)
+@pytest.mark.parametrize(
+    ("config", "options"),
+    [
+        (VIOLATED, "--continue --fingerprint 128"),
+        (PLAIN + "SYMMETRY Symmetry PROPERTY Keeps", ""),
+        (PLAIN + "CONSTRAINT Few INVARIANT Shown", "--max-states 70"),
+        (PLAIN + "PROPERTY Keeps", "--simulate --seed 1 --num 500"),
+        (PLAIN, "--simulate --seed 1 --num 10"),
+    ],
+)
+def test_results_equal_those_of_one_process(tmp_path: Path, config: str, options: str) -> None:
+    mail(tmp_path, config)
+    expected = check(tmp_path, 0, options)
+    assert expected[1]["generated"] > 20 and check(tmp_path, 3, options) == expected
+
+
+def test_a_search_resumes_with_other_ranks(tmp_path: Path) -> None:
+    mail(tmp_path, VIOLATED)
+    assert check(tmp_path, 3, "--continue --checkpoint saved --max-states 50")[1]["distinct"] < 60
+    assert check(tmp_path, 2, "--continue --resume saved --max-states 90")[1]["distinct"] < 100
+    assert check(tmp_path, 0, "--continue --resume saved") == check(tmp_path, 0, "--continue")
+
+
+@pytest.mark.sampled(7)
+@pytest.mark.parametrize(
+    ("options", "fault", "message"),
+    [
+        ("", "mpi.version = lambda _: '0'", "rank 1 has another version"),
+        ("", "slices.SliceProcess.check = lambda *_: mpi.os.kill(mpi.os.getpid(), 9)", ""),
+        ("", "slices.SliceProcess.check = None", "rank 1: internal error"),
+        ("--checkpoint saved", "slices.SliceProcess.new_states = lambda _: open('absent')", "the search is saved"),
+        ("--property <>(x=2)", "", "temporal properties"),
+        ("--invariant TLCSet(1,x)", "", "Python evaluates `TLCSet`"),
+        ("--spill empty", "", "on rank 1"),
+    ],
+)
+def test_a_failure_ends_all_ranks_without_a_verdict(tmp_path: Path, options: str, fault: str, message: str) -> None:
+    mail(tmp_path)
+    code, report, errors = check(tmp_path, 2, options, fault)
+    assert code != 0 and report.get("verdict", "error") == "error" and message in errors and "Traceback" not in errors
