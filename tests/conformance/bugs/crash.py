@@ -100,7 +100,7 @@ BUGS = {
         89, "membership", (RaftLog._forget_memberships_from, ">= index", "> index"), suits=_has("spares")
     ),
     "epaxos-counts-old-votes": _bug(
-        139, "trace", (EPaxos._on_accepted, "attempt.ballot == vote.ballot", "True"), suits=_is_contended
+        271, "trace", (EPaxos._on_accepted, "attempt.ballot == vote.ballot", "True"), suits=_is_contended
     ),
     "epaxos-prefers-joined-ballots": _bug(
         205, "trace", (EPaxos._choose, "entry.voted", "entry.ballot"), suits=_is_contended
