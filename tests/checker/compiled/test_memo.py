@@ -321,7 +321,7 @@ def test_cached_elements_and_repeated_steps_change_nothing(tmp_path, name, verdi
     property has side effects.
     """
     posed = problem(tmp_path, f"INIT Init NEXT Next PROPERTIES {name}", WORDS)
-    assert ("memo_elements(" in translation(posed, Options())) is (name != "Counts")
+    assert "memo_elements(" in translation(posed, Options())
     found, expected = (engine.check(posed) for engine in (CompiledEngine(2), InterpretedEngine()))
     assert found.verdict is expected.verdict is verdict
     assert (str(found.error), behaviour(found)) == (str(expected.error), behaviour(expected))
