@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Callable, Iterator, Sequence
 
 from ...model.semantics import ir
+from ...model.semantics.names import free_names
 from ...model.source import Span
 from ...model.values import Value, expanded, is_function, is_member, is_sequence, is_set
 from ...model.values.persistent_sets import written_out
@@ -91,7 +92,9 @@ def _named_parts(node: ir.Node) -> Iterator[ir.Expr]:
     if isinstance(node, ir.VariableRef | ir.FunctionApplication | ir.Prime | ir.Enabled):
         return
     for child in ir.children(node):
-        yield from _named_parts(child)
+        for part in _named_parts(child):
+            if not isinstance(node, ir.Let) or set(node.definitions).isdisjoint(free_names(part)):
+                yield part
 
 
 # --- relations --------------------------------------------------------------------------------------------------------

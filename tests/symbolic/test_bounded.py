@@ -234,3 +234,18 @@ def test_folds(write):
 def test_a_large_choice_that_is_evaluated_twice_in_a_step_is_replayed(write, step):
     text = "VARIABLE x\nEven(v) == \\E j \\in 0..600 : v = 2 * j\nSmall == x < 2\nInit == x = 0\nNext == "
     assert check(write(text + step, "INVARIANT Small")).verdict == "invariant"
+
+
+@pytest.mark.parametrize(
+    ("formula", "verdict"),
+    [
+        (r"{u : s \in SUBSET x, u \in x} # x", "invariant"),
+        (r"{u : <<a, b>> \in x \X x, u \in x} # x", "invariant"),
+        (r"\A s \in SUBSET x, t \in SUBSET x : s \cap t # x", "invariant"),
+        (r"\E k \in {{s \in SUBSET x : Head(<<>>) \in s}} : TRUE", "error"),
+        (r"\A e \in x : e \in (LET S == IF e > 1 THEN {} ELSE x IN S)", "invariant"),
+    ],
+)
+def test_lazy_sets_in_loops_and_elements_are_evaluated_as_in_the_interpreter(write, formula, verdict):
+    module = write("VARIABLE x\nInit == x = {1, 2}\nNext == x' = x\nInv == " + formula, "INVARIANT Inv")
+    assert check(module).verdict == comitia.check(module, engine="interpreted").verdict == verdict

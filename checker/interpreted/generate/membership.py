@@ -36,12 +36,11 @@ def loop_domain(
     an error.
     """
     domain = _loop_domain(emitter, node, context, tests if emitter.program.runs_in_any_order else None, may_stop)
-    if not emitter.checked or isinstance(domain, Name):
-        return domain
-    with emitter.at(node, context):
-        # The value may be a one-shot iterator. Callers assume that a plain identifier can be iterated twice, so wrap
-        # the identifier in parentheses.
-        return prim("({})", emitter.writer.let(emitter.name("s"), domain))
+    if emitter.checked and not isinstance(domain, Name):
+        # Evaluate it here only to locate an error. An inner loop needs a new iterator for each pass.
+        with emitter.at(node, context):
+            emitter.writer.let(emitter.name("s"), domain)
+    return domain
 
 
 def _loop_domain(emitter: Emitter, node: ir.Expr, context: Context, tests: FieldTests, may_stop: bool) -> Expr:

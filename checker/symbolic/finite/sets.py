@@ -245,6 +245,8 @@ def union(space: Space, parts: Sequence[Guarded]) -> Value:
 class Filter(_Rule):
     """The elements of a set that pass a test."""
 
+    has_test = True
+
     def __init__(self, space: Space, base: Value, test: Callable[[Value], Lit]) -> None:
         super().__init__(space)
         self.base = base

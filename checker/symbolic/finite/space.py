@@ -223,6 +223,8 @@ class Space(Faults):
         for guard, value in items:
             if guard == NO or value is None:
                 continue
+            if isinstance(value, LazySet) and value.has_test and value.size() <= MAX_ELEMENTS:
+                self.under(guard, self.explicit, value)  # the interpreter lists it now, and reports its errors
             if not isinstance(value, Symbolic):
                 bits.setdefault(value, []).append(guard)
             elif value.width > MAX_SPREAD and type(value) is not Choice:

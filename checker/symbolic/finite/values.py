@@ -136,6 +136,8 @@ class LazySet(Symbolic):
     kind = frozenset
     expanded: Value | None = None
     """A cache for `Space.explicit`."""
+    has_test = False
+    """True if listing the elements evaluates a predicate, which may fail."""
 
     def size(self) -> float:
         """Return an upper bound on the number of elements, which may be infinite."""
