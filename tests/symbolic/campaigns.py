@@ -52,16 +52,19 @@ def run_cases(cases: Mapping[str, Callable[[], Outcome]], options: argparse.Name
 
 
 def _limited(case: Callable[[], Outcome], seconds: float) -> Outcome:
+    has_expired = False
+
     def stop(_number: int, _frame: object) -> None:
+        nonlocal has_expired
+        has_expired = True
         raise Stopped(3)
 
     signal.signal(signal.SIGPROF, stop)
-    started = time.process_time()
     try:
         signal.setitimer(signal.ITIMER_PROF, seconds)
         return case()
     except KeyboardInterrupt:
-        if time.process_time() - started < 0.9 * seconds:
+        if not has_expired:
             raise  # the user's Ctrl-C
         return TIMEOUT, ""
     except Exception as error:
