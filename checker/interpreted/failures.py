@@ -50,7 +50,7 @@ def reproduced(failure: Exception, program: Program, checked: Program, again: Ca
     callback `again` repeats the failed evaluation in `checked`.
     """
     try:
-        with program.registers.journal.silenced():
+        with program.registers.journal.silenced(repeats_files=True):
             again()
     except SpecError as error:
         return _with_location(error, checked)

@@ -42,6 +42,11 @@ class Budget(Struct, eq=True):
             )
         return self.memory_bytes - used
 
+    def remaining_bytes(self) -> int:
+        """Return the same for a search on disk, whose imports are done and may have used up the margin."""
+        is_tight = LEAST_FREE_BYTES <= self.memory_bytes - resident_bytes() <= LEAST_FREE_BYTES + MARGIN_BYTES
+        return LEAST_FREE_BYTES if is_tight else self.free_bytes()
+
 
 def budget_of(memory_bytes: int | None, folder: Path | None, neighbours: int = 1) -> Budget:
     """Fill in the defaults. `neighbours` is the number of searches that share the machine."""

@@ -89,7 +89,7 @@ class ExternalSearch:
         self._relay = Relay(ranks, leader.answering if leader else None)
         self._key_type = seen.KEY_TYPES[job.fingerprint]
         self._child: SliceProcess | None = None
-        self._child_limit = int(ranks.attempt(own.budget.free_bytes) * CHILD_SHARE)
+        self._child_limit = int(own.budget.remaining_bytes() * CHILD_SHARE)
         self._scratch = ranks.attempt(lambda: Scratch(own.budget.folder))
         self._store = Store()
         self._capacity = self._timely = slices.FIRST_SLICE

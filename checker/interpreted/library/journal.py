@@ -41,7 +41,7 @@ class Journal:
         self._scope: _Record | None = None
         self._record: _Record | None = None
         self._files: dict[Hashable, Value] = {}
-        self._is_silent = False
+        self._is_silent = self._repeats_files = self._has_read = False
         self.replayed = 0
         """The number of answers that were taken from earlier attempts."""
 
@@ -70,17 +70,21 @@ class Journal:
             record.to_replay = {key: answers[::-1] for key, answers in record.inputs.items()}
 
     @contextmanager
-    def silenced(self) -> Iterator[None]:
-        """Discard the output of a block that evaluates something for the second time."""
-        outer, self._is_silent = self._is_silent, True
+    def silenced(self, *, repeats_files: bool = False) -> Iterator[None]:
+        """Discard the output of a block that evaluates something for the second time.
+
+        With `repeats_files`, a search that reads files still writes them, because the block may read its own output.
+        """
+        outer = self._is_silent, self._repeats_files
+        self._is_silent, self._repeats_files = True, repeats_files and self._has_read
         try:
             yield
         finally:
-            self._is_silent = outer
+            self._is_silent, self._repeats_files = outer
 
     def write(self, file: Hashable, texts: Sequence[str], write: Callable[[Sequence[str]], object]) -> None:
         """Call `write` with those of `texts` that no earlier attempt has written. `file` is None for printing."""
-        if self._is_silent:
+        if self._is_silent and (file is None or not self._repeats_files):
             return
         record = self._record
         if file is not None:
@@ -100,9 +104,10 @@ class Journal:
         if waiting := record.to_replay.get(question):
             self.replayed += 1
             return waiting.pop()
-        value = answer()
-        record.inputs[question].append(value)
-        return value
+        value, answers = answer(), record.inputs[question]
+        # A file that is read in every step must not stay in memory once for each.
+        answers.append(answers[-1] if answers and answers[-1] == value else value)
+        return answers[-1]
 
     def read_clock(self, clock: str, now: int) -> Value:
         """Read a clock like `ask`, as far as earlier output may contain its readings.
@@ -122,6 +127,7 @@ class Journal:
         """Read a file like `ask`, and keep the answer until the attempt writes a file or runs a program."""
         if self._record is None:
             return answer()
+        self._has_read = True
         if question not in self._files:
             self._files[question] = self.ask(question, answer)
         return self._files[question]

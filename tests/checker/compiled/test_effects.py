@@ -157,3 +157,9 @@ def test_the_states_of_a_trace_specification_are_not_packed(tmp_path, monkeypatc
     model = posed(tmp_path, 'Log == JsonDeserialize("log.json")\nNext == x\' = Log[x + 1]')
     assert InterpretedEngine().check(model).stats.distinct == 3
     assert ("make_numbers" in translation(model, Options())) is is_packed
+
+
+def test_an_error_is_located_with_the_files_that_its_step_has_written(tmp_path, observed):
+    body = r"""Next == \E i \in 1..2 :
+    JsonSerialize("w.json", <<i>>) /\ x' = <<5>>[IF JsonDeserialize("w.json")[1] = i THEN i ELSE 1 \div 0]"""
+    assert "has no element 2" in str(observed(InterpretedEngine(), posed(tmp_path, body))[0].error)

@@ -235,3 +235,11 @@ def test_limits_of_control_groups(tmp_path: Path) -> None:
 def test_invalid_options(options: str) -> None:
     result = CliRunner().invoke(main, ["check", "paxos", *options.split()])
     assert result.exit_code == 2 and options.split()[0] in result.output
+
+
+def test_the_imports_of_a_move_to_disk_do_not_end_an_accepted_search(tmp_path, monkeypatch):
+    budget, resident = Budget(76 << 20, tmp_path), "comitia.checker.compiled.driver.budget.resident_bytes"
+    monkeypatch.setattr(resident, lambda: 40 << 20)
+    assert budget.free_bytes() == 20 << 20
+    monkeypatch.setattr(resident, lambda: 55 << 20)
+    assert budget.remaining_bytes() == 16 << 20
