@@ -113,14 +113,14 @@ def test_an_overlong_file_name_is_reported(folder: Path, arguments: tuple[str, .
 
 
 def test_an_inaccessible_folder_is_reported(folder: Path, monkeypatch: pytest.MonkeyPatch) -> None:
-    real = Path.is_file
+    real = Path.stat
 
-    def is_file(path: Path) -> bool:
+    def stat(path: Path, **options: bool):
         if path.parent.name == "closed":
             raise PermissionError(13, "Permission denied", str(path))
-        return real(path)
+        return real(path, **options)
 
-    monkeypatch.setattr(Path, "is_file", is_file)  # chmod would not stop root
+    monkeypatch.setattr(Path, "stat", stat)  # chmod would not stop root
     for arguments in (("closed/Counter.tla",), ("Counter.tla", "--config", "closed/Counter.cfg")):
         result = run("check", *arguments)
         assert (result.exit_code, result.stderr) == (
