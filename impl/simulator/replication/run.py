@@ -222,7 +222,7 @@ class _ServiceSimulation(Simulation[Any]):
             return
         names = random.sample(list(self._servers), len(self._servers))
         pairs = list(zip(names[::2], names[1::2], strict=False))
-        within = {link for pair in pairs for link in permutations(pair)}
+        within = {link for pair in pairs for link in permutations(pair, 2)}
         between = set(permutations(names, 2)) - within
 
         def connect(working: set[tuple[str, str]], broken: set[tuple[str, str]]) -> None:
