@@ -243,6 +243,8 @@ def test_a_large_choice_that_is_evaluated_twice_in_a_step_is_replayed(write, ste
         (r"{u : <<a, b>> \in x \X x, u \in x} # x", "invariant"),
         (r"\A s \in SUBSET x, t \in SUBSET x : s \cap t # x", "invariant"),
         (r"\E k \in {{s \in SUBSET x : Head(<<>>) \in s}} : TRUE", "error"),
+        (r"\E k \in {{x} \cup {s \in SUBSET x : Head(<<>>) \in s}} : TRUE", "error"),
+        (r"\E k \in {SUBSET {s \in SUBSET x : Head(<<>>) \in s}} : TRUE", "error"),
         (r"\A e \in x : e \in (LET S == IF e > 1 THEN {} ELSE x IN S)", "invariant"),
     ],
 )

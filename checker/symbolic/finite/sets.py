@@ -207,6 +207,7 @@ class Union(_Rule):
         super().__init__(space)
         # Like the interpreter, search explicit sets first, so that `"none" \in Nat \cup {"none"}` is no error.
         self.parts = sorted(parts, key=lambda part: isinstance(part[1], LazySet))
+        self.has_test = any(isinstance(part, LazySet) and part.has_test for _, part in parts)
 
     def size(self) -> float:
         return sum(size(part) for _, part in self.parts)
@@ -296,6 +297,7 @@ class Subsets(_Rule):
     def __init__(self, space: Space, base: Value) -> None:
         super().__init__(space)
         self.base = space.narrowed(base, frozenset)
+        self.has_test = isinstance(self.base, LazySet) and self.base.has_test
 
     def size(self) -> float:
         count = size(self.base)
