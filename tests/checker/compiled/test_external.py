@@ -182,8 +182,8 @@ def test_a_search_that_cannot_move_to_disk_says_why(tmp_path: Path, monkeypatch:
 @pytest.mark.skipif(sys.platform != "linux", reason="reads /proc")
 @pytest.mark.parametrize("workers", ["2"])
 def test_resident_memory_stays_within_the_budget(tmp_path: Path, workers: str) -> None:
-    found = measure("Messages", 7, ["--memory", "90M", "--workers", workers, "--spill", str(tmp_path)])
-    assert found["distinct"] == MODELS["Messages"] ** 7
+    found = measure("Messages", 8, ["--memory", "90M", "--workers", workers, "--spill", str(tmp_path)])
+    assert found["distinct"] == MODELS["Messages"] ** 8
     assert found["usage"]["disk_bytes"] > 0 and 0 < found["resident_bytes"] <= 90 << 20
 
 
