@@ -133,7 +133,9 @@ class EPaxosCore(CatchingUpReplica):
         if id is not None:
             if id[1] > self._window_end(id[0]):
                 return
-            self._timers.note_message()
+            # A deaf owner repeats its proposals for ever, which must not delay their recovery.
+            if not isinstance(message, PreAccept) or self.log.get(id).phase == HEARD:
+                self._timers.note_message()
         match message:
             case PreAccept():
                 self._on_preaccept(message)

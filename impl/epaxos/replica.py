@@ -282,6 +282,7 @@ class Replica:
 
     def _commit(self, id: Id, attempt: Attempt, command: bytes | None, deps: Vector) -> None:
         if attempt.ballot:
+            self._timers.note_recovery()
             self.steps.append(("Count", id, (attempt.ballot, sorted(attempt.votes))))
         self._learn(id, command, deps)
         self._broadcast(lambda peer: Commit(self.node_id, peer, id, command, deps))

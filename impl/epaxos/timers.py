@@ -9,6 +9,8 @@ from .messages import Id
 COMMANDS_PER_SLOWDOWN = 16
 """On a busy server, the timers take one more timeout for this many uncommitted commands."""
 MAX_SLOWDOWN = 16
+FULL_SPEED_TICKS = 8
+"""After a successful recovery, the timers run at full speed for this long."""
 
 
 class Timers:
@@ -23,6 +25,7 @@ class Timers:
         self._elapsed = 0
         self._skipped = 0
         self._is_busy = False
+        self._full_speed_until = 0
         self._due: dict[Id, int] = {}
         self._at: dict[int, list[Id]] = {}
 
@@ -46,10 +49,14 @@ class Timers:
         """Record that a message about a command has arrived in this tick."""
         self._is_busy = True
 
+    def note_recovery(self) -> None:
+        """Record that a recovery has succeeded. The queues are then short enough for further ones."""
+        self._full_speed_until = self.now + FULL_SPEED_TICKS
+
     def tick(self) -> list[Id]:
         """Advance by one tick, and return the commands whose timers expire."""
         self.now += 1
-        is_busy, self._is_busy = self._is_busy, False
+        is_busy, self._is_busy = self._is_busy and self.now > self._full_speed_until, False
         if is_busy and self._skipped < min(len(self) // COMMANDS_PER_SLOWDOWN, MAX_SLOWDOWN - 1):
             self._skipped += 1
             return []
