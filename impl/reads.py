@@ -68,7 +68,11 @@ class Reads:
 
     def answered(self, member: str, number: int) -> None:
         """Record that `member` still followed this leader after round `number` began."""
-        self._answered[member] = max(number, self._answered.get(member, 0))
+        self._answered[member] = max(number, self.last_answer(member))
+
+    def last_answer(self, member: str) -> int:
+        """Return the last round that `member` has answered, or 0."""
+        return self._answered.get(member, 0)
 
     def settle(self, node_id: str, index_held: Callable[[Mapping[str, int]], int]) -> int:
         """Confirm the reads whose round a quorum has answered. Return the last such round, or 0 if there is none."""

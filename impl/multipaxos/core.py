@@ -16,7 +16,7 @@ from ..ballots import Ballots
 from ..quorum import distinct_peers, index_held_by_majority, majority
 from ..reads import Reads, ReadStep
 from ..replication import Compaction, Decided, Effects, Input, Proposal, Read, Receipt, Tick, wrong_input
-from ..transfers import SnapshotTransfers, backoff_factor
+from ..transfers import BYTES_PER_BACKOFF, SnapshotTransfers, backoff_factor
 from .log import DurableState, Log
 from .messages import (
     Accept,
@@ -119,9 +119,8 @@ class MultiPaxosCore:
         self._told = 0
         self._heard: set[str] = set()
         self._last_beat: dict[str, int] = {}
-        # For each peer that owes votes: how often they were resent, and the tick before which they are not sent again.
-        self._resent: dict[str, tuple[int, int]] = {}
-        self._sent_at_beat = 0
+        # For each peer: a heartbeat round, and the last slot that was sent before it.
+        self._markers: dict[str, tuple[int, int]] = {}
         self._reads = Reads(self._record_read)
         self._contexts: dict[int, object] = {}
         self._outbox: list[Message] = []
@@ -225,8 +224,8 @@ class MultiPaxosCore:
                 self._heard = set()
                 self._wait()
             if self._ticks % self._heartbeat_ticks == 0:
-                self._beat()
                 self._resend()
+                self._beat()
         elif self._patience <= 0:
             self._start_ballot()
 
@@ -328,6 +327,10 @@ class MultiPaxosCore:
         """Follow the sender and return True, or refuse the request and return False if its ballot is outdated."""
         if not self._may_take_part(request.ballot):
             self._refuse(request.source, request.ballot)
+            # A working leader answers with a new ballot. If this server campaigned again before that arrives over a
+            # slow link, the two would outbid each other for ever.
+            if self.role is Role.CANDIDATE:
+                self._wait()
             return False
         self._join(request.ballot)
         if request.ballot != self._followed:
@@ -491,7 +494,7 @@ class MultiPaxosCore:
         self.leader = self.node_id
         self.start = self._last = self._sent = self._told = latest.chosen
         self._peer_held = dict.fromkeys(self.peers, self.start)
-        self._last_beat, self._resent = {}, {}
+        self._last_beat, self._markers = {}, {}
         self._awaited.clear()
         self._heard = set()
         self._wait()
@@ -550,16 +553,21 @@ class MultiPaxosCore:
     def _resend(self) -> None:
         """Resend proposals to the peers that owe votes and have made no progress since the last heartbeat."""
         for peer, held in self._peer_held.items():
-            if self._last_beat.get(peer) != held or max(held, self.log.chosen) >= self._sent_at_beat:
-                self._resent.pop(peer, None)
+            number, sent = self._markers.get(peer, (0, 0))
+            is_owing = max(held, self.log.chosen) < sent
+            if is_owing and (self._last_beat.get(peer) != held or self._may_be_in_flight(peer, number)):
                 continue
-            count, due = self._resent.get(peer, (0, 0))
-            if self._ticks >= due:
-                factor = backoff_factor(count + 1, _size(self.log.open_votes().values()))
-                self._resent[peer] = count + 1, self._ticks + factor * self._heartbeat_ticks
+            if is_owing:
                 self._send([peer], held + 1)
+            self._markers[peer] = self._reads.round + 1, self._sent
         self._last_beat = dict(self._peer_held)
-        self._sent_at_beat = self._sent
+
+    def _may_be_in_flight(self, peer: str, number: int) -> bool:
+        """Return True if the open proposals are large, and `peer` has not answered the round that followed them.
+
+        They may then be queued on a slow link, where copies would delay the votes further and cause more copies.
+        """
+        return self._reads.last_answer(peer) < number and _size(self.log.open_votes().values()) >= BYTES_PER_BACKOFF
 
     def _on_accepted(self, answer: Accepted) -> None:
         if self.role is Role.LEADER and self._belongs(answer) and answer.last <= self._last:

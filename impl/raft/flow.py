@@ -4,10 +4,13 @@ from __future__ import annotations
 
 from collections import deque
 
-from ..transfers import CatchUp, RetryTimer
+from ..transfers import BYTES_PER_BACKOFF, CatchUp, RetryTimer
 from .config import Config
 from .effects import MachineSnapshot
 from .messages import AppendResponse
+
+MAX_REORDERED = 3
+"""While much is in flight, this many rejections in a row are put down to requests that overtook earlier ones."""
 
 
 class Flow:
@@ -21,6 +24,7 @@ class Flow:
         "_bytes",
         "_config",
         "_omits_joined_at",
+        "_rejections",
         "_requests",
         "awaits_part_answer",
         "catch_up",
@@ -40,6 +44,7 @@ class Flow:
         # The last index that each request covers, and its size.
         self._requests: deque[tuple[int, int]] = deque()
         self._bytes = 0
+        self._rejections = 0
         self.is_probing = True
         self.commit_index_sent = 0
         # The snapshot being sent, how much of it the follower has, and whether the next part is in flight.
@@ -60,6 +65,16 @@ class Flow:
             len(self._requests) < self._config.max_inflight_messages and self._bytes < self._config.max_inflight_bytes
         )
 
+    @property
+    def takes_entries(self) -> bool:
+        """True if a heartbeat may carry entries. Copies of a large probe would pile up on a slow link."""
+        return self.has_room or (self.is_probing and self._bytes < BYTES_PER_BACKOFF)
+
+    def overlooks_rejection(self) -> bool:
+        """Count a rejection. Return True if it is too early to send all that is in flight again."""
+        self._rejections += 1
+        return not self.is_probing and self._bytes >= BYTES_PER_BACKOFF and self._rejections <= MAX_REORDERED
+
     def admits(self, response: AppendResponse) -> bool:
         """Return False for a response that may come from an earlier member with the follower's name.
 
@@ -74,6 +89,7 @@ class Flow:
     def sent(self, last_index: int, size: int) -> None:
         """Record a request that covers the log up to `last_index`. A probe replaces the previous probe."""
         if self.is_probing:
+            size = max(size, self._bytes)
             self._forget()
         self._requests.append((last_index, size))
         self._bytes += size
@@ -82,6 +98,7 @@ class Flow:
         """Record that the follower has all entries up to `index`. A late or repeated answer frees no room."""
         while self._requests and self._requests[0][0] <= index:
             self._bytes -= self._requests.popleft()[1]
+            self._rejections = 0
         if self.snapshot is not None and index >= self.snapshot.index:
             self.snapshot = None
         if self.is_probing and not self._requests and self._config.max_inflight_messages > 1:

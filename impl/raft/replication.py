@@ -66,7 +66,7 @@ class Replication(Server):
             return
         flow.snapshot = None
         # A follower whose window is full still needs heartbeats, so send it a request without entries.
-        entries, size = entries_of(self.log, first, self.config) if flow.is_probing or flow.has_room else ((), 0)
+        entries, size = entries_of(self.log, first, self.config) if flow.takes_entries else ((), 0)
         prev = first - 1
         self._outbox.append(
             AppendRequest(
@@ -137,7 +137,7 @@ class Replication(Server):
             self._act("HandleAppendResponse", m=response)
             return
         flow = self._flows[peer]
-        if not flow.admits(response):
+        if not flow.admits(response) or (not response.success and flow.overlooks_rejection()):
             return
         if response.success:
             # Rules for leaders: "If successful: update nextIndex and matchIndex for follower".

@@ -11,8 +11,9 @@ from typing import Any
 
 from .clock import Clock
 from .network import Envelope
+from .randomness import Randomness
 from .resources import message_bytes
-from .scenarios import AnyScenario, Range, draw_timed_faults
+from .scenarios import AnyScenario, LinkConditions, Range, TimedFaults, draw_timed_faults
 from .violations import Finding
 
 MAX_WAITING = 40
@@ -30,6 +31,8 @@ LATENCY_TIMEOUTS = 5
 """The time that steady service may take for a request, in longest timeouts."""
 PROGRESS_TIMEOUTS = 40
 """The time that a quorum has to reach steady service, in longest timeouts."""
+BACKLOG_SHARE = 0.015
+"""The share of the seeds in which a server catches up over a busy link."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -45,7 +48,8 @@ class Workload:
     lead, and to the other leaders when one has acknowledged a write. With `chaos_servers`, that phase has no such
     reads, and only this many random servers get a request at a time.
 
-    With `flood`, each server outside the healed quorum becomes deaf, and gets that many writes at once.
+    With `flood`, each server outside the healed quorum becomes deaf, and gets that many writes at once. Within
+    the quorum, a server may restore at most `max_restores` snapshots.
     """
 
     steady_ms: int = 0
@@ -59,6 +63,7 @@ class Workload:
     flood: int = 0
     command_bytes: int = 0
     snapshot_bytes: int = 0
+    max_restores: int | None = None
 
     @property
     def is_padded(self) -> bool:
@@ -122,6 +127,37 @@ def vary_load(scenario: AnyScenario, random: Random, timeout_ms: int, leaders: i
         link=replace(scenario.link, bytes_per_ms=bytes_per_ms, selective_share=random.choice((0.0, 0.0, 0.15, 0.3))),
         timed_faults=timed_faults,
         liveness_phase_ms=PROGRESS_TIMEOUTS * timeout_ms + workload.steady_ms + transfer_ms,
+    )
+    return scenario, workload
+
+
+def draw_backlog(scenario: AnyScenario, seed: int, timeout_ms: int) -> tuple[AnyScenario, Workload] | None:
+    """For a few seeds, adjust a scenario without faults so that a follower must catch up over a busy link.
+
+    The leader's steady writes take up to two thirds of the link, and it compacts many times during one transfer.
+    """
+    random = Randomness(seed).stream("backlog")
+    if random.random() >= BACKLOG_SHARE:
+        return None
+    snapshot_bytes, bytes_per_ms = random.choice((2**18, 2**19)), 1000
+    workload = Workload(
+        steady_ms=2000,
+        latency_ms=LATENCY_TIMEOUTS * timeout_ms,
+        interval_ms=random.choice(((10, 14), (14, 18))),
+        read_share=0.0,
+        chaos_interval_ms=(30, 50),
+        chaos_read_share=0.0,
+        command_bytes=2**13,
+        snapshot_bytes=snapshot_bytes,
+        max_restores=3,
+    )
+    transfer_ms = MAX_COPIES * snapshot_bytes // bytes_per_ms
+    scenario = replace(
+        scenario,
+        safety_phase_ms=1600,
+        liveness_phase_ms=PROGRESS_TIMEOUTS * timeout_ms + workload.steady_ms + transfer_ms,
+        link=LinkConditions(bytes_per_ms=bytes_per_ms),
+        timed_faults=TimedFaults(has_straggler=True),
     )
     return scenario, workload
 
@@ -316,6 +352,9 @@ class TrafficMeter:
         That is at most `commands` commands, and the snapshots that the receiver has restored, or else one snapshot.
         """
         workload = self._workload
+        for server, count in self._restores.items():
+            if workload.max_restores is not None and count > workload.max_restores:
+                return Finding("traffic", f"{server} has needed {count} snapshots to catch up")
         for (source, dest), size in self._bytes.items():
             needed = commands * workload.command_bytes + max(1, self._restores[dest]) * workload.snapshot_bytes
             if size > MAX_COPIES * needed:

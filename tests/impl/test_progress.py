@@ -9,6 +9,7 @@ from typing import Any
 import pytest
 from comitia.impl import transfers
 from comitia.impl.epaxos import core as epaxos_core
+from comitia.impl.multipaxos import core as multipaxos_core
 from comitia.impl.replication import Proposal, Read
 from comitia.impl.simulator import LinkConditions, OracleViolation
 from comitia.impl.simulator.load import Workload
@@ -160,6 +161,19 @@ def test_a_server_that_never_receives_its_snapshot_is_sent_few_copies(protocol: 
     assert 0 < cluster.snapshot_bytes_sent <= 10 * 4 * MIB
 
 
+def test_raft_does_not_repeat_a_large_probe_with_each_heartbeat() -> None:
+    cluster, copies = TimedCluster(CORES["raft"]), []
+    cluster.isolate("c")
+    leader = cluster.elect()
+    cluster.passes = lambda message: message.dest != "c" or copies.extend(getattr(message, "entries", ()))
+    cluster.give(leader, Proposal(b"x" * 10_000))
+    cluster.run(40)
+    assert sum(entry.value == b"x" * 10_000 for entry in copies) == 1
+    cluster.heal()
+    cluster.run(10)
+    assert cluster.applied["c"] == [b"x" * 10_000]
+
+
 @pytest.mark.parametrize("protocol", ["multipaxos", "epaxos"])
 def test_a_server_that_cannot_fetch_what_it_missed_keeps_a_bounded_log(protocol: str) -> None:
     cluster = TimedCluster(CORES[protocol], window=10)
@@ -180,13 +194,15 @@ def test_a_server_that_cannot_fetch_what_it_missed_keeps_a_bounded_log(protocol:
 @pytest.mark.parametrize("protocol", ["multipaxos", "epaxos"])
 @pytest.mark.sampled(2)
 def test_large_commands_on_a_slow_link_need_the_backoff(protocol: str, monkeypatch: pytest.MonkeyPatch) -> None:
-    workload = Workload(steady_ms=200, latency_ms=600, interval_ms=(150, 300), burst=60, command_bytes=4096)
+    burst = 120 if protocol == "multipaxos" else 60
+    workload = Workload(steady_ms=200, latency_ms=600, interval_ms=(150, 300), burst=burst, command_bytes=4096)
     link = LinkConditions(bytes_per_ms=1000)
     scenario = ReplicationScenario("slow", 400, 7400, link=link, timeout_ticks=(6, 12), clients=1, workload=workload)
     if protocol == "multipaxos":
         scenario = replace(scenario, settings=(("max_message_bytes", 2**16),))
     assert simulate(protocol, 0, scenario).applied > workload.burst
     monkeypatch.setattr(transfers, "BYTES_PER_BACKOFF", 2**40)
+    monkeypatch.setattr(multipaxos_core, "BYTES_PER_BACKOFF", 2**40)
     monkeypatch.setattr(epaxos_core, "PACED_BYTES", 2**40)
     with pytest.raises(OracleViolation, match=r"progress|traffic"):
         simulate(protocol, 0, scenario)

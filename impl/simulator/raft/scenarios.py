@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from dataclasses import dataclass, replace
 
-from ..load import NO_LOAD, PART_BYTES, Workload, vary_load
+from ..load import NO_LOAD, PART_BYTES, Workload, draw_backlog, vary_load
 from ..quiet import QuietBounds
 from ..scenarios import LinkConditions, Range, Scenario, parameters_of, vary_faults
 
@@ -122,6 +122,9 @@ SCENARIOS: dict[str, RaftScenario] = {scenario.name: scenario for scenario in (*
 
 def draw_scenario(seed: int) -> RaftScenario:
     """Return a scenario whose parameters are drawn from `seed`."""
+    calm = ServiceScenario("random", commands=0, compaction_entries=8, max_inflight_messages=(64, 2)[seed % 2])
+    if backlog := draw_backlog(calm, seed, calm.election_timeout_ticks[1] * calm.slowest_tick_ms):
+        return replace(backlog[0], workload=backlog[1], max_entries_per_message=64, max_bytes_per_message=PART_BYTES)
     random = parameters_of(seed)
     nodes = random.choices((1, 2, 3, 4, 5), (1, 1, 12, 2, 4))[0]
     kind = random.choices(("paper", "service", "membership", "leases", "rejoins"), (3, 5, 6, 4, 2))[0]

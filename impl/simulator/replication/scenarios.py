@@ -6,7 +6,7 @@ from dataclasses import dataclass, replace
 from random import Random
 
 from ...protocols import ReplicationProtocol
-from ..load import LATENCY_TIMEOUTS, NO_LOAD, PART_BYTES, Workload, vary_load
+from ..load import LATENCY_TIMEOUTS, NO_LOAD, PART_BYTES, Workload, draw_backlog, vary_load
 from ..quiet import QuietBounds
 from ..scenarios import LinkConditions, Range, Scenario, TimedFaults, parameters_of, vary_faults
 
@@ -98,6 +98,11 @@ SCENARIOS: dict[str, ReplicationScenario] = {
 
 def draw_scenario(protocol: ReplicationProtocol, seed: int) -> ReplicationScenario:
     """Return a scenario whose cluster, timing, load, faults and core settings are drawn from `seed`."""
+    calm = ReplicationScenario("random", clients=0, compaction_commands=8, checks_contract=True)
+    if protocol.has_leader and (backlog := draw_backlog(calm, seed, calm.timeout_ticks[1] * calm.slowest_tick_ms)):
+        limits = {"window": 2**16, "max_unanswered": (64, 2)[seed % 2], "retained": 4}
+        wide = tuple((name, limits.get(name, max(values))) for name, values in protocol.settings.items())
+        return replace(backlog[0], workload=backlog[1], settings=wide)
     random = parameters_of(seed)
     scenario = ReplicationScenario(
         name="random",

@@ -13,6 +13,7 @@ from comitia.impl.raft.flow import Flow
 from comitia.impl.raft.log import Log as RaftLog
 from comitia.impl.raft.replication import Replication
 from comitia.impl.raft.server import Server as RaftServer
+from comitia.impl.transfers import CatchUp
 from comitia.impl.zab import ZabCore as Zab
 from comitia.impl.zab.synchronisation import Follower
 
@@ -31,6 +32,11 @@ def _is_contended(scenario: Any) -> bool:
     return scenario.workload.chaos_servers is not None
 
 
+def _has_backlog(scenario: Any) -> bool:
+    return hasattr(scenario, "workload") and scenario.workload.max_restores is not None
+
+
+_DROPS_BACKLOG = (CatchUp.holds_log, "lag <= self._max_lag", "self._max_lag == math.inf")
 _IGNORE = "return\n    self._follow(request.source)"
 _ANSWER = "pass\n    else:\n        self._follow(request.source)"
 _NO_BARRIERS = (EPaxos._compact, "not self._is_ordered", "False")
@@ -60,6 +66,17 @@ BUGS = {
     ),
     "multipaxos-obeys-deaf-candidates": _bug(
         19, "progress", (MultiPaxos._on_prepare, "self._has_other_leader(request.source)", "False")
+    ),
+    "multipaxos-outbids-a-distant-leader": _bug(
+        383, "traffic", (MultiPaxos._obeys, "self.role is Role.CANDIDATE", "False"), suits=_has_backlog
+    ),
+    "multipaxos-floods-slow-links": _bug(
+        82, "progress", (MultiPaxos._may_be_in_flight, "< number", "< 0"), suits=_has_backlog
+    ),
+    "raft-compacts-the-backlog": Bug("raft", 139, "traffic", (_DROPS_BACKLOG,), suits=_has_backlog),
+    "zab-compacts-the-backlog": Bug("zab", 177, "traffic", (_DROPS_BACKLOG,), suits=_has_backlog),
+    "raft-resends-after-reordering": _bug(
+        82, "progress", (Flow.overlooks_rejection, "MAX_REORDERED", "0"), suits=_has_backlog
     ),
     "raft-counts-a-wiped-member": _bug(
         2, "log matching", (Flow.admits, "return response", "return True or response"), suits=_has("rejoins")
