@@ -109,9 +109,9 @@ class MemoryExhausted(SpecError):
 
     kind = "memory"
 
-    def __init__(self) -> None:
+    def __init__(self, message: str = "out of memory") -> None:
         super().__init__(
-            "out of memory",
+            message,
             hint="`--engine compiled` needs far less memory per state; `--max-states` and `--max-depth` bound a search",
         )
 

@@ -10,8 +10,9 @@ from __future__ import annotations
 import errno
 import re
 import stat
-from collections.abc import Iterator
+from collections.abc import Iterator, Mapping
 from contextlib import contextmanager
+from contextvars import ContextVar
 from pathlib import Path
 
 from .diagnostics import InputError
@@ -20,11 +21,14 @@ from .source import LINE_END, Source
 _ESCAPED = re.compile("[\udc80-\udcff]")
 """Matches the characters that the `surrogateescape` error handler produces for invalid UTF-8 bytes."""
 _BYTE_OF_ESCAPED = 0xDC00
+SUPPLIED: ContextVar[Mapping[Path, bytes] | None] = ContextVar("files", default=None)
+"""The files of a model that another machine has sent. While it is set, `is_file` finds no others."""
 
 
 def is_file(path: Path) -> bool:
     """Test whether `path` is a file. Raises InputError if its folder is inaccessible or its name is too long."""
-    return stat.S_ISREG(_mode(path))
+    supplied = SUPPLIED.get()
+    return stat.S_ISREG(_mode(path)) if supplied is None else path in supplied
 
 
 def is_folder(path: Path) -> bool:
@@ -55,6 +59,8 @@ def _as_input_error(path: Path) -> Iterator[None]:
 
 def read_data(path: Path) -> bytes:
     """Read a file as bytes. Raises InputError if it cannot be read."""
+    if path in (supplied := SUPPLIED.get() or {}):
+        return supplied[path]
     with _as_input_error(path):
         return path.read_bytes()
 

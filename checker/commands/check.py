@@ -90,8 +90,10 @@ def check(
     if not given["distributed"]:
         ctx.exit(lead())
     from ..compiled.external.mpi import World
+    from .workers_option import workers_of_rank
 
     world = World(parsed.interruption)
+    parsed = replace(parsed, request=replace(parsed.request, workers=workers_of_rank(parsed.request.workers, world)))
     with STOP_REQUESTS.stopping(parsed.interruption):
         ctx.exit(world.run(lead, parsed.request.workers, parsed.request.options))
 

@@ -79,6 +79,23 @@ watch_option = click.option(
     "--watch", multiple=True, metavar="EXPR", help="Show the value of EXPR along the trace. May be repeated."
 )
 
+SCALING: tuple[Callable[..., Any], ...] = (
+    click.option(
+        "--memory",
+        type=Size(),
+        help="Memory for a compiled search, such as 2G; the rest goes to disk.  [default: 85% of the machine's]",
+    ),
+    click.option(
+        "--spill",
+        type=_FOLDER,
+        metavar="DIR",
+        help="Folder for the states that do not fit in memory.  [default: $TMPDIR, or /var/tmp]",
+    ),
+    click.option(
+        "--distributed", is_flag=True, is_eager=True, help="Share the work among the processes that mpiexec starts."
+    ),
+)
+
 OPTIONS: tuple[Callable[..., Any], ...] = (
     click.option(
         "--engine",
@@ -95,20 +112,7 @@ OPTIONS: tuple[Callable[..., Any], ...] = (
         show_default=True,
         help="How the compiled engine stores visited states: hashes of 64 or 128 bits, or whole states.",
     ),
-    click.option(
-        "--memory",
-        type=Size(),
-        help="Memory for a compiled search, such as 2G; the rest goes to disk.  [default: 85% of the machine's]",
-    ),
-    click.option(
-        "--spill",
-        type=_FOLDER,
-        metavar="DIR",
-        help="Folder for the states that do not fit in memory.  [default: $TMPDIR, or /var/tmp]",
-    ),
-    click.option(
-        "--distributed", is_flag=True, is_eager=True, help="Share the search among the processes that mpiexec starts."
-    ),
+    *SCALING,
     click.option(
         "--queue-megabytes",
         type=Amount(min=0),
@@ -241,8 +245,6 @@ def parse_check_options(given: dict[str, Any]) -> CheckOptions:
     for name in ("memory", "spill", "distributed"):
         if given[name] and (given["engine"] == "interpreted" or several > 1):
             raise click.UsageError(f"--{name} cannot be used with --engine interpreted or --counterexamples")
-    if given["spill"] is not None and not given["distributed"] and not given["spill"].is_dir():
-        raise click.UsageError(f"--spill needs an existing folder, not {given['spill']}")
     interruption = Interruption()
     options = Options(
         keep_going=given["keep_going"] or given["counterexamples"] is not None,
@@ -256,7 +258,7 @@ def parse_check_options(given: dict[str, Any]) -> CheckOptions:
         fingerprint=given["fingerprint"],
         queue_megabytes=given["queue_megabytes"],
         memory_bytes=given["memory"],
-        spill=given["spill"],
+        spill=parse_spill(given),
     )
     limits = Limits(given["max_states"], given["max_depth"])
     engine = "compiled" if given["distributed"] else given["engine"]
@@ -270,6 +272,13 @@ def parse_check_options(given: dict[str, Any]) -> CheckOptions:
         interruption=interruption,
         seconds=given["stop_after"],
     )
+
+
+def parse_spill(given: dict[str, Any]) -> Path | None:
+    """Return the folder of `--spill`. Raise click.UsageError if it is missing, unless ranks must agree on that."""
+    if given["spill"] is not None and not given["distributed"] and not given["spill"].is_dir():
+        raise click.UsageError(f"--spill needs an existing folder, not {given['spill']}")
+    return given["spill"]
 
 
 def _checkpointing(given: dict[str, Any], interruption: Interruption) -> Checkpointing | None:

@@ -20,19 +20,17 @@ from typing import Any
 import click
 
 from ...model.diagnostics import InputError, did_you_mean
-from ..api import Request
-from ..catalog import CatalogModel, Target, catalog, find_target
-from ..engine import Options
-from ..result import CheckResult, Verdict
+from ..catalog import CatalogModel, catalog, find_target
+from ..result import Verdict
 from ..seeded_bugs import dropped_guards, seeded_bugs, twin
 from .output import require_output, write_output
 from .target_options import settings_options, target_options
-from .variants import check_variant, combinations, parse_request, request_options, settings_of
+from .variant_checks import Checks, Summary, run_checks
+from .variants import combinations, parse_request, request_options, settings_of
 
 AS_EXPECTED, NOT_AS_EXPECTED = 0, 1
 SEEDED = re.compile(r"/(?:.+-)?without-")
 END = "<!-- end of kills -->"
-DEFAULT_REQUEST = Request(options=Options(vacuity=False))
 SURVIVED = (Verdict.PASS, Verdict.INCOMPLETE)
 RESULT_COLUMNS = ("verdict", "killed by", "depth", "seconds")
 
@@ -50,17 +48,16 @@ class Table:
     """A kind of table: its columns, and the function that produces the rows for a protocol."""
 
     columns: tuple[str, ...]
-    rows: Callable[[str, Request], Iterator[Row]]
+    rows: Callable[[str, Checks], Iterator[Row]]
 
 
-def specification_rows(protocol: str, request: Request) -> Iterator[Row]:
+def specification_rows(protocol: str, checks: Checks) -> Iterator[Row]:
     """Check each bundled model of a protocol that has a deliberate bug, and yield its table row."""
-    for model in catalog():
-        if model.protocol == protocol and SEEDED.search(model.name):
-            yield specification_row(model, check(model, request))
+    models = [model for model in catalog() if model.protocol == protocol and SEEDED.search(model.name)]
+    return map(specification_row, models, checks(find_target(model.name) for model in models))
 
 
-def guard_rows(protocol: str, _request: Request) -> Iterator[Row]:
+def guard_rows(protocol: str, _checks: Checks) -> Iterator[Row]:
     """Yield a row for each seeded bug of a protocol, with its recorded result and its passing twin."""
     for bug in seeded_bugs(protocol):
         passing = twin(bug)
@@ -75,12 +72,7 @@ def _label(model: CatalogModel) -> str:
     return f"`{model.name.partition('/')[2]}`{note}"
 
 
-def check(model: CatalogModel, request: Request = DEFAULT_REQUEST) -> CheckResult:
-    """Check a model bundled with Comitia, and return its result."""
-    return check_variant(find_target(model.name), request)
-
-
-def specification_row(model: CatalogModel, result: CheckResult) -> Row:
+def specification_row(model: CatalogModel, result: Summary) -> Row:
     """Return the table row for a model with a deliberate bug.
 
     If no property is violated, the row says that the bug survives, even if that is the expected result.
@@ -89,23 +81,22 @@ def specification_row(model: CatalogModel, result: CheckResult) -> Row:
     return Row(cells, (result.verdict, result.violated) == (model.verdict, model.violated))
 
 
-def result_cells(result: CheckResult) -> tuple[str, ...]:
+def result_cells(result: Summary) -> tuple[str, ...]:
     """Return the table cells of a result: the verdict, the property that found the bug, the depth and the seconds."""
-    stats, steps = result.stats, result.counterexample.steps if result.counterexample is not None else ()
+    stats = result.stats
     killer = f"`{result.violated}`" if result.violated else str(result.verdict)
     if result.verdict in SURVIVED:
         killer = "none: it survives"
-    depth = stats.depth if stats.behaviours is None else len(steps)
+    depth = stats.depth if stats.behaviours is None else result.steps
     return str(result.verdict), killer, str(depth), f"{stats.seconds:.1f}"
 
 
-def variant_rows(targets: Iterable[tuple[dict[str, str], Target]], request: Request) -> Iterator[Row]:
-    """Check the model with each combination of constant values, and yield a table row for each.
+def variant_rows(variants: Iterable[dict[str, str]], results: Iterable[Summary]) -> Iterator[Row]:
+    """Yield a table row for each combination of constant values.
 
     Every combination stands for a bug, so it is expected to violate a property.
     """
-    for values, target in targets:
-        result = check_variant(target, request)
+    for values, result in zip(variants, results, strict=True):
         cells = (*(f"`{value}`" for value in values.values()), *result_cells(result))
         yield Row(cells, result.verdict not in (*SURVIVED, Verdict.ERROR))
 
@@ -170,16 +161,21 @@ def kills(
     The exit code is 0 if every model gives the result that `comitia list` shows or, with --constant, if every value
     leads to a violation. Otherwise it is 1.
     """
-    request = parse_request(given)
-    if constants:
+
+    def lead(checks: Checks) -> int:
+        if not constants:
+            _require_protocol(target)
+            return _report(TABLES[kind].columns, TABLES[kind].rows(target, checks), kind, file)
         variants = list(combinations(constants))
-        columns = (*variants[0], *RESULT_COLUMNS)
         settings = [settings_of(values, invariants, properties) for values in variants]
-        targets = [find_target(target, config, library, one) for one in settings]
-        found = variant_rows(zip(variants, targets, strict=True), request)
-    else:
-        _require_protocol(target)
-        columns, found = TABLES[kind].columns, TABLES[kind].rows(target, request)
+        results = checks([find_target(target, config, library, one) for one in settings])
+        return _report((*variants[0], *RESULT_COLUMNS), variant_rows(variants, results), kind, file)
+
+    ctx.exit(run_checks(lead, parse_request(given), is_distributed=given["distributed"]))
+
+
+def _report(columns: tuple[str, ...], found: Iterator[Row], kind: str, file: Path | None) -> int:
+    """Print the table, update it in `file`, and return the exit code."""
     require_output(file)
     text = _text_of(file)
     if file is not None:
@@ -191,7 +187,7 @@ def kills(
     if file is not None:
         write_output(file, [with_table(text, kind, lines, file)])
     click.echo("\n".join(lines))
-    ctx.exit(AS_EXPECTED if all(row.as_expected for row in rows) else NOT_AS_EXPECTED)
+    return AS_EXPECTED if all(row.as_expected for row in rows) else NOT_AS_EXPECTED
 
 
 def _require_protocol(name: str) -> None:

@@ -2,18 +2,18 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Iterable, Sequence
 from pathlib import Path
 from typing import Any
 
 import click
 
 from ..catalog import find_target
-from ..report.json_report import error_object
-from ..result import CheckResult, Verdict
+from ..result import Verdict
 from .output import STANDARD_OUTPUT, protect_named_files, require_output, write_json
 from .target_options import settings_options, target_options
-from .variants import check_variant, combinations, parse_request, request_options, settings_of
+from .variant_checks import Checks, Summary, run_checks
+from .variants import combinations, parse_request, request_options, settings_of
 
 NOT_FOUND = 1
 HEADINGS = ("verdict", "violated", "distinct", "depth", "seconds")
@@ -46,25 +46,34 @@ def sweep(
     `--constant MaxTerm=1..3` stands for three values, `--constant 'Dropped={"Lock"},{"Quorum"}'` for two. A combination
     that cannot be evaluated gets the verdict `error`, and the others are still checked.
     """
-    protect_named_files(target)
-    require_output(json_file)
     request, variants = parse_request(given), list(combinations(constants))
+
+    def lead(checks: Checks) -> int:
+        protect_named_files(target)
+        require_output(json_file)
+        settings = (settings_of(values, invariants, properties) for values in variants)
+        results = checks(find_target(target, config, library, one) for one in settings)
+        return _report(target, variants, results, until, json_file)
+
+    ctx.exit(run_checks(lead, request, is_distributed=given["distributed"]))
+
+
+def _report(
+    target: str, variants: list[dict[str, str]], results: Iterable[Summary], until: str | None, json_file: str | None
+) -> int:
+    """Print each result as it arrives, and return the exit code."""
     names = list(variants[0])
     widths = [max(len(name), *(len(one[name]) for one in variants)) for name in names] + [10, 24, 12, 6, 8]
     rows: list[dict[str, Any]] = []
     if json_file != STANDARD_OUTPUT:
         click.echo(_line([*names, *HEADINGS], widths))
     is_found, code = False, 0
-    for values in variants:
-        result = check_variant(
-            find_target(target, config, library, settings_of(values, invariants, properties)), request
-        )
+    for values, result in zip(variants, results, strict=True):
         columns = _columns(result)
         for warning in result.warnings:
             if not any(warning in row["warnings"] for row in rows):
                 click.echo(f"warning: {warning}", err=True)
-        error = result.error and error_object(result.error)
-        rows.append({"constants": values, **columns, "error": error, "warnings": list(result.warnings)})
+        rows.append({"constants": values, **columns, "error": result.error, "warnings": list(result.warnings)})
         if json_file != STANDARD_OUTPUT:
             cells = [
                 f"{cell:,}" if isinstance(cell, int) else "" if cell is None else str(cell) for cell in columns.values()
@@ -78,10 +87,10 @@ def sweep(
         write_json(json_file, {"target": target, "results": rows})
     if until is not None:
         code = 0 if is_found else code or NOT_FOUND
-    ctx.exit(code)
+    return code
 
 
-def _columns(result: CheckResult) -> dict[str, Any]:
+def _columns(result: Summary) -> dict[str, Any]:
     stats = result.stats
     return {
         "verdict": str(result.verdict),

@@ -1,4 +1,4 @@
-"""Checks one model with several values of its constants, for `comitia sweep` and `comitia kills`."""
+"""Parses the values of constants and the other options of `comitia sweep` and `comitia kills`."""
 
 from __future__ import annotations
 
@@ -9,12 +9,10 @@ from typing import Any
 
 import click
 
-from ...model.diagnostics import SpecError
-from ..api import ENGINES, Request, run_check
-from ..catalog import CONSTANT, Settings, Target, assignment
+from ..api import ENGINES, Request
+from ..catalog import CONSTANT, Settings, assignment
 from ..engine import Limits, Options
-from ..result import CheckResult, Stats, Verdict
-from .check_options import parse_simulation, simulation_options
+from .check_options import SCALING, parse_simulation, parse_spill, simulation_options
 from .workers_option import workers_option
 
 RANGE = re.compile(r"\s*(-?[0-9]+)\s*\.\.\s*(-?[0-9]+)\s*")
@@ -65,20 +63,6 @@ def settings_of(values: Mapping[str, str], invariants: tuple[str, ...], properti
     return Settings(tuple(assignment(name, value) for name, value in values.items()), invariants, properties)
 
 
-def check_variant(target: Target, request: Request) -> CheckResult:
-    """Check a model with one combination of constants.
-
-    An error is printed and returned in the result, not raised, so that the remaining combinations are still checked.
-    """
-    try:
-        result = run_check(target, request)
-    except SpecError as error:
-        result = CheckResult(Verdict.ERROR, Stats(), request.engine, error=error)
-    if result.error is not None:
-        click.echo(str(result.error), err=True)
-    return result
-
-
 def request_options(command: Callable[..., Any]) -> Callable[..., Any]:
     """Add the options that `parse_request` reads to a command."""
     for option in reversed(
@@ -87,6 +71,7 @@ def request_options(command: Callable[..., Any]) -> Callable[..., Any]:
                 "--engine", type=click.Choice(ENGINES), default="auto", show_default=True, help="The engine to use."
             ),
             workers_option,
+            *SCALING,
             click.option(
                 "--max-states", type=click.IntRange(min=1), metavar="N", help="Stop each check after N distinct states."
             ),
@@ -102,4 +87,5 @@ def parse_request(given: dict[str, Any]) -> Request:
     """Parse the option values from click. Raise click.UsageError for an invalid combination."""
     simulation = parse_simulation(given, ("--max-states",))
     limits = Limits(given["max_states"])
-    return Request(given["engine"], given["workers"], limits, Options(vacuity=False), simulation, given["no_deadlock"])
+    options = Options(vacuity=False, memory_bytes=given["memory"], spill=parse_spill(given))
+    return Request(given["engine"], given["workers"], limits, options, simulation, given["no_deadlock"])

@@ -3,11 +3,15 @@
 from __future__ import annotations
 
 from collections.abc import Callable
-from typing import Any
+from typing import TYPE_CHECKING, Any
 
 import click
+from click.core import ParameterSource
 
 from ..workers import AUTO, processors
+
+if TYPE_CHECKING:
+    from ..compiled.external.mpi import World
 
 
 class _Workers(click.IntRange):
@@ -30,3 +34,9 @@ def workers_option_with(purpose: str, default: int | str = 1) -> Callable[[click
 
 
 workers_option = workers_option_with("Number of threads.", AUTO)
+
+
+def workers_of_rank(workers: int, world: World) -> int:
+    """Return the threads for one rank. Without `--workers`, the ranks that share processors divide them."""
+    is_default = click.get_current_context().get_parameter_source("workers") is ParameterSource.DEFAULT
+    return max(1, workers // world.competitors) if is_default else workers

@@ -158,6 +158,8 @@ class Search(Struct, frozen=False):
     """With `keep_going`: the invariants and properties that were already violated, and so are no longer checked."""
     most_findings: int = 1
     """With `keep_going`: the number of different violations of a predicate after which it is dropped."""
+    check_memory: Callable[[], None] = lambda: None
+    """Called regularly. It raises SpecError if the search has used up its memory."""
     _violating: dict[int, set[tuple[int, State]]] = field(default_factory=dict)
     """For the `id` of each violated predicate: its violating states, each with its parent for an action property."""
     _without: dict[frozenset[int], Predicates] = field(default_factory=dict)
@@ -382,6 +384,7 @@ class Search(Struct, frozen=False):
             self.handover.poll()
 
     def _report_progress(self, now: float) -> None:
+        self.check_memory()
         if self.observer is not None and now - self._reported >= REPORT_SECONDS:
             self._reported = now
             self.stats.queue = len(self.states) - self.position

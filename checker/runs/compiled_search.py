@@ -5,7 +5,7 @@ from __future__ import annotations
 import time
 from collections.abc import Callable, Sequence
 from contextlib import ExitStack, nullcontext, suppress
-from functools import cache
+from functools import cache, partial
 from pathlib import Path
 from typing import TYPE_CHECKING
 
@@ -170,7 +170,7 @@ class CompiledSearch:
         registers.begin_attempt()
         saving = None if checkpoints is None else checkpoints.saving(unit, packs=self._compilation.packs)
         spilling = Spilling(run, unit, saving, records_graph=self._records_graph, packs=self._compilation.packs)
-        with ExitStack() as stack:
+        with spilling.explaining(), ExitStack() as stack:
             child, answer = None, None
             polled = nullcontext() if run.checkpointing is None else run.checkpointing.interruption.polled()
             with registers.searching(callbacks), polled:
@@ -191,9 +191,10 @@ class CompiledSearch:
             if temporal.is_needed_at_end(violations):
                 assert child is not None
                 is_pure = unit.dependence is Dependence.STATE
-                queries = self._behaviours_in_child if is_pure else self._behaviours_copied
+                queries = partial(self._behaviours_in_child, spilling) if is_pure else self._behaviours_copied
                 violations += temporal.check_at_end(queries(search, unit, child))
                 self._add_hits(unit, child.hits())
+                search.stats.usage = Usage(child.peak_bytes() + resident_bytes(), answer.disk_bytes)
             graph = self._copy_graph(search, unit, child) if child and self._needs_all_states else None
         if checkpoints is not None:
             run.warnings.extend(checkpoints.warnings)
@@ -213,12 +214,13 @@ class CompiledSearch:
             self._report(search, Stats(generated, distinct, depth, queue, seconds, usage=usage))
 
         def check_early(count: int) -> int:
-            return temporal.check_early(self._behaviours_in_child(search, unit, child).behaviours_for, count)
+            return temporal.check_early(self._behaviours_in_child(spilling, search, unit, child).behaviours_for, count)
 
         try:
             answer = child.answer(progress, check_early)
         except process.OverBudget:
-            spilling.require_restartable(search.stats)
+            if not spilling.is_restartable:
+                raise
             answer = None
         search.started -= child.seconds_before
         if answer is None or (answer.verdict == OUTGROWN and answer.distinct == 0):
@@ -295,7 +297,9 @@ class CompiledSearch:
 
     # --- the recorded state graph (its modules load numpy, so they are imported late) ---------------------------------
 
-    def _behaviours_in_child(self, search: Search, unit: Unit, child: process.SearchProcess) -> GraphQueries:
+    def _behaviours_in_child(
+        self, spilling: Spilling, search: Search, unit: Unit, child: process.SearchProcess
+    ) -> GraphQueries:
         """Have the C++ process look for the behaviours that violate a temporal property.
 
         The state graph is fetched from that process only if it finds a possible violation.
@@ -309,7 +313,13 @@ class CompiledSearch:
         def recorded() -> RecordedSearch:
             from ..compiled.driver.behaviours import RecordedGraph, RecordedSearch
 
-            return RecordedSearch(RecordedGraph(child, program), self._labels(unit), fairness, search.stats.generated)
+            return RecordedSearch(
+                RecordedGraph(child, program),
+                self._labels(unit),
+                fairness,
+                search.stats.generated,
+                spilling.spare_bytes(child),
+            )
 
         def behaviours_for(branch: Branch) -> Behaviours | None:
             # Normally the C++ process looks for a violating behaviour first. If every evaluation is counted, as for

@@ -15,6 +15,7 @@ from threading import Thread
 from typing import TYPE_CHECKING
 
 from ..analysis.reachable import searched
+from ..compiled.driver.budget import resident_bytes
 from ..interpreted.search import Search
 from .forecast import compile_seconds, interpreter_seconds
 from .run import Run
@@ -36,6 +37,8 @@ FORECAST_SECONDS = 0.005
 """The time between two forecasts."""
 STALL_SECONDS = 0.1
 """If the search does not poll for this long, a timer polls in its place."""
+MEMORY_SHARE = 0.25
+"""The share of `--memory` from which the interpreter waits for the compiled search, which needs the rest."""
 ENDING_RATIO = 8
 """A search counts as nearly finished when its expanded states outnumber its queued states by this factor.
 
@@ -114,8 +117,13 @@ class CompilerHandover:
                 self._finish()
         elif now >= self._forecast_at and self._run.traversal is not None:
             self._forecast_at = now + FORECAST_SECONDS
-            if interpreter_seconds(self._run.traversal, self._spent_seconds()) >= self._compile_seconds:
+            pays = interpreter_seconds(self._run.traversal, self._spent_seconds()) >= self._compile_seconds
+            if pays or self._is_short_of_memory():
                 self._start()
+
+    def _is_short_of_memory(self) -> bool:
+        limit = self._run.options.memory_bytes
+        return limit is not None and resident_bytes() > limit * MEMORY_SHARE
 
     def _spent_seconds(self) -> float:
         """Return the processor time since the first call, which marks the end of generating the interpreter's code."""
@@ -142,11 +150,13 @@ class CompilerHandover:
     def _should_pause(self) -> bool:
         """Return whether to pause the interpreter while the C++ compiler runs.
 
-        A search that is nearly finished does not pause.
+        A search that is nearly finished does not pause, unless memory is short.
         """
         search = self._run.traversal
         if not isinstance(search, Search) or self._run.is_interrupted:
             return False
+        if self._is_short_of_memory():
+            return True
         queued = len(search.states) - search.position
         return (
             queued * ENDING_RATIO > search.position or not search.has_all_initial

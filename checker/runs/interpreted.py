@@ -9,6 +9,7 @@ from typing import TYPE_CHECKING
 from ...model.problem import Problem
 from ...model.semantics import ir
 from ...model.structs import replace
+from ..compiled.driver.budget import budget_of
 from ..engine import Limits, Observer, Options, Simulation
 from ..interpreted.failures import false_assumption
 from ..interpreted.predicates import compile_predicates
@@ -121,6 +122,7 @@ class InterpretedSearch:
             checkpoints,
             self._handover,
             most_findings=run.options.counterexamples,
+            check_memory=budget_of(run.options.memory_bytes, None).require_room,
         )
         return search, recording
 

@@ -378,7 +378,7 @@ class Run:
 
         It includes the behaviour that led to the error, and the violations found before it.
         """
-        path = self.traversal.so_far() if self.traversal else None
+        path = self.traversal.so_far() if self.traversal and not isinstance(error, MemoryExhausted) else None
         return CheckResult(
             verdict_of(error),
             self._stats(),

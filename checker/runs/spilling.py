@@ -4,15 +4,17 @@ from __future__ import annotations
 
 import os
 import time
-from contextlib import ExitStack
+from collections.abc import Iterator
+from contextlib import ExitStack, contextmanager
 from functools import partial
 from pathlib import Path
 from typing import TYPE_CHECKING
 
 from ...model.diagnostics import InputError, UnsupportedModelError
+from ...model.structs import replace
 from ..compiled.driver import process
 from ..compiled.driver.answer import Answer
-from ..compiled.driver.budget import QUEUE_SHARE, SPILL_SHARE, budget_of
+from ..compiled.driver.budget import MARGIN_BYTES, QUEUE_SHARE, SPILL_SHARE, budget_of, resident_bytes
 from ..compiled.external.ranks import JOINED, Ranks, Resources
 from ..compiled.generate.unit import Unit
 from ..engine import Checkpointing, Limits
@@ -23,6 +25,8 @@ from .run import Run
 if TYPE_CHECKING:
     from ..compiled.external.search import ExternalSearch, Job, Saved
 
+GRAPH_CHECK_FACTOR = 1.5
+"""The memory for checking temporal properties on a state graph, relative to that for building it."""
 BLOCK_STATES = 256
 """The number of states that are serialised together, and share their values. A worker takes a block at a time."""
 
@@ -36,7 +40,7 @@ class Spilling:
         self._run, self._unit, self._saving, self._packs = run, unit, saving, packs
         self._ranks = JOINED.get() or Ranks()
         self._budget = budget_of(run.options.memory_bytes, run.options.spill, self._ranks.neighbours)
-        self._obstacle = _obstacle(run, unit, records_graph)
+        self._obstacle, self._records_graph = _obstacle(run, unit, records_graph), records_graph
         self._resumes = saving is not None and saving.resume is not None
         self._resumes_on_disk = False
         if saving is not None and saving.resume is not None:
@@ -60,18 +64,26 @@ class Spilling:
         spill_at = max(1, int(free * SPILL_SHARE)) if self._obstacle is None else 0
         return process.MemoryArguments(queue, free, spill_at, self._budget.folder)
 
-    def require_restartable(self, last: Stats) -> None:
-        """Raise OverBudget unless a search that has exceeded its limit, and is lost, may start again on disk."""
-        if self._obstacle is None and not self._resumes:
-            return
-        reason = self._obstacle or "its checkpoint must be loaded into memory"
-        hint = "`--memory SIZE` sets the limit"
-        if last.usage is not None and last.distinct:
-            hint += (
-                f"; at {last.distinct:,} states, it used {last.usage.memory_bytes // last.distinct:,} bytes for each"
-            )
-        message = f"the search needs more than {self._budget.memory_bytes >> 20}M of memory, since {reason}"
-        raise process.OverBudget(message, hint=hint)
+    @property
+    def is_restartable(self) -> bool:
+        """True if a search in memory that has exceeded its limit, and is lost, may start again on disk."""
+        return self._obstacle is None and not self._resumes
+
+    @contextmanager
+    def explaining(self) -> Iterator[None]:
+        """If a search that must stay in memory exceeds its limit, say why, and how much it would need."""
+        try:
+            yield
+        except process.OverBudget as error:
+            if self.is_restartable or self.starts_on_disk:
+                raise
+            reason = self._obstacle or "its checkpoint must be loaded into memory"
+            message = f"the search needs more than {self._budget.memory_bytes >> 20}M of memory, since {reason}"
+            raise process.OverBudget(message, hint=_demand(*error.extent, self._records_graph)) from error
+
+    def spare_bytes(self, child: process.SearchProcess) -> int:
+        """Return the memory that neither this process nor its child has used."""
+        return self._budget.memory_bytes - resident_bytes() - child.usage.memory_bytes
 
     def search(
         self,
@@ -94,19 +106,34 @@ class Spilling:
         leader = Leader(lambda: run.is_interrupted, answering, progress, self._publish, traversal.started)
         job, search = self._job(traversal.limits), None
         with ExitStack() as stack:
+
+            def start(folder: Path) -> ExternalSearch:
+                own = Resources(executable, workers, replace(self._budget, folder=folder))
+                started = ExternalSearch(job, own, self._ranks, leader)
+                stack.callback(started.close)
+                if outgrown is None:
+                    run.program.registers.begin_attempt()
+                else:
+                    started.take_over(*outgrown)
+                return started
+
             try:
                 with self._ranks.leading(partial(follow, job), executable):
-                    search = ExternalSearch(job, Resources(executable, workers, self._budget), self._ranks, leader)
-                    stack.callback(search.close)
-                    if outgrown is None:
-                        run.program.registers.begin_attempt()
-                    else:
-                        search.take_over(*outgrown)
+                    search = start(self._budget.folder)
                     answer = search.run()
             except BrokenPipeError:
                 raise
             except OSError as error:
-                raise self._disk_failure(error, search and self._rescue(search)) from error
+                reason = f"its states cannot be stored in {self._budget.folder}: {error.strerror or error}"
+                if search is None and outgrown is not None and job.checkpoint is not None:
+                    stack.close()
+                    try:  # the folder for checkpoints may be on another disk
+                        job.checkpoint.mkdir(parents=True, exist_ok=True)
+                        search = start(job.checkpoint.parent)
+                        search.save(job.checkpoint)
+                    except OSError as second:
+                        reason += f"; nor in {job.checkpoint.parent}: {second.strerror or second}"
+                raise process.disk_failure(reason, search and self._rescue(search)) from error
         traversal.started, self.not_saved = time.monotonic() - search.seconds, search.not_saved
         return answer
 
@@ -150,11 +177,19 @@ class Spilling:
             folder = self._saving.folder
         return folder if search.not_saved == [""] else None
 
-    def _disk_failure(self, error: OSError, checkpoint: Path | None) -> process.DiskFailed:
-        reason = f"its states cannot be stored in {self._budget.folder}: {error.strerror or error}"
-        saved = f"the search is saved: make room or change --spill and --checkpoint, and add `--resume {checkpoint}`"
-        hint = process.DISK_HINT if checkpoint is None else saved
-        return process.DiskFailed(f"the search ended without a verdict: {reason}", hint=hint)
+
+def _demand(needed: int, distinct: int, expanded: int, records_graph: bool) -> str:
+    """Estimate the memory for a search from the bytes that its process needed when it was stopped."""
+    if not expanded:
+        return "`--memory SIZE` sets the limit"
+    for_each = needed * (GRAPH_CHECK_FACTOR if records_graph else 1) / min(distinct, expanded)
+    megabytes = int(for_each * distinct + resident_bytes() + MARGIN_BYTES) >> 20
+    if expanded >= distinct:
+        return f"its {distinct:,} states need about `--memory {megabytes}M`"
+    return (
+        f"the {distinct:,} states found so far need about `--memory {megabytes}M`, and each further million "
+        f"{int(for_each * 1e6) >> 20}M; a search without that feature can count all states on disk"
+    )
 
 
 def require_distributable(run: Run, unit: Unit, obstacle: str | None = None) -> None:

@@ -15,7 +15,7 @@ from pathlib import Path
 from typing import Any
 
 FOLDER = Path(__file__).parents[1] / "testdata" / "scale"
-MODELS = {"Counters": 10, "Messages": 5}
+MODELS = {"Counters": 10, "Messages": 5, "Shifts": 2}
 """Each model has this number, to the power of N, of states."""
 SAMPLE_SECONDS = 0.05
 ISOLATED = ["unshare", "--map-root-user", "--net", "sh", "-c", 'ip link set lo up && exec "$@"', "sh"]

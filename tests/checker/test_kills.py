@@ -6,10 +6,12 @@ from pathlib import Path
 
 import pytest
 from click.testing import CliRunner
-from comitia.checker.catalog import catalog
+from comitia.checker.api import Request, run_check
+from comitia.checker.catalog import catalog, find_target
 from comitia.checker.cli import main
 from comitia.checker.commands import kills
 from comitia.checker.commands.kills import AS_EXPECTED, END, NOT_AS_EXPECTED, SEEDED, TABLES, Row, Table
+from comitia.checker.commands.variant_checks import summary_of
 from comitia.checker.result import CheckResult, Stats, Verdict
 from comitia.model.diagnostics import InputError
 
@@ -30,7 +32,7 @@ def small_table(monkeypatch: pytest.MonkeyPatch, *, as_expected: bool) -> None:
 
 def test_the_row_of_a_seeded_bug() -> None:
     model = next(model for model in catalog() if model.name == QUICK)
-    row = kills.specification_row(model, kills.check(model))
+    row = kills.specification_row(model, summary_of(run_check(find_target(QUICK), Request())))
     assert row.as_expected
     assert row.cells[:5] == (
         "`core-without-same-digest`",
@@ -43,7 +45,7 @@ def test_the_row_of_a_seeded_bug() -> None:
 
 def test_a_surviving_bug_is_reported() -> None:
     model = next(model for model in catalog() if model.name == QUICK)
-    row = kills.specification_row(model, CheckResult(Verdict.PASS, Stats(), "interpreted"))
+    row = kills.specification_row(model, summary_of(CheckResult(Verdict.PASS, Stats(), "interpreted")))
     assert not row.as_expected
     assert "survives" in row.cells[3]
 

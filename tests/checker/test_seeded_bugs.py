@@ -8,7 +8,7 @@ from __future__ import annotations
 import pytest
 from comitia.checker import seeded_bugs as seeded
 from comitia.checker.catalog import CatalogModel, catalog, find_target, specs_folder
-from comitia.checker.commands.kills import DEFAULT_REQUEST, TABLES, table_lines, with_table
+from comitia.checker.commands.kills import TABLES, table_lines, with_table
 from comitia.checker.loading import load_problem
 from comitia.checker.result import Verdict
 
@@ -35,7 +35,7 @@ def test_a_model_catches_each_guard(protocol: str) -> None:
 def test_the_readme_says_which_model_catches_each_guard(protocol: str) -> None:
     file, table = specs_folder() / protocol / "README.md", TABLES["guards"]
     text = file.read_text(encoding="utf-8")
-    lines = table_lines(table.columns, list(table.rows(protocol, DEFAULT_REQUEST)))
+    lines = table_lines(table.columns, list(table.rows(protocol, None)))
     assert with_table(text, "guards", lines, file) == text, f"run comitia kills {protocol} --kind guards --write {file}"
 
 

@@ -14,8 +14,9 @@ import argparse
 import re
 from pathlib import Path
 
-from comitia.checker.catalog import catalog
-from comitia.checker.commands.kills import check, with_table
+from comitia.checker.api import Request, run_check
+from comitia.checker.catalog import catalog, find_target
+from comitia.checker.commands.kills import with_table
 from comitia.checker.conformance.validation import Validator, Verdict
 from comitia.impl.simulator.raft import SCENARIOS, ServiceScenario, simulate
 
@@ -43,7 +44,7 @@ def by_model_checking(guard: str) -> str:
     words = re.sub("(?<!^)(?=[A-Z])", "-", guard).lower()
     for model in catalog():
         if model.name in [prefix + words for prefix in MODELS]:
-            result = check(model)
+            result = run_check(find_target(model.name), Request())
             assert result.violated is not None, f"{model.name} violates nothing"
             return f"{result.violated}: {result.stats.depth}"
     return NONE

@@ -76,7 +76,8 @@ def run_case(case: str, max_states: int) -> str:
             problem = load_problem(find_target(f"{folder}/Main.tla" if case.isdigit() else case))
         except SpecError:
             return "skipped"
-        return "skipped" if problem.temporal_properties else compare(problem, max_states, Random(case))
+        problem.temporal_properties = []  # they would keep the search in memory
+        return compare(problem, max_states, Random(case))
 
 
 def main() -> None:

@@ -42,8 +42,10 @@ NO_STATE = 0xFFFFFFFF
 MAX_STEPS = 5_000_000
 """The largest state graph, in steps, that is copied whole from the C++ process to build a liveness counterexample.
 
-From a larger graph only a subgraph is copied, so the counterexample may not be the shortest.
+From a larger graph only a subgraph is copied, so the counterexample may not be the shortest. The same holds
+for a graph of more than FEW_STEPS if the memory budget has less than STEP_BYTES left for each.
 """
+FEW_STEPS, STEP_BYTES = 20_000, 300
 
 
 class RecordedGraph:
@@ -136,11 +138,12 @@ class RecordedSearch(Struct, frozen=False):
     fairness: FairnessQuestions
     steps: int
     """An upper bound on the number of steps in the graph."""
+    spare_bytes: int
     _whole: list[CompiledBehaviours] = field(default_factory=list)
 
     def behaviours(self, candidate: Candidate | None) -> Behaviours:
         """Return a state graph that contains the violating behaviour `candidate`, or the whole graph if it is None."""
-        if candidate is not None and self.steps > MAX_STEPS:
+        if candidate is not None and self.steps > min(MAX_STEPS, max(FEW_STEPS, self.spare_bytes // STEP_BYTES)):
             return self._among(candidate)
         if not self._whole:
             self._whole.append(self._all())

@@ -1,4 +1,4 @@
-"""The memory that a compiled search may use, and the folder for the rest."""
+"""The memory that a search may use, and the folder for the rest."""
 
 from __future__ import annotations
 
@@ -8,7 +8,7 @@ from collections.abc import Iterator
 from contextlib import suppress
 from pathlib import Path
 
-from ....model.diagnostics import InputError
+from ....model.diagnostics import InputError, MemoryExhausted
 from ....model.structs import Struct
 from ...workers import control_groups
 
@@ -42,6 +42,11 @@ class Budget(Struct, eq=True):
             )
         return self.memory_bytes - used
 
+    def require_room(self) -> None:
+        """Raise MemoryExhausted if an interpreted search, which cannot move to disk, has reached the limit."""
+        if resident_bytes() > self.memory_bytes * SPILL_SHARE:
+            raise MemoryExhausted(f"the interpreter needs more than the {self.memory_bytes >> 20}M of --memory")
+
     def remaining_bytes(self) -> int:
         """Return the same for a search on disk, whose imports are done and may have used up the margin."""
         is_tight = LEAST_FREE_BYTES <= self.memory_bytes - resident_bytes() <= LEAST_FREE_BYTES + MARGIN_BYTES
@@ -68,7 +73,8 @@ def group_limits(root: Path = Path("/")) -> Iterator[int]:
 def resident_bytes() -> int:
     """Return the resident memory of this process; without /proc, its peak."""
     try:
-        return int(Path("/proc/self/statm").read_text().split()[1]) * os.sysconf("SC_PAGE_SIZE")
+        with open("/proc/self/statm", "rb", buffering=0) as file:
+            return int(file.read(128).split()[1]) * os.sysconf("SC_PAGE_SIZE")
     except OSError:
         import resource
 

@@ -11,8 +11,9 @@ import os
 import signal
 import subprocess
 from array import array
+from collections import deque
 from collections.abc import Callable, Iterator, Mapping, Sequence
-from contextlib import suppress
+from contextlib import contextmanager, suppress
 from pathlib import Path
 from typing import Any
 
@@ -59,10 +60,18 @@ class DiskFailed(SearchFailed):
     exit_code = 153
 
 
+def disk_failure(reason: str, checkpoint: Path | None) -> DiskFailed:
+    """Return the error for a failed disk. `checkpoint` is the folder in which the search could be saved, if any."""
+    saved = f"the search is saved: make room or change --spill and --checkpoint, and add `--resume {checkpoint}`"
+    return DiskFailed(f"the search ended without a verdict: {reason}", hint=DISK_HINT if checkpoint is None else saved)
+
+
 class OverBudget(SearchFailed):
     """The child process needs more memory than it may use."""
 
     kind = "memory"
+    extent: Sequence[int] = (0, 0, 0)
+    """The bytes that the process needed, and the numbers of states that it had found and expanded."""
 
 
 class NotStarted(SearchFailed):
@@ -203,6 +212,8 @@ class SearchProcess:
             self.has_printed = True
             if "usage" in last:
                 self.usage = Usage(*last["usage"])
+            elif "memory_bytes" in last:
+                self.usage = Usage(last["memory_bytes"], last["disk_bytes"])
             if "progress" in last:
                 progress(*last["progress"])
                 self._pass_on_interrupt()
@@ -233,13 +244,7 @@ class SearchProcess:
 
     def ask(self, what: str, number: int = 0, count: int = 0, numbers: bytes = b"") -> bytes | dict[str, Any]:
         """Query the recorded graph. Return the bytes of the answer, or the child's description of an error."""
-        process = self._process
-        assert process.stdin is not None and process.stdout is not None
-        try:
-            process.stdin.write(f"{what} {number} {count}\n".encode() + numbers)
-            process.stdin.flush()
-        except OSError:
-            raise self._failure(process.wait(), {}) from None
+        self._send(f"{what} {number} {count}\n".encode() + numbers)
         return self._reply()
 
     def frame(self) -> bytes:
@@ -251,6 +256,17 @@ class SearchProcess:
     def frames(self) -> Iterator[bytes]:
         """Read replies up to an empty one."""
         return iter(self.frame, b"")
+
+    @contextmanager
+    def stream(self, what: str) -> Iterator[Iterator[bytes]]:
+        """Request a part of a search that has outgrown memory. If it cannot be stored, skip the rest of it."""
+        self._send(f"{what}\n".encode())
+        frames = self.frames()
+        try:
+            yield frames
+        except OSError:
+            deque(frames, maxlen=0)
+            raise
 
     def _reply(self) -> bytes | dict[str, Any]:
         process = self._process
@@ -278,12 +294,19 @@ class SearchProcess:
         assert isinstance(found, bytes)
         return array("Q", found)
 
+    def peak_bytes(self) -> int:
+        """Return the most memory that the child has used, including that for graph queries."""
+        self._send(b"memory 0 0\n")
+        return array("Q", self.frame())[0]
+
     def _failure(self, status: int, last: dict[str, Any]) -> SpecError:
         _require_no_contradiction(last)
         if last.get("what") == NUMBERED_DIFFERENTLY:
             return Renumbered("the compiled search cannot generate a stored behaviour again", hint=HINT)
         if last.get("what") == "over budget":
-            return OverBudget("the search needs more memory than it may use", hint="`--memory SIZE` sets the limit")
+            error = OverBudget("the search needs more memory than it may use", hint="`--memory SIZE` sets the limit")
+            error.extent = last["extent"]
+            return error
         if last.get("fault") == "checkpoint" and self.saving is not None and self.saving.resume is not None:
             path, reason = self.saving.resume, last["what"]
             if reason == DAMAGED:
@@ -294,7 +317,9 @@ class SearchProcess:
         if last.get("fault") == "string":
             return UnorderedString("a string was created out of order")
         if last.get("fault") == "disk":
-            return DiskFailed(f"the search ended without a verdict: {last['what']}", hint=DISK_HINT)
+            return disk_failure(
+                last["what"], self.saving.folder if self.saving and self.not_saved[-1:] == [""] else None
+            )
         if status == -signal.SIGILL or (not self.has_printed and status != -signal.SIGKILL):
             return NotStarted(f"the compiled program does not run here: {describe_exit(status)}", hint=HINT)
         return SearchFailed(f"the compiled search ended without a verdict: {_reason(status, last)}", hint=_hint(status))

@@ -38,9 +38,11 @@ class File(NamedTuple):
 
     def read(self, offset: int, size: int) -> bytes:
         """Return exactly `size` bytes, or raise OSError."""
-        with open(self.path, "rb") as stream:
-            stream.seek(offset)
-            data = stream.read(size)
+        descriptor = os.open(self.path, os.O_RDONLY)
+        try:
+            data = os.pread(descriptor, size, offset)
+        finally:
+            os.close(descriptor)
         if len(data) != size:
             raise OSError(f"{self.path.name} is truncated")
         return data

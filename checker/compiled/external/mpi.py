@@ -24,13 +24,16 @@ from .ranks import JOINED, Ranks, Resources, T, Task
 MIN_SLEEP_SECONDS, MAX_SLEEP_SECONDS = 0.0001, 0.01
 SLOT_BYTES = 256
 """Values up to this size are gathered in one operation."""
+SOURCES = (".py", ".cpp", ".hpp", ".tla")
 SHARED = "is_raised_on_all_ranks"
 """Marks an exception after which the ranks are still in step."""
 
 
 def installation() -> str:
-    """Describe what must be equal on all ranks: the version, the code that they run together, and the platform."""
-    code = hashlib.sha256(b"".join(path.read_bytes() for path in sorted(Path(__file__).parent.glob("*.py"))))
+    """Describe what must be equal on all ranks: the version, the checker's code, and the platform."""
+    folders = [Path(__file__).parents[3] / name for name in ("checker", "model")]
+    paths = sorted(path for folder in folders for path in folder.rglob("*.*") if path.suffix in SOURCES)
+    code = hashlib.sha256(b"".join(map(Path.read_bytes, paths)))
     return f"comitia {version('comitia')} ({code.hexdigest()[:8]}), numpy {version('numpy')}, {machine()}"
 
 
@@ -47,7 +50,11 @@ class World(Ranks):
         self._interruption = interruption
         self._is_in_step = True
         self.index, self.count = self._group.Get_rank(), self._group.Get_size()
-        self.neighbours = self.gather(os.uname().nodename).count(os.uname().nodename)
+        host = os.uname().nodename
+        processors = host, os.sched_getaffinity(0) if hasattr(os, "sched_getaffinity") else None
+        self.neighbours = self.gather(host).count(host)
+        self.competitors = self.gather(processors).count(processors)
+        """The number of ranks that run on the same processors as this one."""
 
     @property
     def is_interrupted(self) -> bool:
@@ -91,13 +98,18 @@ class World(Ranks):
                 raise error
         return result
 
+    def has_one_version(self) -> bool:
+        """Compare the installations. If they differ, raise InputError on rank 0, and return False on the others."""
+        installations = self.gather(installation())
+        other = next((rank for rank, one in enumerate(installations) if one != installations[0]), None)
+        if other is not None and self.index == 0:
+            raise InputError(f"rank {other} has another version", expected=installations[0], got=installations[other])
+        return other is None
+
     def run(self, lead: Callable[[], int], workers: int, options: Options) -> int:
         """Call `lead` on rank 0, while the others serve its searches. Return this rank's exit code."""
-        installations = self.gather(installation())
-        if other := next((rank for rank, one in enumerate(installations) if one != installations[0]), None):
-            if self.index != 0:
-                return SpecError.exit_code
-            raise InputError(f"rank {other} has another version", expected=installations[0], got=installations[other])
+        if not self.has_one_version():
+            return SpecError.exit_code
         if self.index != 0:
             self._follow(workers, options)
             return 0

@@ -109,15 +109,20 @@ class ExternalSearch:
     # --- beginning ----------------------------------------------------------------------------------------------------
 
     def take_over(self, child: SearchProcess, answer: Answer) -> None:
-        """Store the complete levels of a search that has outgrown memory, and end its process."""
+        """Store the complete levels of a search that has outgrown memory, and end its process.
+
+        After an OSError, the process is still alive and can hand them to another search.
+        """
         scratch, start = self._scratch, 0
-        parts = (np.sort(seen.keys_of(part, self._key_type)) for part in child.frames())
-        store = Store((seen.write_run(scratch, parts),))
-        for links in child.frames():
-            store = store.linked(scratch, start, ORIGIN if start < answer.initial else 0, links)
-            start += len(links) // LINK.size
+        with child.stream("seen") as frames:
+            store = Store((seen.write_run(scratch, (np.sort(seen.keys_of(part, self._key_type)) for part in frames)),))
+        with child.stream("links") as frames:
+            for links in frames:
+                store = store.linked(scratch, start, ORIGIN if start < answer.initial else 0, links)
+                start += len(links) // LINK.size
         self.position = Position.after(answer)
-        self._store = store.enqueued(scratch.write("queue", child.frames()), self.position.next, answer.queue)
+        with child.stream("queue") as frames:
+            self._store = store.enqueued(scratch.write("queue", frames), self.position.next, answer.queue)
         self._usage = Usage(answer.memory_bytes, answer.disk_bytes)
         child.close()
         self._audit()
@@ -265,7 +270,7 @@ class ExternalSearch:
         """Return for each of the sorted keys whether it is new, and the new keys of all ranks that this rank owns."""
         ranks = self._ranks
         batches = ranks.exchange(np.split(keys, keys.searchsorted(seen.boundaries(ranks.count, self._key_type))))
-        answers, added = ranks.attempt(lambda: seen.select_new(self._store.runs, batches))
+        answers, added = ranks.attempt(lambda: seen.select_new(self._store.runs, batches, self._own.workers))
         return b"".join(mask.tobytes() for mask in ranks.exchange(answers)), added
 
     def _limit(self, start: int, first: int, links: bytes) -> int | None:

@@ -7,6 +7,7 @@ from __future__ import annotations
 
 from bisect import bisect_left
 from collections.abc import Iterable, Iterator, Sequence
+from concurrent.futures import ThreadPoolExecutor
 from itertools import pairwise
 from typing import Any, NamedTuple
 
@@ -22,6 +23,8 @@ PAGE_KEYS = 1024
 """The index of a run holds one in so many keys."""
 WINDOW_PAGES = 32
 """The most pages that a lookup reads at once. They fit in the processor's cache."""
+MAX_THREADS = 4
+"""The most threads for lookups. More would wait for the interpreter's lock."""
 RUN_RATIO = 3
 """A run is merged with the later ones unless it is this many times as large as they are together."""
 
@@ -60,14 +63,19 @@ class Run(NamedTuple):
         step = PAGE_KEYS * WINDOW_PAGES
         return (self.read(first, first + step) for first in range(0, self.size, step))
 
-    def clear_known(self, keys: Keys, are_new: Mask) -> None:
-        """Clear the flag of each of the sorted `keys` that the run holds."""
-        cuts = dict.fromkeys([*keys.searchsorted(self.pages[::WINDOW_PAGES]).tolist(), len(keys)])
-        for start, stop in pairwise(cuts):
-            wanted = keys[start:stop]
-            first, last = self.pages.searchsorted(wanted[[0, -1]], "right").tolist()
-            stored = self.read((first - 1) * PAGE_KEYS, last * PAGE_KEYS)
-            are_new[start:stop] &= stored.take(stored.searchsorted(wanted), mode="clip") != wanted
+    def lacks(self, keys: Keys) -> Mask:
+        """Flag each of the sorted `keys` that the run does not hold."""
+        are_new = np.ones(len(keys), np.bool_)
+        if len(keys) == 0:
+            return are_new
+        low, high = self.pages.searchsorted(keys[[0, -1]], "right").tolist()
+        starts = keys.searchsorted(self.pages[max(0, low - 1) : high : WINDOW_PAGES]).tolist()
+        cuts = np.array(list(dict.fromkeys([*starts, len(keys)])))
+        firsts, lasts = (self.pages.searchsorted(keys[at], "right").tolist() for at in (cuts[:-1], cuts[1:] - 1))
+        for (start, stop), first, last in zip(pairwise(cuts.tolist()), firsts, lasts, strict=True):
+            wanted, stored = keys[start:stop], self.read((first - 1) * PAGE_KEYS, last * PAGE_KEYS)
+            are_new[start:stop] = stored.take(stored.searchsorted(wanted), mode="clip") != wanted
+        return are_new
 
 
 def write_run(scratch: Scratch, chunks: Iterable[Keys]) -> Run:
@@ -130,7 +138,7 @@ def with_keys(scratch: Scratch, runs: Sequence[Run], keys: Keys) -> tuple[Run, .
     return (*runs[:kept], write_run(scratch, merged([added, *(run.chunks() for run in runs[kept:])])))
 
 
-def select_new(runs: Sequence[Run], batches: Sequence[Keys]) -> tuple[list[Mask], Keys]:
+def select_new(runs: Sequence[Run], batches: Sequence[Keys], threads: int = 1) -> tuple[list[Mask], Keys]:
     """Flag the keys of each sorted batch that are in no run and no earlier batch. Also return those keys, sorted."""
     keys, order = batches[0], None
     if len(batches) > 1:
@@ -139,8 +147,16 @@ def select_new(runs: Sequence[Run], batches: Sequence[Keys]) -> tuple[list[Mask]
         keys = keys[order]
     are_new = np.ones(len(keys), np.bool_)
     are_new[1:] = keys[1:] != keys[:-1]
-    for run in runs:
-        run.clear_known(keys, are_new)
+    step = PAGE_KEYS * WINDOW_PAGES
+
+    def clear_known(start: int) -> None:
+        part, flags = keys[start : start + step], are_new[start : start + step]
+        for run in reversed(runs):  # most duplicates are recent, and need no lookup in the large runs
+            unknown = flags.nonzero()[0]
+            flags[unknown] = run.lacks(part[unknown])
+
+    with ThreadPoolExecutor(min(threads, MAX_THREADS)) as pool:
+        list(pool.map(clear_known, range(0, len(keys), step)))
     new = keys[are_new]
     if order is not None:
         are_new[order] = are_new.copy()

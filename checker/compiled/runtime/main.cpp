@@ -202,17 +202,21 @@ static std::mutex end_lock;
 static std::condition_variable end_signal;
 static bool is_over;
 
+Counts counts_so_far() {
+    Counts counts{__atomic_load_n(&progress_base.generated_before, __ATOMIC_RELAXED),
+                  __atomic_load_n(&progress_base.distinct, __ATOMIC_RELAXED) + level_size(),
+                  __atomic_load_n(&progress_base.expanded_before, __ATOMIC_RELAXED)};
+    for (const WorkerProgress& worker : done) {
+        counts.generated += __atomic_load_n(&worker.generated, __ATOMIC_RELAXED);
+        counts.expanded += __atomic_load_n(&worker.expanded, __ATOMIC_RELAXED);
+    }
+    return counts;
+}
+
 static void print_progress() {
     std::lock_guard<std::mutex> held(output_lock);
-    check_budget(0);
     flush_output();
-    u64 generated = __atomic_load_n(&progress_base.generated_before, __ATOMIC_RELAXED);
-    u64 expanded = __atomic_load_n(&progress_base.expanded_before, __ATOMIC_RELAXED);
-    for (u32 worker = 0; worker < options.workers; worker++) {
-        generated += __atomic_load_n(&done[worker].generated, __ATOMIC_RELAXED);
-        expanded += __atomic_load_n(&done[worker].expanded, __ATOMIC_RELAXED);
-    }
-    u64 found_states = __atomic_load_n(&progress_base.distinct, __ATOMIC_RELAXED) + level_size();
+    const auto [generated, found_states, expanded] = counts_so_far();
     std::printf("{\"progress\":[%llu,%llu,%llu,%llu],\"usage\":[%llu,%llu]}\n", (unsigned long long)generated,
                 (unsigned long long)found_states,
                 (unsigned long long)__atomic_load_n(&progress_base.level, __ATOMIC_RELAXED),
@@ -268,6 +272,7 @@ static void* first_worker(void*) {
             delete loader;
         }
         Result result = search();
+        if (std::strcmp(result.verdict, "incomplete") == 0) require_stored_queue();
         moves_to_disk = std::strcmp(result.verdict, "outgrown") == 0;
         merge_hits();
         write_result(answer, result);
@@ -279,7 +284,7 @@ static void* first_worker(void*) {
     std::fflush(stdout);
     stop_holding_output();
     if (is_recorded) serve_graph(options.workers);
-    if (moves_to_disk) run_or_exit(send_search);
+    if (moves_to_disk) run_or_exit(serve_search);
     return nullptr;
 }
 

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import json
+import re
 import shutil
 import subprocess
 import sys
@@ -31,16 +32,21 @@ def namespaces() -> None:
         pytest.skip("no network namespace can be made")
 
 
-def check(folder: Path, ranks: int, options: str = "", fault: str = "") -> tuple[int, dict, str]:
-    """Return the exit code, report and standard error. Only rank 0 sees the model, and only the others run `fault`."""
-    (module,), (config,) = folder.glob("*.tla"), folder.glob("*.cfg")
-    arguments = ["check", module.name, "--config", config.name, "--workers", "1", "--json", "-", *options.split()]
-    command = [sys.executable, "-m", "comitia", *arguments, "--engine", "compiled"]
+def run(folder: Path, ranks: int, arguments: list[str], fault: str = "") -> subprocess.CompletedProcess[str]:
+    """Run a command. Only rank 0 sees the model, and only the others run `fault`."""
+    command = [sys.executable, "-m", "comitia", *arguments]
     if ranks:
         (folder / "empty").mkdir(exist_ok=True)
         first, other = ([sys.executable, "-c", START.format(one), *arguments, "--distributed"] for one in ("", fault))
         command = [*ISOLATED, *mpiexec(1), *first, ":", "-n", str(ranks - 1), "-wdir", str(folder / "empty"), *other]
-    done = subprocess.run(command, cwd=folder, capture_output=True, text=True, timeout=120, check=False)
+    return subprocess.run(command, cwd=folder, capture_output=True, text=True, timeout=120, check=False)
+
+
+def check(folder: Path, ranks: int, options: str = "", fault: str = "") -> tuple[int, dict, str]:
+    """Return the exit code, report and standard error."""
+    (module,), (config,) = folder.glob("*.tla"), folder.glob("*.cfg")
+    arguments = ["check", module.name, "--config", config.name, "--workers", "1", "--json", "-", *options.split()]
+    done = run(folder, ranks, [*arguments, "--engine", "compiled"], fault)
     report = json.loads(done.stdout) if '"verdict"' in done.stdout else {}
     return done.returncode, report and report | dict.fromkeys(("seconds", "usage", "fingerprints")), done.stderr
 
@@ -86,3 +92,38 @@ def test_a_failure_ends_all_ranks_without_a_verdict(tmp_path: Path, options: str
     mail(tmp_path)
     code, report, errors = check(tmp_path, 2, options, fault)
     assert code != 0 and report.get("verdict", "error") == "error" and message in errors and "Traceback" not in errors
+
+
+STEPS = r"""---- MODULE Steps ----
+EXTENDS Integers, Bound
+VARIABLE x
+Init == x = 0 \div N
+Next == x # N /\ x' = x + 1
+====
+"""
+
+
+@pytest.mark.sampled(4)
+@pytest.mark.parametrize(
+    "command",
+    [
+        "sweep --constant N=3,0,1,(,2 --property [](x<2)",
+        "sweep --constant N=1,2,-1 --invariant N#2 --until violated --json - --engine interpreted",  # -1 never ends
+        "kills --constant N=1..4 --property <>(x=2)",
+        "kills --constant N=1..4 --invariant x<3 --simulate --seed 1 --num 5",
+    ],
+)
+def test_tables_equal_those_of_one_process(tmp_path: Path, command: str) -> None:
+    (tmp_path / "Steps.tla").write_text(STEPS)
+    (tmp_path / "Bound.tla").write_text("---- MODULE Bound ----\nCONSTANT N\n====\n")
+    (tmp_path / "empty").mkdir()
+    (tmp_path / "empty/Steps.cfg").write_text("INIT Stale")
+    runs = (run(tmp_path, ranks, [*command.split(), "Steps.tla", "--no-deadlock"]) for ranks in (0, 3))
+    alone, spread = ((one.returncode, re.sub(r"\d+\.\d+", "", one.stdout), one.stderr) for one in runs)
+    assert re.search("invariant|property", alone[1]) and spread == alone
+
+
+def test_a_sweep_ends_if_a_check_is_killed(tmp_path: Path) -> None:
+    fault = "from comitia.checker.compiled.external import farm; farm._serve = slice"
+    done = run(tmp_path, 2, ["sweep", "paxos", "--constant", "MaxBallot=1..2"], fault)
+    assert done.returncode == 255 and "a check on rank 1 ended without a verdict" in done.stderr

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import errno
 import json
+import re
 import subprocess
 import sys
 from collections.abc import Iterable
@@ -27,7 +28,7 @@ from comitia.checker.runs.compiled import CompiledEngine
 from comitia.checker.runs.interpreted import InterpretedEngine
 from comitia.model.problem import Problem
 
-from ...benchmarks.scale import MODELS, measure
+from ...benchmarks.scale import MODELS, command, measure
 from ...differential.scale import facts, on_disk
 from ..interpreted.models import problem
 
@@ -243,3 +244,46 @@ def test_the_imports_of_a_move_to_disk_do_not_end_an_accepted_search(tmp_path, m
     assert budget.free_bytes() == 20 << 20
     monkeypatch.setattr(resident, lambda: 55 << 20)
     assert budget.remaining_bytes() == 16 << 20
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("writes", [0, 1, 3])
+def test_a_disk_that_fills_during_the_move_leaves_a_checkpoint_elsewhere(tmp_path, monkeypatch, writes):
+    posed, folder, calls, extended = mail(tmp_path), tmp_path / "saved", count(), File.extended
+    CompiledEngine().check(posed, Limits(max_depth=3), None, Options(checkpointing=Checkpointing(tmp_path / "first")))
+
+    def failing(file, pieces):
+        if next(calls) == writes:
+            raise OSError(errno.ENOSPC, "No space left on device")
+        return extended(file, pieces)
+
+    monkeypatch.setattr(File, "extended", failing)
+    error = spilled(posed, checkpointing=Checkpointing(folder, resume=tmp_path / "first")).error
+    assert error.exit_code == 153 and f"--resume {folder}" in error.hint
+    assert read_header(folder / FILE)["position"]["level"] == 3
+    expected = facts(InterpretedEngine().check(posed))
+    assert facts(spilled(posed, checkpointing=Checkpointing(folder, resume=folder))) == expected
+
+
+@pytest.mark.slow
+@pytest.mark.skipif(sys.platform != "linux", reason="reads /proc")
+def test_a_search_is_saved_if_its_queue_cannot_be_written(tmp_path):
+    options = ["--queue-megabytes", "0", "--spill", "/proc", "--checkpoint", str(tmp_path)]
+    done = subprocess.run(command("Counters", 4, options), capture_output=True, text=True, check=False)
+    assert done.returncode == 153 and f"--resume {tmp_path}" in done.stderr
+    assert measure("Counters", 4, ["--resume", str(tmp_path)])["distinct"] == 10**4
+
+
+@pytest.mark.slow
+@pytest.mark.sampled(3)
+@pytest.mark.skipif(sys.platform != "linux", reason="reads /proc")
+@pytest.mark.parametrize("size", [6])
+def test_a_temporal_check_stays_within_the_budget_and_names_its_need(size, capfd):
+    found = measure("Counters", size, ["--property", "[]<>TypeOK", "--memory", "100M"])
+    assert found["error"]["kind"] == "memory" and found["resident_bytes"] <= 100 << 20
+    assert int(re.search(r"need about `--memory (\d+)M`", capfd.readouterr().err)[1]) > 100
+
+
+def test_the_interpreter_ends_at_the_limit(tmp_path):
+    result = InterpretedEngine().check(mail(tmp_path), Limits(), None, Options(memory_bytes=1 << 20))
+    assert result.verdict is Verdict.ERROR and "1M of --memory" in result.error.message

@@ -2,6 +2,7 @@
 #include "budget.hpp"
 
 #include <fcntl.h>
+#include <pthread.h>
 #include <sys/resource.h>
 #include <unistd.h>
 
@@ -9,6 +10,7 @@
 #include <cstdio>
 
 #include "../values/allocations.hpp"
+#include "output.hpp"
 #include "run.hpp"
 
 static u64 memory_limit, spill_limit;
@@ -42,11 +44,32 @@ static u64 level_end_bytes() {
     return 8 * __atomic_load_n(&progress_base.distinct, __ATOMIC_RELAXED) + 24 * level_size();
 }
 
-void check_budget(u64 more) {
+[[noreturn]] COLD static void exit_over_budget(unsigned long long needed) {
+    flush_output();
+    const Counts counts = counts_so_far();
+    flockfile(stdout);
+    std::printf("{\"verdict\":\"failed\",\"fault\":\"memory\",\"what\":\"over budget\",\"extent\":[%llu,%llu,%llu]}\n",
+                needed, (unsigned long long)counts.distinct, (unsigned long long)counts.expanded);
+    std::fflush(stdout);
+    _exit(1);
+}
+
+// Enforce the limits, assuming that `more` bytes are about to be used.
+static void check_budget(u64 more) {
     peak_memory();
     u64 needed = resident_bytes() + more;
-    if (memory_limit != 0 && needed > memory_limit) exit_with_fault(Fault{FaultKind::MEMORY, "over budget"});
+    if (memory_limit != 0 && needed > memory_limit) exit_over_budget(needed);
     if (can_spill() && needed + level_end_bytes() > spill_limit) interrupted = has_outgrown = true;
+}
+
+// Catch the growth that no allocation announces. The closer the limit is, the more often the memory is measured.
+static void* watch_budget(void*) {
+    constexpr u64 BYTES_PER_MICROSECOND = 8 << 10, SHORTEST = 2'000, LONGEST = 250'000;
+    for (;;) {
+        u64 free = memory_limit - std::min(memory_limit, resident_bytes());
+        usleep(useconds_t(std::clamp(free / BYTES_PER_MICROSECOND, SHORTEST, LONGEST)));
+        check_budget(0);
+    }
 }
 
 void start_budget(u64 limit, u64 spill_at) {
@@ -54,6 +77,9 @@ void start_budget(u64 limit, u64 spill_at) {
     spill_limit = spill_at;
     allocation_observer = check_budget;
     check_budget(0);
+    pthread_t watcher;
+    if (limit != 0 && pthread_create(&watcher, nullptr, watch_budget, nullptr) != 0)
+        exit_with_fault(Fault{FaultKind::MEMORY, "cannot start a thread"});
 }
 
 bool can_spill() { return spill_limit != 0; }

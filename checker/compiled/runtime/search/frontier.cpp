@@ -14,6 +14,7 @@
 
 #include "../values/allocations.hpp"
 #include "answer.hpp"
+#include "checkpoint.hpp"
 
 // --- logs ------------------------------------------------------------------------------------------------------------
 
@@ -119,23 +120,39 @@ static std::string folder_of_files() {
     exit_with_fault(Fault{FaultKind::DISK, message.c_str()});
 }
 
-static void open_file(Log& log) {
-    std::string name = folder_of_files() + "/comitia-queue-XXXXXX";
-    log.file = mkstemp(&name[0]);
-    if (log.file < 0) exit_with_file_error("written to", errno);
-    unlink(name.c_str());  // unlink the open file now, so that it disappears when the process exits
+static int write_error;
+
+void require_stored_queue() {
+    if (int error = __atomic_load_n(&write_error, __ATOMIC_RELAXED)) exit_with_file_error("written to", error);
 }
 
-static void write_all(Log& log, const void* bytes, u64 size) {
+// Record a failed write, and return false.
+COLD static bool fail_writing(int error) {
+    __atomic_store_n(&write_error, error, __ATOMIC_RELAXED);
+    if (!is_saved) require_stored_queue();
+    interrupted = true;
+    return false;
+}
+
+static bool open_file(Log& log) {
+    std::string name = folder_of_files() + "/comitia-queue-XXXXXX";
+    log.file = mkstemp(&name[0]);
+    if (log.file < 0) return fail_writing(errno);
+    unlink(name.c_str());  // unlink the open file now, so that it disappears when the process exits
+    return true;
+}
+
+static bool write_all(const Log& log, u64 offset, const void* bytes, u64 size) {
     const char* from = static_cast<const char*>(bytes);
     while (size > 0) {
-        ssize_t written = pwrite(log.file, from, size, off_t(log.file_size));
+        ssize_t written = pwrite(log.file, from, size, off_t(offset));
         if (written < 0 && errno == EINTR) continue;
-        if (written <= 0) exit_with_file_error("written to", written < 0 ? errno : ENOSPC);
+        if (written <= 0) return fail_writing(written < 0 ? errno : ENOSPC);
         from += written;
+        offset += u64(written);
         size -= u64(written);
-        log.file_size += u64(written);
     }
+    return true;
 }
 
 static void read_all(const Log& log, u64 offset, void* bytes, u64 size) {
@@ -165,11 +182,13 @@ static void free_block(Block& block) {
     __atomic_fetch_sub(&bytes_in_memory, state_bytes(block), __ATOMIC_RELAXED);
 }
 
+// Move a block to the file. If that fails, it stays in memory.
 static void spill(Log& log, Block& block) {
-    if (log.file < 0) open_file(log);
-    u64 offset = log.file_size;
-    write_all(log, block.states, block.size * row_bytes());
-    write_all(log, block.origins, bytes_of_origins(block.size));
+    if (log.file < 0 && !open_file(log)) return;
+    const u64 offset = log.file_size, states = block.size * row_bytes(), origins = bytes_of_origins(block.size);
+    if (!write_all(log, offset, block.states, states) || !write_all(log, offset + states, block.origins, origins))
+        return;
+    log.file_size += states + origins;
     free_block(block);
     block.offset = offset;
     __atomic_fetch_add(&bytes_on_disk, log.file_size - offset, __ATOMIC_RELAXED);

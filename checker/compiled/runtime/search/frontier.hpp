@@ -5,7 +5,7 @@
 // a segment of that log. The next level is the segments of all logs in order, so no state is copied.
 //
 // When the queue exceeds its memory limit, full blocks are spilled to a file per worker and read back when needed. An
-// I/O error ends the process without a verdict.
+// I/O error ends the process without a verdict. With checkpoints, a failed write first interrupts and saves the search.
 #pragma once
 
 #include <vector>
@@ -35,6 +35,7 @@ struct Origin {
 void start_frontier(u32 workers, bool keeps_ids);
 void limit_queue(u64 bytes);  // Set the memory limit, above which states are spilled to disk.
 u64 peak_queue_on_disk();     // Return the most bytes that were spilled at any time.
+void require_stored_queue();  // End the process if a write has failed.
 void begin_segment();         // Tell the queue that this worker's next states come from a new range of parent states.
 void log_state(const Origin& origin, const V* state);  // Append a state to the next level.
 

@@ -211,7 +211,9 @@ bool answer_bytes(const void* bytes, u64 size) {
     // Before the reply, send any strings that were created at run time. The Python interpreter checks this answer, and
     // needs the same strings in the same order to do so.
     update_host();
+    flockfile(stdout);  // another thread may report a failure at any time
     std::printf("{\"bytes\":%llu}\n", (unsigned long long)size);
     std::fwrite(bytes, 1, size, stdout);
+    funlockfile(stdout);
     return std::fflush(stdout) == 0;
 }

@@ -79,3 +79,9 @@ bool set_identity(const char* argument);  // Apply the argument `fingerprint=…
 
 void restore_search(Loader& loader);
 Result search();
+
+struct Counts {
+    u64 generated, distinct, expanded;
+};
+
+Counts counts_so_far();  // Return approximate counts. Any thread may call this.

@@ -307,6 +307,34 @@ static void serve() {
             if (std::strcmp(what, name) == 0) answer(number, count);
 }
 
+// --- handing over a search in memory ---------------------------------------------------------------------------------
+
+static void send_words(std::vector<u64>& words) {
+    if (!words.empty()) send(words);
+    words.clear();
+}
+
+static void send_seen() {
+    std::vector<u64> words;
+    for_earlier_states([&](const u64* key, StateId) {
+        if (!words.empty() && part_of(key[0]) != part_of(words[0])) send_words(words);
+        words.insert(words.end(), key, key + 1 + extra_words());
+    });
+    send_words(words);
+    end_stream();
+}
+
+static void send_links() {
+    std::vector<u64> words;
+    for (u64 state = 0; state < distinct; state++) {
+        if (state == initial || words.size() == 1 << 16) send_words(words);
+        const Link& link = links[state];
+        words.push_back(state < initial ? rank_of_state(link.ordinal, 0) : rank_of_state(link.parent, link.ordinal));
+    }
+    send_words(words);
+    end_stream();
+}
+
 }  // namespace slices
 
 int slices_main(int count, char** arguments) {
@@ -322,25 +350,12 @@ int slices_main(int count, char** arguments) {
     _exit(0);
 }
 
-void send_search() {
+void serve_search() {
     using namespace slices;
-    std::vector<u64> words;
-    auto flush = [&] {
-        if (!words.empty()) send(words);
-        words.clear();
-    };
-    for_earlier_states([&](const u64* key, StateId) {
-        if (!words.empty() && part_of(key[0]) != part_of(words[0])) flush();
-        words.insert(words.end(), key, key + 1 + extra_words());
-    });
-    flush();
-    end_stream();
-    for (u64 state = 0; state < distinct; state++) {
-        if (state == initial || words.size() == 1 << 16) flush();
-        const Link& link = links[state];
-        words.push_back(state < initial ? rank_of_state(link.ordinal, 0) : rank_of_state(link.parent, link.ordinal));
+    char what[16];
+    while (std::scanf("%15s", what) == 1) {
+        if (std::strcmp(what, "seen") == 0) send_seen();
+        if (std::strcmp(what, "links") == 0) send_links();
+        if (std::strcmp(what, "queue") == 0) send_queue(distinct - level_base);
     }
-    flush();
-    end_stream();
-    send_queue(distinct - level_base);
 }

@@ -8,5 +8,5 @@
 // in bytes; and the number of states in a block.
 int slices_main(int count, char** arguments);
 
-// Send the seen set, the links and the queue of a search that has outgrown memory.
-void send_search();
+// Answer the requests `seen`, `links` and `queue` for the parts of a search that has outgrown memory.
+void serve_search();

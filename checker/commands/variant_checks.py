@@ -1,0 +1,118 @@
+"""Checks the models of `comitia sweep` and `comitia kills`, in turn or spread over the ranks of an MPI job."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterable, Iterator
+from contextlib import closing
+from functools import partial
+from pathlib import Path
+from typing import NamedTuple
+
+import click
+
+from ...model.diagnostics import InternalError, SpecError
+from ...model.files import SUPPLIED, is_file, read_data
+from ...model.structs import replace
+from ..api import Request, run_check
+from ..catalog import Target
+from ..engine import Interruption, Simulation
+from ..report.json_report import error_object
+from ..result import CheckResult, Stats, Verdict
+from .interrupts import STOP_REQUESTS, Stopped
+from .workers_option import workers_of_rank
+
+
+class Summary(NamedTuple):
+    """What a table needs of a result. It has no TLA+ values, so it can be sent to another process."""
+
+    verdict: Verdict
+    violated: str | None
+    stats: Stats
+    steps: int
+    warnings: tuple[str, ...]
+    error: dict[str, object] | None
+    error_text: str
+    exit_code: int
+
+
+Checks = Callable[[Iterable[Target]], Iterator[Summary]]
+"""Checks models, and yields their results in order. An error is printed, and the other models are still checked."""
+
+
+def summary_of(result: CheckResult) -> Summary:
+    steps = len(result.counterexample.steps) if result.counterexample is not None else 0
+    error = (None, "") if result.error is None else (error_object(result.error), str(result.error))
+    return Summary(result.verdict, result.violated, result.stats, steps, result.warnings, *error, result.exit_code)
+
+
+def run_checks(lead: Callable[[Checks], int], request: Request, *, is_distributed: bool) -> int:
+    """Call `lead` with a function that checks models, and return its exit code. Of several ranks, only rank 0 does."""
+    if not is_distributed:
+        return lead(lambda targets: (_reported(_check(target, request)) for target in targets))
+    from ..compiled.driver.budget import budget_of
+    from ..compiled.external.farm import Farm
+    from ..compiled.external.mpi import World
+
+    interruption = Interruption()
+    world = World(interruption)
+    if not world.has_one_version():
+        return SpecError.exit_code
+    memory_bytes = budget_of(request.options.memory_bytes, None, world.neighbours).memory_bytes
+    options = replace(request.options, memory_bytes=memory_bytes)
+    simulation: Simulation | None = world.gather(request.simulation)[0]  # each rank has drawn a seed of its own
+    own = replace(request, workers=workers_of_rank(request.workers, world), options=options, simulation=simulation)
+    with STOP_REQUESTS.stopping(interruption), interruption.polled():
+        farm = Farm(world, partial(_check_job, own))
+        if world.index != 0:
+            farm.follow()
+            return 0
+        with closing(farm):
+            try:
+                return lead(lambda targets: map(_reported, farm.results(map(_job, targets))))
+            except KeyboardInterrupt as interrupt:
+                raise Stopped(STOP_REQUESTS.exit_code) if STOP_REQUESTS.exit_code else interrupt from None
+
+
+def _check(target: Target, request: Request) -> Summary:
+    try:
+        return summary_of(run_check(target, request))
+    except SpecError as error:
+        return _failed(error)
+
+
+def _failed(error: SpecError) -> Summary:
+    return summary_of(CheckResult(Verdict.ERROR, Stats(), "", error=error))
+
+
+def _reported(summary: Summary) -> Summary:
+    if summary.error is not None:
+        click.echo(summary.error_text, err=True)
+    return summary
+
+
+class _Job(NamedTuple):
+    """A model, with the contents of its modules and configuration."""
+
+    target: Target
+    files: dict[Path, bytes]
+
+
+def _job(target: Target) -> _Job | Summary:
+    """Collect the files of a model, or return the error that prevents it."""
+    from ..loading import load_root_module
+
+    try:
+        paths = (target.config, *(source.path for source in load_root_module(target).sources))
+        return _Job(target, {path: read_data(path) for path in paths if path is not None and is_file(path)})
+    except SpecError as error:
+        return _failed(error)
+
+
+def _check_job(request: Request, job: _Job | Summary) -> Summary:
+    if isinstance(job, Summary):
+        return job
+    SUPPLIED.set(job.files)
+    try:
+        return _check(job.target, request)
+    except Exception as error:  # rank 0 reports it
+        return _failed(InternalError(error))

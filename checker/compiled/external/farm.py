@@ -1,0 +1,87 @@
+"""Spreads independent jobs over ranks. A rank that is free gets the next job.
+
+Each rank runs its job in a subprocess. It thus stays in step with the other ranks, and can cancel the job.
+"""
+
+from __future__ import annotations
+
+import multiprocessing
+import signal
+import time
+from collections.abc import Callable, Iterable, Iterator
+from contextlib import suppress
+from multiprocessing.connection import Connection
+from typing import Any
+
+from ..driver.process import SearchFailed
+from .ranks import Ranks
+
+TURN_SECONDS = 0.05
+STOP, DIED, INTERRUPTED = "stop", "died", "interrupted"
+
+
+class Farm:
+    """One rank's part in the jobs. `work` computes the result of a job; it, jobs and results must be picklable."""
+
+    def __init__(self, ranks: Ranks, work: Callable[[Any], Any]) -> None:
+        context = multiprocessing.get_context("spawn")
+        self._ranks = ranks
+        self._pipe, other_end = context.Pipe()
+        self._worker = context.Process(target=_serve, args=(work, other_end), daemon=True)
+        self._worker.start()
+        other_end.close()
+
+    def results(self, jobs: Iterable[Any]) -> Iterator[Any]:
+        """On rank 0, yield the results in the order of the jobs. Raise SearchFailed if a subprocess dies."""
+        waiting, busy, done, wanted = enumerate(jobs), set[int](), dict[int, Any](), 0
+        while True:
+            orders = [None if rank in busy else next(waiting, None) for rank in range(self._ranks.count)]
+            busy.update(rank for rank, order in enumerate(orders) if order is not None)
+            if not busy:
+                return
+            reports = self._turn(orders)
+            if INTERRUPTED in reports:
+                raise KeyboardInterrupt
+            if DIED in reports:
+                hint = "the system may have run out of memory"
+                raise SearchFailed(f"a check on rank {reports.index(DIED)} ended without a verdict", hint=hint)
+            done.update(filter(None, reports))
+            busy.difference_update(rank for rank, report in enumerate(reports) if report)
+            while wanted in done:
+                yield done.pop(wanted)
+                wanted += 1
+
+    def follow(self) -> None:
+        """On the other ranks, run jobs until rank 0 calls `close`."""
+        while self._turn([None] * self._ranks.count):
+            pass
+
+    def close(self) -> None:
+        """On rank 0, cancel the jobs that are still running."""
+        self._turn([STOP] * self._ranks.count)
+
+    def _turn(self, orders: list[Any]) -> list[Any]:
+        """Carry out the order of rank 0. Return the reports of all ranks, or none after the order to stop."""
+        order = self._ranks.exchange(orders)[0]
+        if order == STOP:
+            self._worker.terminate()
+            self._worker.join(100 * TURN_SECONDS)
+            self._worker.kill()
+            return []
+        try:
+            if order is not None:
+                self._pipe.send(order)
+            time.sleep(TURN_SECONDS)
+            report = self._pipe.recv() if self._pipe.poll() else None
+        except (EOFError, OSError):
+            report = DIED
+        return self._ranks.gather(INTERRUPTED if self._ranks.is_interrupted else report)
+
+
+def _serve(work: Callable[[Any], Any], pipe: Connection) -> None:
+    signal.signal(signal.SIGINT, signal.SIG_IGN)
+    signal.signal(signal.SIGTERM, signal.default_int_handler)  # lets a cancelled job remove its files
+    with suppress(KeyboardInterrupt, EOFError, BrokenPipeError):  # the rank has cancelled the job, or has ended
+        while True:
+            number, job = pipe.recv()
+            pipe.send((number, work(job)))
