@@ -1,4 +1,4 @@
-"""Measures a search whose size is known in closed form. Further options go to `comitia check`. Linux only."""
+"""Measures the time and memory of a large search. Further options go to `comitia check`. Linux only."""
 
 from __future__ import annotations
 
@@ -17,6 +17,8 @@ from typing import Any
 FOLDER = Path(__file__).parents[1] / "testdata" / "scale"
 MODELS = {"Counters": 10, "Messages": 5, "Shifts": 2}
 """Each model has this number, to the power of N, of states."""
+PAXOS = "Paxos"
+"""The bundled specification with more ballots. Its search is stopped after N states."""
 SAMPLE_SECONDS = 0.05
 ISOLATED = ["unshare", "--map-root-user", "--net", "sh", "-c", 'ip link set lo up && exec "$@"', "sh"]
 """Runs a command in a network namespace that has only a loopback interface, since MPICH listens on all interfaces."""
@@ -47,8 +49,10 @@ def searches(root: int) -> dict[int, int]:
 
 
 def command(model: str, size: int, options: Sequence[str]) -> list[str]:
-    check = [sys.executable, "-m", "comitia", "check", str(FOLDER / f"{model}.tla"), "--constant", f"N={size}"]
-    return [*check, "--engine", "compiled", "--json", "-", *options]
+    target = [str(FOLDER / f"{model}.tla"), "--constant", f"N={size}"]
+    if model == PAXOS:
+        target = ["paxos", "--config", str(FOLDER / "Paxos.cfg"), "--max-states", str(size)]
+    return [sys.executable, "-m", "comitia", "check", *target, "--engine", "compiled", "--json", "-", *options]
 
 
 def measure(model: str, size: int, options: Sequence[str], launcher: Sequence[str] = ()) -> dict[str, Any]:
@@ -64,7 +68,7 @@ def measure(model: str, size: int, options: Sequence[str], launcher: Sequence[st
 
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__, allow_abbrev=False)
-    parser.add_argument("model", choices=MODELS)
+    parser.add_argument("model", choices=[*MODELS, PAXOS])
     parser.add_argument("size", type=int, metavar="N")
     parser.add_argument("--folder", type=Path, help="save the search there, and resume it if it was stopped")
     parser.add_argument("--ranks", type=int, help="distribute the search over so many processes on this machine")
@@ -73,7 +77,23 @@ def main() -> None:
         options += ["--resume" if (given.folder / "search.checkpoint").exists() else "--checkpoint", str(given.folder)]
     launcher = [*ISOLATED, *mpiexec(given.ranks)] if given.ranks else []
     found = measure(given.model, given.size, options + ["--distributed"] * bool(launcher), launcher)
-    print({key: found.get(key) for key in ("verdict", "distinct", "seconds", "cpu_seconds", "resident_bytes", "usage")})
+    print(
+        {
+            key: found.get(key)
+            for key in (
+                "verdict",
+                "generated",
+                "distinct",
+                "depth",
+                "seconds",
+                "cpu_seconds",
+                "resident_bytes",
+                "usage",
+            )
+        }
+    )
+    if given.model == PAXOS:
+        sys.exit(found["verdict"] != "incomplete")
     sys.exit(found["verdict"] != "pass" or found["distinct"] != MODELS[given.model] ** given.size)
 
 
