@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import gc
 from collections.abc import Callable, Iterable, Iterator
 from contextlib import closing
 from functools import partial
@@ -49,7 +50,7 @@ def run_checks(lead: Callable[[Checks], int], request: Request, *, is_distribute
     """Call `lead` with a function that checks models, and return its exit code. Of several ranks, only rank 0 does."""
     if not is_distributed:
         return lead(lambda targets: (_reported(_check(target, request)) for target in targets))
-    from ..compiled.driver.budget import budget_of
+    from ..compiled.driver.budget import MARGIN_BYTES, budget_of, resident_bytes
     from ..compiled.external.farm import Farm
     from ..compiled.external.mpi import World
 
@@ -58,7 +59,7 @@ def run_checks(lead: Callable[[Checks], int], request: Request, *, is_distribute
     if not world.has_one_version():
         return SpecError.exit_code
     memory_bytes = budget_of(request.options.memory_bytes, None, world.neighbours).memory_bytes
-    options = replace(request.options, memory_bytes=memory_bytes)
+    options = replace(request.options, memory_bytes=max(1, memory_bytes - resident_bytes() - MARGIN_BYTES))
     simulation: Simulation | None = world.gather(request.simulation)[0]  # each rank has drawn a seed of its own
     own = replace(request, workers=workers_of_rank(request.workers, world), options=options, simulation=simulation)
     with STOP_REQUESTS.stopping(interruption), interruption.polled():
@@ -74,6 +75,7 @@ def run_checks(lead: Callable[[Checks], int], request: Request, *, is_distribute
 
 
 def _check(target: Target, request: Request) -> Summary:
+    gc.collect()  # the states of an earlier check would count towards the memory of this one
     try:
         return summary_of(run_check(target, request))
     except SpecError as error:

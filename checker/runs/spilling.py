@@ -55,6 +55,7 @@ class Spilling:
             if self._resumes and not self._resumes_on_disk:
                 hint = "resume it without --distributed until it has moved to disk"
                 raise InputError("--distributed cannot resume a search in memory", hint=hint)
+        self._is_on_disk = False
         self.not_saved: list[str] = []
 
     def memory(self) -> process.MemoryArguments:
@@ -75,7 +76,7 @@ class Spilling:
         try:
             yield
         except process.OverBudget as error:
-            if self.is_restartable or self.starts_on_disk:
+            if self._is_on_disk:
                 raise
             reason = self._obstacle or "its checkpoint must be loaded into memory"
             message = f"the search needs more than {self._budget.memory_bytes >> 20}M of memory, since {reason}"
@@ -96,7 +97,7 @@ class Spilling:
         """Search on disk: from where the search `outgrown` has stopped, from the checkpoint, or from the beginning."""
         from ..compiled.external.search import ExternalSearch, Leader, follow
 
-        run = self._run
+        run, self._is_on_disk = self._run, True
 
         def progress(stats: Stats) -> None:
             traversal.stats = stats
@@ -111,10 +112,8 @@ class Spilling:
                 own = Resources(executable, workers, replace(self._budget, folder=folder))
                 started = ExternalSearch(job, own, self._ranks, leader)
                 stack.callback(started.close)
-                if outgrown is None:
+                if outgrown is None or not started.take_over(*outgrown):
                     run.program.registers.begin_attempt()
-                else:
-                    started.take_over(*outgrown)
                 return started
 
             try:
@@ -134,6 +133,9 @@ class Spilling:
                     except OSError as second:
                         reason += f"; nor in {job.checkpoint.parent}: {second.strerror or second}"
                 raise process.disk_failure(reason, search and self._rescue(search)) from error
+            if answer.verdict == "incomplete" and job.checkpoint is not None and any(search.not_saved[-1:]):
+                reason = f"its checkpoint cannot be stored in {job.checkpoint.parent}: {search.not_saved[-1]}"
+                raise process.disk_failure(reason, self._rescue(search))
         traversal.started, self.not_saved = time.monotonic() - search.seconds, search.not_saved
         return answer
 
@@ -168,14 +170,13 @@ class Spilling:
         """Return the folder of the checkpoint of a search whose disk has failed, or None if there is none."""
         from .checkpoints.header import STATES
 
-        if self._saving is None:
-            if self._ranks.count > 1:  # the ranks may have no folder in common
-                return None
-            folder = self._budget.folder / f"comitia-checkpoint-{os.urandom(4).hex()}"
-            search.save(folder / STATES)
-        else:
-            folder = self._saving.folder
-        return folder if search.not_saved == [""] else None
+        if self._saving is not None and search.not_saved[-1:] == [""]:
+            return self._saving.folder
+        if self._ranks.count > 1:  # the ranks may have no other folder in common
+            return None
+        folder = self._budget.folder / f"comitia-checkpoint-{os.urandom(4).hex()}"
+        search.save(folder / STATES)
+        return folder if search.not_saved[-1:] == [""] else None
 
 
 def _demand(needed: int, distinct: int, expanded: int, records_graph: bool) -> str:

@@ -58,11 +58,11 @@ class File(NamedTuple):
             checksum = zlib.crc32(piece, checksum)
         return checksum == self.checksum
 
-    def preserve(self, folder: Path) -> None:
-        """Link or copy the file into `folder` durably, unless it is there already."""
+    def preserve(self, folder: Path) -> list[Path]:
+        """Link or copy the file into `folder` durably, unless it is there already. Return the new paths."""
         target, partial = folder / self.path.name, folder / _unique_name("partial")
         if target.exists():
-            return
+            return []
         try:
             try:
                 partial.hardlink_to(self.path)
@@ -72,6 +72,7 @@ class File(NamedTuple):
             partial.replace(target)
         finally:
             partial.unlink(missing_ok=True)
+        return [target]
 
 
 def synchronise(path: Path) -> None:

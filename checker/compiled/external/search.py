@@ -24,7 +24,15 @@ from ...engine import Limits
 from ...result import Stats, Usage
 from ..driver.answer import Answer, answer_of
 from ..driver.budget import resident_bytes
-from ..driver.process import Answering, OverBudget, Renumbered, SearchProcess
+from ..driver.process import (
+    Answering,
+    EncodingOverflow,
+    OverBudget,
+    Renumbered,
+    SearchFailed,
+    SearchProcess,
+    UnorderedString,
+)
 from . import seen, slices
 from .files import Scratch, synchronise
 from .position import Position
@@ -108,11 +116,22 @@ class ExternalSearch:
 
     # --- beginning ----------------------------------------------------------------------------------------------------
 
-    def take_over(self, child: SearchProcess, answer: Answer) -> None:
+    def take_over(self, child: SearchProcess, answer: Answer) -> bool:
         """Store the complete levels of a search that has outgrown memory, and end its process.
 
-        After an OSError, the process is still alive and can hand them to another search.
+        Return False if the process lacks the memory to send them; the search then starts from the beginning. After an
+        OSError, the process is still alive and can hand them to another search.
         """
+        try:
+            self._receive(child, answer)
+        except OverBudget:
+            return False
+        self.position, self._usage = Position.after(answer), Usage(answer.memory_bytes, answer.disk_bytes)
+        child.close()
+        self._audit()
+        return True
+
+    def _receive(self, child: SearchProcess, answer: Answer) -> None:
         scratch, start = self._scratch, 0
         with child.stream("seen") as frames:
             store = Store((seen.write_run(scratch, (np.sort(seen.keys_of(part, self._key_type)) for part in frames)),))
@@ -120,12 +139,8 @@ class ExternalSearch:
             for links in frames:
                 store = store.linked(scratch, start, ORIGIN if start < answer.initial else 0, links)
                 start += len(links) // LINK.size
-        self.position = Position.after(answer)
         with child.stream("queue") as frames:
-            self._store = store.enqueued(scratch.write("queue", frames), self.position.next, answer.queue)
-        self._usage = Usage(answer.memory_bytes, answer.disk_bytes)
-        child.close()
-        self._audit()
+            self._store = store.enqueued(scratch.write("queue", frames), answer.distinct - answer.queue, answer.queue)
 
     def _resume(self, saved: Saved) -> None:
         share = (saved.folder, saved.stores, self._ranks.index, self._ranks.count)
@@ -165,7 +180,7 @@ class ExternalSearch:
     # --- the main loop ------------------------------------------------------------------------------------------------
 
     def run(self) -> Answer:
-        """Search until there is a verdict, a limit or an interrupt. Try to save the search if the disk fails."""
+        """Search until there is a verdict, a limit or an interrupt. Try to save the search after a failure."""
         try:
             self._ranks.attempt(self._scratch.reserve)
             if self._job.resumed is not None:
@@ -174,7 +189,9 @@ class ExternalSearch:
                 self._enumerate_initial()
             while (answer := self._step()) is None:
                 self._report()
-        except OSError:
+        except (Renumbered, EncodingOverflow, UnorderedString):
+            raise  # the search starts again with another program
+        except (OSError, SearchFailed):
             self._end_child()
             self._ranks.attempt(lambda: (self._scratch.keep_only(self._store.files), self._scratch.release_reserve()))
             self.not_saved.clear()
@@ -202,9 +219,9 @@ class ExternalSearch:
         size = min(*sizes, -((at.next - at.level_end) // self._ranks.count))
         try:
             return self._round(size)
-        except OverBudget:
+        except OverBudget as error:
             if min(sizes) == 1:
-                self.save(job.checkpoint)
+                error.message = f"the successors of up to {job.block_states} states do not fit in memory together"
                 raise
             self._end_child()
             self._capacity = max(1, size // 2)
@@ -339,21 +356,24 @@ class ExternalSearch:
         if folder is None or not self._is_begun:
             return
         store = self._store = self._store._replace(is_sealed=True)
+        added: list[Path] = []
 
         def preserve() -> dict[str, Any]:
             folder.mkdir(parents=True, exist_ok=True)
             for file in store.files:
-                file.preserve(folder)
+                added.extend(file.preserve(folder))
             synchronise(folder)
             return store.description()
 
         try:
             stores = self._ranks.gather(self._ranks.attempt(preserve))
+            added.clear()  # from here on, a header may refer to them
             saved = Saved(folder, self.position._replace(seconds=self.seconds), stores)
             self._ranks.attempt(lambda: self._leader and self._leader.publish(saved))
             self.not_saved.append("")
         except OSError as error:
             self.not_saved.append(error.strerror or str(error))
+            self._ranks.attempt(lambda: [path.unlink(missing_ok=True) for path in added])
         self._saved_at = time.monotonic()
 
     # --- resources ----------------------------------------------------------------------------------------------------

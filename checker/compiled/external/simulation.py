@@ -22,17 +22,18 @@ class SpreadSimulation:
     def __init__(self, ranks: Ranks, own: Resources, answering: process.Answering) -> None:
         self._ranks, self._own, self._answering = ranks, own, answering
         self._share = FIRST_SHARE
+        self._is_interrupted = False
 
     def round(self, first: int, simulation: Simulation, check_deadlock: bool) -> Answer:
         """Run some behaviours from number `first` on. Raise KeyboardInterrupt if a stop was requested."""
         ranks, started = self._ranks, time.monotonic()
-        if ranks.is_interrupted:
+        if self._is_interrupted or ranks.is_interrupted:
             raise KeyboardInterrupt
         count = min(simulation.behaviours - first, self._share * ranks.count)
         starts = [first - (-count * rank // ranks.count) for rank in range(ranks.count + 1)]
         task = partial(_simulate, starts, simulation.depth, simulation.seed, check_deadlock)
         with ranks.leading(task, self._own.executable):
-            answer = task(self._own, ranks, self._answering)
+            answer, self._is_interrupted = task(self._own, ranks, self._answering)
         if answer.behaviours < count:
             self._share = max(1, self._share // 2)
         elif time.monotonic() - started < ROUND_SECONDS:
@@ -48,8 +49,11 @@ def _simulate(
     own: Resources,
     ranks: Ranks,
     answering: process.Answering | None = None,
-) -> Answer:
-    """Run this rank's behaviours. Return the sum of all answers, up to the first rank that has stopped early."""
+) -> tuple[Answer, bool]:
+    """Run this rank's behaviours. Return the sum of all answers, up to the first rank that has stopped early.
+
+    Also return whether any rank was asked to stop.
+    """
     relay, share = Relay(ranks, answering), Simulation(starts[ranks.index + 1], depth, seed)
     arguments = (own.executable, own.workers, starts[ranks.index], share, check_deadlock)
     answers: list[Answer] = []
@@ -58,10 +62,11 @@ def _simulate(
         if answer.verdict != "incomplete" or answer.behaviours < starts[len(answers)] - starts[len(answers) - 1]:
             break
     relay.flush(len(answers))
-    return replace(
+    total = replace(
         answers[-1],
         generated=sum(answer.generated for answer in answers),
         behaviours=sum(answer.behaviours for answer in answers),
         depth=max(answer.depth for answer in answers),
         hits=list(map(sum, zip(*(answer.hits for answer in answers), strict=True))),
     )
+    return total, any(ranks.gather(ranks.is_interrupted))

@@ -17,7 +17,7 @@ import pytest
 from click.testing import CliRunner
 from comitia.checker.cli import main
 from comitia.checker.compiled.driver.budget import Budget, group_limits
-from comitia.checker.compiled.driver.process import OverBudget
+from comitia.checker.compiled.driver.process import OverBudget, SearchProcess
 from comitia.checker.compiled.external import seen
 from comitia.checker.compiled.external.files import Data, File, Scratch
 from comitia.checker.compiled.external.slices import SliceProcess
@@ -287,3 +287,50 @@ def test_a_temporal_check_stays_within_the_budget_and_names_its_need(size, capfd
 def test_the_interpreter_ends_at_the_limit(tmp_path):
     result = InterpretedEngine().check(mail(tmp_path), Limits(), None, Options(memory_bytes=1 << 20))
     assert result.verdict is Verdict.ERROR and "1M of --memory" in result.error.message
+
+
+@pytest.mark.slow
+def test_a_search_that_lacks_the_memory_to_move_starts_again_on_disk(tmp_path, monkeypatch):
+    posed, stream = mail(tmp_path), SearchProcess.stream
+    CompiledEngine().check(posed, Limits(max_depth=3), None, Options(checkpointing=Checkpointing(tmp_path)))
+
+    def failing(child, what):
+        if what == "queue":
+            raise OverBudget("too large")
+        return stream(child, what)
+
+    monkeypatch.setattr(SearchProcess, "stream", failing)
+    expected = facts(InterpretedEngine().check(posed))
+    assert facts(spilled(posed, checkpointing=Checkpointing(tmp_path, resume=tmp_path))) == expected
+
+
+@pytest.mark.slow
+def test_a_search_is_saved_if_its_child_is_killed(tmp_path, monkeypatch):
+    posed, calls, check = mail(tmp_path), count(), SliceProcess.check
+
+    def killed(child, are_new):
+        if next(calls) == 5:
+            child._process.kill()
+        return check(child, are_new)
+
+    monkeypatch.setattr(SliceProcess, "check", killed)
+    assert spilled(posed, checkpointing=Checkpointing(tmp_path)).verdict is Verdict.ERROR
+    expected = facts(InterpretedEngine().check(posed))
+    assert facts(spilled(posed, checkpointing=Checkpointing(tmp_path, resume=tmp_path))) == expected
+
+
+@pytest.mark.slow
+def test_a_search_is_saved_beside_its_files_if_the_disk_for_checkpoints_is_full(tmp_path, monkeypatch):
+    posed, full, preserve = mail(tmp_path), tmp_path / "full", File.preserve
+
+    def failing(file, folder):
+        if folder.parent == full and any(folder.iterdir()):
+            raise OSError(errno.ENOSPC, "No space left on device")
+        return preserve(file, folder)
+
+    monkeypatch.setattr(File, "preserve", failing)
+    error = spilled(posed, Limits(60), spill=tmp_path, checkpointing=Checkpointing(full)).error
+    (folder,) = tmp_path.glob("comitia-checkpoint-*")
+    assert error.exit_code == 153 and str(folder) in error.hint and not any((full / STATES).iterdir())
+    expected = facts(InterpretedEngine().check(posed))
+    assert facts(spilled(posed, checkpointing=Checkpointing(folder, resume=folder))) == expected

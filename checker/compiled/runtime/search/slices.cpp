@@ -77,8 +77,8 @@ static u64 blocks_for(u64 states) { return (states + block_states - 1) / block_s
 
 // Send the `count` states of the queue as a stream of blocks.
 static void send_queue(u64 count) {
-    const u64 together = 16 * options.workers;
-    for (u64 first = 0; first < blocks_for(count); first += together) {
+    constexpr u64 BUFFERED_BYTES = 1 << 20;
+    for (u64 first = 0, together = 1; first < blocks_for(count);) {
         std::vector<std::string> blocks(std::min(together, blocks_for(count) - first));
         in_parallel(blocks.size(), [&](u64 number) {
             BlockWriter writer;
@@ -88,6 +88,8 @@ static void send_queue(u64 count) {
         });
         for (u64 i = 1; i < blocks.size(); i++) blocks[0] += blocks[i];
         send(blocks[0]);
+        first += blocks.size();
+        together = std::clamp<u64>(BUFFERED_BYTES * blocks.size() / blocks[0].size(), 1, 16 * options.workers);
     }
     end_stream();
 }
