@@ -14,7 +14,7 @@ import os
 import sys
 import time
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
-from contextlib import contextmanager
+from contextlib import ExitStack, contextmanager
 from pathlib import Path
 
 from ..model.diagnostics import InputError
@@ -467,16 +467,19 @@ def _run(problem: Problem, target: Target, request: Request, observer: Observer 
     simulation = request.simulation or _catalog_simulation(target)
     engine = make_engine(request.engine, request.workers)
     unverified: Iterable[str] = ()
-    if (checkpointing := request.options.checkpointing) is not None:
-        from .runs.checkpoints.header import set_aside, watch_data_files
+    with ExitStack() as stack:
+        if (checkpointing := request.options.checkpointing) is not None:
+            from .runs.checkpoints.header import set_aside, watch_data_files
+            from .runs.checkpoints.locks import reserved
 
-        if checkpointing.resume is not None:
-            unverified = watch_data_files(checkpointing.resume, problem)
-        problem.warnings += set_aside(checkpointing, problem)
-    if simulation is None:
-        result = engine.check(problem, request.limits, observer, request.options)
-    else:
-        result = engine.simulate(problem, simulation, observer)
+            stack.enter_context(reserved(checkpointing))
+            if checkpointing.resume is not None:
+                unverified = watch_data_files(checkpointing.resume, problem)
+            problem.warnings += set_aside(checkpointing, problem)
+        if simulation is None:
+            result = engine.check(problem, request.limits, observer, request.options)
+        else:
+            result = engine.simulate(problem, simulation, observer)
     return replace(result, warnings=(*problem.warnings, *result.warnings, *unverified))
 
 

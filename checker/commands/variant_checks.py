@@ -16,6 +16,7 @@ from ...model.files import SUPPLIED, is_file, read_data
 from ...model.structs import replace
 from ..api import Request, run_check
 from ..catalog import Target
+from ..compiled.driver.budget import COMPANION_BYTES, MARGIN_BYTES, budget_of, resident_bytes
 from ..engine import Interruption, Simulation
 from ..report.json_report import error_object
 from ..result import CheckResult, Stats, Verdict
@@ -50,7 +51,6 @@ def run_checks(lead: Callable[[Checks], int], request: Request, *, is_distribute
     """Call `lead` with a function that checks models, and return its exit code. Of several ranks, only rank 0 does."""
     if not is_distributed:
         return lead(lambda targets: (_reported(_check(target, request)) for target in targets))
-    from ..compiled.driver.budget import MARGIN_BYTES, budget_of, resident_bytes
     from ..compiled.external.farm import Farm
     from ..compiled.external.mpi import World
 
@@ -59,11 +59,11 @@ def run_checks(lead: Callable[[Checks], int], request: Request, *, is_distribute
     if not world.has_one_version():
         return SpecError.exit_code
     memory_bytes = budget_of(request.options.memory_bytes, None, world.neighbours).memory_bytes
-    options = replace(request.options, memory_bytes=max(1, memory_bytes - resident_bytes() - MARGIN_BYTES))
+    options = replace(request.options, memory_bytes=memory_bytes)
     simulation: Simulation | None = world.gather(request.simulation)[0]  # each rank has drawn a seed of its own
     own = replace(request, workers=workers_of_rank(request.workers, world), options=options, simulation=simulation)
     with STOP_REQUESTS.stopping(interruption), interruption.polled():
-        farm = Farm(world, partial(_check_job, own))
+        farm = Farm(world, partial(_check_job, own, resident_bytes() + MARGIN_BYTES))
         if world.index != 0:
             farm.follow()
             return 0
@@ -110,9 +110,10 @@ def _job(target: Target) -> _Job | Summary:
         return _failed(error)
 
 
-def _check_job(request: Request, job: _Job | Summary) -> Summary:
+def _check_job(request: Request, rank_bytes: int, job: _Job | Summary) -> Summary:
     if isinstance(job, Summary):
         return job
+    COMPANION_BYTES.set(rank_bytes)
     SUPPLIED.set(job.files)
     try:
         return _check(job.target, request)

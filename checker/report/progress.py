@@ -28,7 +28,7 @@ class ProgressLine:
 
     def progress(self, stats: Stats) -> None:
         """Show `stats`, with the rate measured since the previous call."""
-        if stats.hint is not None and (self.last is None or self.last.hint is None):
+        if stats.hint is not None and (self.last is None or self.last.hint != stats.hint):
             self.clear()
             print(f"hint: {stats.hint}", file=self._stream, flush=True)
         self.last = stats

@@ -211,7 +211,8 @@ class CompiledSearch:
         def progress(generated: int, distinct: int, depth: int, queue: int) -> None:
             seconds = time.monotonic() - search.started + child.seconds_before
             usage = Usage(child.usage.memory_bytes + resident_bytes(), child.usage.disk_bytes)
-            self._report(search, Stats(generated, distinct, depth, queue, seconds, usage=usage))
+            hint = process.checkpoint_hint(child.not_saved)
+            self._report(search, Stats(generated, distinct, depth, queue, seconds, usage=usage, hint=hint))
 
         def check_early(count: int) -> int:
             return temporal.check_early(self._behaviours_in_child(spilling, search, unit, child).behaviours_for, count)
@@ -280,7 +281,7 @@ class CompiledSearch:
         failures = [checkpoints.failure(reason) for reason in not_saved if reason]
         if is_last and not_saved and not_saved[-1]:
             raise failures[-1]
-        self._run.warnings.extend(failure.message for failure in failures)
+        self._run.warnings.extend(dict.fromkeys(failure.message for failure in failures))
 
     def _stats(self, unit: Unit, answer: Answer, seconds: float) -> Stats:
         program = self._run.program

@@ -32,7 +32,7 @@ class GrowthWatch:
 
     def progress(self, stats: Stats) -> None:
         if self._observer is not None:
-            self._observer.progress(replace(stats, hint=self._warning) if self._is_long(stats) else stats)
+            self._observer.progress(replace(stats, hint=stats.hint or self._warning) if self._is_long(stats) else stats)
 
     def initial_states(self, generated: int, distinct: int) -> None:
         if isinstance(self._observer, InitialObserver):

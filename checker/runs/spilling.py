@@ -135,7 +135,8 @@ class Spilling:
                 raise process.disk_failure(reason, search and self._rescue(search)) from error
             if answer.verdict == "incomplete" and job.checkpoint is not None and any(search.not_saved[-1:]):
                 reason = f"its checkpoint cannot be stored in {job.checkpoint.parent}: {search.not_saved[-1]}"
-                raise process.disk_failure(reason, self._rescue(search))
+                hint = "make room or change --checkpoint; an earlier checkpoint in that folder can still be resumed"
+                raise process.disk_failure(reason, self._rescue(search), hint)
         traversal.started, self.not_saved = time.monotonic() - search.seconds, search.not_saved
         return answer
 

@@ -12,6 +12,8 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 from dataclasses import dataclass
+from functools import cached_property
+from itertools import islice
 from typing import overload
 
 import numpy as np
@@ -56,6 +58,7 @@ class RecordedGraph:
         self.program = program
         self._components: dict[int, list[bytes]] = {}
         self._columns: dict[int, Words] = {}
+        self._known: dict[bytes, object] = {}
 
     def numbers(self, what: str, variable: int = 0) -> Words:
         answer = self.process.ask(what, variable)
@@ -85,6 +88,24 @@ class RecordedGraph:
             self._components[variable] = answer.split(b"\n")
         return self._components[variable]
 
+    def states(self, numbers: Numbers) -> list[State]:
+        """Fetch some states, without the values of all others."""
+        answer = self.process.ask("values", 0, len(numbers), numbers.astype(WORD).tobytes())
+        assert isinstance(answer, bytes)
+        values = map(self.value, answer.split(b"\n"))
+        return [tuple(islice(values, self.program.variable_count)) for _ in numbers]
+
+    def value(self, text: bytes) -> object:
+        """Decode a value in the runtime's text format."""
+        value = self._known.get(text)
+        if value is None:
+            value = self._known[text] = self.program.interned[Reader(text.decode(), self._names).value()]
+        return value
+
+    @cached_property
+    def _names(self) -> Sequence[str]:
+        return string_order()
+
     def parents(self) -> Numbers:
         parents = self.numbers("parents").astype(np.int64)
         parents[parents == NO_STATE] = -1
@@ -101,8 +122,6 @@ class RecordedStates(Sequence[State]):
     def __init__(self, graph: RecordedGraph) -> None:
         self.graph = graph
         self._size = len(graph.column(0)) if graph.program.variable_count else 1
-        self._names = string_order()
-        self._known: dict[bytes, object] = {}
 
     def __len__(self) -> int:
         return self._size
@@ -115,16 +134,9 @@ class RecordedStates(Sequence[State]):
         if isinstance(index, slice):
             return [self[at] for at in range(*index.indices(self._size))]
         return tuple(
-            self._value(self.graph.components(variable)[self.graph.column(variable)[index]])
+            self.graph.value(self.graph.components(variable)[self.graph.column(variable)[index]])
             for variable in range(self.graph.program.variable_count)
         )
-
-    def _value(self, text: bytes) -> object:
-        value = self._known.get(text)
-        if value is None:
-            read = Reader(text.decode(), self._names).value()
-            value = self._known[text] = self.graph.program.interned[read]
-        return value
 
 
 class RecordedSearch(Struct, frozen=False):
@@ -163,7 +175,7 @@ class RecordedSearch(Struct, frozen=False):
 
     def _among(self, candidate: Candidate) -> ReplayedBehaviours:
         """Return the subgraph that has a violating behaviour's states, and a shortest path from Init to each."""
-        recorded, states, parents = self.recorded, RecordedStates(self.recorded), self.recorded.parents()
+        recorded, parents = self.recorded, self.recorded.parents()
         chosen: set[int] = set()
         for state in candidate.states:
             while state >= 0 and state not in chosen:
@@ -175,12 +187,10 @@ class RecordedSearch(Struct, frozen=False):
         between = np.frombuffer(answer, WORD).astype(np.int64).reshape(-1, 4)
         origins, targets = (np.searchsorted(numbers, between[:, column]) for column in (1, 2))
         before = np.where(parents[numbers] < 0, -1, np.searchsorted(numbers, parents[numbers]))
-        has_images = len(states) > len(parents)
-        reached = [*numbers, *(between[:, 0] + len(parents))] if has_images else numbers
+        has_images = bool(recorded.numbers("has_images")[0])
+        reached = np.concatenate([numbers, between[:, 0] + len(parents)]) if has_images else numbers
         graph = behaviour_graph(before, origins, targets, self._named(between[:, 3]), has_images=has_images)
-        return ReplayedBehaviours(
-            recorded.program, [states[int(number)] for number in reached], *graph, candidate=candidate
-        )
+        return ReplayedBehaviours(recorded.program, recorded.states(reached), *graph, candidate=candidate)
 
     def _named(self, labels: Numbers) -> Numbers:
         return np.array([*self.labels, 0], np.int64)[labels]

@@ -6,6 +6,7 @@ import os
 import sys
 from collections.abc import Iterator
 from contextlib import suppress
+from contextvars import ContextVar
 from pathlib import Path
 
 from ....model.diagnostics import InputError, MemoryExhausted
@@ -23,6 +24,8 @@ MARGIN_BYTES = 16 << 20
 LEAST_FREE_BYTES = 16 << 20
 LARGE_TEMPORARY = "/var/tmp"
 """The default folder. Unlike /tmp, it is seldom held in memory."""
+COMPANION_BYTES: ContextVar[int] = ContextVar("companions", default=0)
+"""The memory of other processes that share the budget. It counts as that of this process."""
 
 
 class Budget(Struct, eq=True):
@@ -74,7 +77,7 @@ def resident_bytes() -> int:
     """Return the resident memory of this process; without /proc, its peak."""
     try:
         with open("/proc/self/statm", "rb", buffering=0) as file:
-            return int(file.read(128).split()[1]) * os.sysconf("SC_PAGE_SIZE")
+            return int(file.read(128).split()[1]) * os.sysconf("SC_PAGE_SIZE") + COMPANION_BYTES.get()
     except OSError:
         import resource
 

@@ -60,10 +60,15 @@ class DiskFailed(SearchFailed):
     exit_code = 153
 
 
-def disk_failure(reason: str, checkpoint: Path | None) -> DiskFailed:
+def disk_failure(reason: str, checkpoint: Path | None, hint: str = DISK_HINT) -> DiskFailed:
     """Return the error for a failed disk. `checkpoint` is the folder in which the search could be saved, if any."""
     saved = f"the search is saved: make room or change --spill and --checkpoint, and add `--resume {checkpoint}`"
-    return DiskFailed(f"the search ended without a verdict: {reason}", hint=DISK_HINT if checkpoint is None else saved)
+    return DiskFailed(f"the search ended without a verdict: {reason}", hint=hint if checkpoint is None else saved)
+
+
+def checkpoint_hint(not_saved: Sequence[str]) -> str | None:
+    """Return the hint for the progress of a search whose last checkpoint has failed, or None."""
+    return f"checkpoints cannot be written: {not_saved[-1]}" if any(not_saved[-1:]) else None
 
 
 class OverBudget(SearchFailed):

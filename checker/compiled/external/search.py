@@ -32,6 +32,7 @@ from ..driver.process import (
     SearchFailed,
     SearchProcess,
     UnorderedString,
+    checkpoint_hint,
 )
 from . import seen, slices
 from .files import Scratch, synchronise
@@ -191,11 +192,13 @@ class ExternalSearch:
                 self._report()
         except (Renumbered, EncodingOverflow, UnorderedString):
             raise  # the search starts again with another program
-        except (OSError, SearchFailed):
+        except (OSError, SearchFailed) as error:
             self._end_child()
             self._ranks.attempt(lambda: (self._scratch.keep_only(self._store.files), self._scratch.release_reserve()))
             self.not_saved.clear()
             self.save(self._job.checkpoint)
+            if isinstance(error, SearchFailed) and self.not_saved == [""]:
+                error.notes.append(("the search is saved, and `--resume` continues it", None))
             raise
         return answer
 
@@ -408,6 +411,7 @@ class ExternalSearch:
     def _report(self) -> None:
         at = self.position
         stats = Stats(at.generated, at.distinct, at.level, at.queue, self.seconds, usage=self._total_usage())
+        stats.hint = checkpoint_hint(self.not_saved)
         self._ranks.attempt(lambda: self._leader and self._leader.progress(stats))
 
 

@@ -11,6 +11,7 @@ from collections.abc import Iterable
 from contextlib import closing
 from itertools import count
 from pathlib import Path
+from unittest.mock import Mock
 
 import numpy as np
 import pytest
@@ -24,6 +25,7 @@ from comitia.checker.compiled.external.slices import SliceProcess
 from comitia.checker.engine import Checkpointing, Limits, Options
 from comitia.checker.result import CheckResult, Verdict
 from comitia.checker.runs.checkpoints.header import FILE, STATES, read_header
+from comitia.checker.runs.checkpoints.locks import reserved
 from comitia.checker.runs.compiled import CompiledEngine
 from comitia.checker.runs.interpreted import InterpretedEngine
 from comitia.model.problem import Problem
@@ -334,3 +336,21 @@ def test_a_search_is_saved_beside_its_files_if_the_disk_for_checkpoints_is_full(
     assert error.exit_code == 153 and str(folder) in error.hint and not any((full / STATES).iterdir())
     expected = facts(InterpretedEngine().check(posed))
     assert facts(spilled(posed, checkpointing=Checkpointing(folder, resume=folder))) == expected
+
+
+@pytest.mark.parametrize("options", ["--checkpoint {0}", "--resume {0} --checkpoint {0}2"])
+def test_two_searches_cannot_share_a_checkpoint_folder(tmp_path, options):
+    with reserved(Checkpointing(tmp_path / "a/b")):
+        result = CliRunner().invoke(main, ["check", "paxos", *options.format(tmp_path / "a/b").split()])
+    assert result.exit_code == 255 and "another search is using" in result.output
+    assert not any(tmp_path.iterdir())
+
+
+@pytest.mark.slow
+def test_failed_checkpoints_are_reported_during_the_search_and_once_at_its_end(tmp_path):
+    posed, observer = mail(tmp_path), Mock()
+    (tmp_path / STATES).touch()
+    with on_disk(12):
+        result = CompiledEngine().check(posed, Limits(), observer, Options(checkpointing=Checkpointing(tmp_path, 0)))
+    assert "cannot be written" in observer.progress.call_args.args[0].hint
+    assert sum("checkpoint" in warning for warning in result.warnings) == 1

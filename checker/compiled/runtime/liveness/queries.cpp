@@ -140,6 +140,21 @@ static bool answer_between(const std::vector<u32>& states) {
     return answer_numbers(found);
 }
 
+// Send the values of all variables in the given states, which are numbered as by `Edges::end_of`, one in each line.
+static bool answer_values(const std::vector<u32>& ends) {
+    Text text;
+    std::vector<V> state(SPECIFICATION.words + 1);
+    for (u32 end : ends) {
+        reset(arena);
+        for (u32 word = 0; word < SPECIFICATION.words; word++) state[word] = word_at(end, word);
+        for (u32 variable = 0; variable < SPECIFICATION.variables; variable++) {
+            write_value(text, value_of_component(variable, state.data() + SPECIFICATION.starts[variable]));
+            text.add("\n");
+        }
+    }
+    return answer_bytes(text.bytes, text.size);
+}
+
 static bool serve(u32 workers, const char* what, u64 number, u64 count) {
     std::vector<u32> asked;
     if (std::strcmp(what, "states") == 0) return serve_test(workers, u32(number), count, false);
@@ -148,6 +163,8 @@ static bool serve(u32 workers, const char* what, u64 number, u64 count) {
     if (std::strcmp(what, "bits") == 0) return serve_bits(u32(number));
     if (std::strcmp(what, "fair") == 0) return read_numbers(asked, count) && serve_fairness(workers, asked);
     if (std::strcmp(what, "between") == 0) return read_numbers(asked, count) && answer_between(asked);
+    if (std::strcmp(what, "values") == 0) return read_numbers(asked, count) && answer_values(asked);
+    if (std::strcmp(what, "has_images") == 0) return answer_numbers({images.size() != 0});
     if (std::strcmp(what, "column") == 0) return answer_numbers(components_of(u32(number)).of_states);
     if (std::strcmp(what, "image") == 0) return answer_numbers(components_of(u32(number)).of_images);
     if (std::strcmp(what, "components") == 0) return answer_components(u32(number));
