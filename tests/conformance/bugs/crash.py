@@ -65,7 +65,7 @@ BUGS = {
         42, "progress", (Timers.note_message, "True", "False"), suits=lambda one: one.workload.is_heavy
     ),
     "multipaxos-obeys-deaf-candidates": _bug(
-        19, "progress", (MultiPaxos._on_prepare, "self._has_other_leader(request.source)", "False")
+        0, "stability", (MultiPaxos._on_prepare, "self._has_other_leader(request.source)", "False")
     ),
     "multipaxos-outbids-a-distant-leader": _bug(
         383, "traffic", (MultiPaxos._obeys, "self.role is Role.CANDIDATE", "False"), suits=_has_backlog
@@ -100,11 +100,11 @@ BUGS = {
     ),
     # Bugs that an earlier simulator missed.
     "multipaxos-confirms-reads-alone": _bug(
-        27, "linearizability", (MultiPaxos._round_answered, "index_held_by_majority", "max")
+        34, "linearizability", (MultiPaxos._round_answered, "index_held_by_majority", "max")
     ),
     "multipaxos-reads-before-recovery": _bug(9, "linearizability", (MultiPaxos._read, "self._recovered", "0")),
     "multipaxos-claims-old-votes": _bug(
-        3, "trace", (MultiPaxos._obeys, "request.ballot, 0", "request.ballot, self._held")
+        7, "trace", (MultiPaxos._obeys, "request.ballot, 0", "request.ballot, self._held")
     ),
     "zab-reads-before-recovery": _bug(0, "trace", (Zab._read, "self._initial_last", "0")),
     "zab-keeps-the-read-round": _bug(0, "trace", (Zab._follow, "self._round = 0", "pass")),
