@@ -33,6 +33,8 @@ from .messages import (
     is_well_formed,
 )
 
+MAX_AWAITED_BALLOTS = 3
+
 
 class Phase(Enum):
     """The phase of this server's own ballot."""
@@ -112,6 +114,7 @@ class PaxosCore:
         self._is_involved = self._durable != DurableState()
         self._ballot = 0
         self._ballots_started = 0
+        self._awaited: dict[str, int] = {}
         self._highest = self._durable.promised
         self._promises: dict[str, Vote] = {}
         self._proposal: bytes | None = None
@@ -191,7 +194,7 @@ class PaxosCore:
             self._outbox.append(
                 Promise(self.node_id, request.source, request.ballot, self._durable.accepted, self.slot)
             )
-            self._wait()
+            self._wait_for(request.source)
         else:
             self._refuse(request.source, request.ballot)
 
@@ -303,6 +306,15 @@ class PaxosCore:
         """Restart the timer, to give the current ballot time to make progress."""
         size = max(len(self._wish or b""), len(self._durable.accepted.value))
         self._patience = self._draw_timeout_ticks() * backoff_factor(self._ballots_started, size)
+
+    def _wait_for(self, proposer: str) -> None:
+        """Restart the timer for another server's ballot, unless that server has begun too many.
+
+        One that never receives its promises would otherwise keep the servers that hear it from starting a ballot.
+        """
+        self._awaited[proposer] = self._awaited.get(proposer, 0) + 1
+        if self._awaited[proposer] <= MAX_AWAITED_BALLOTS:
+            self._wait()
 
     def _rest(self) -> None:
         """Abandon this server's ballot, if it has one, and restart the timer."""

@@ -97,3 +97,11 @@ def test_wrong_use_raises() -> None:
     for node, peers in product("ab", [("a", "b"), ("c", "c")]):
         with pytest.raises(ValueError, match="no set of servers"):
             PaxosCore(node, peers, lambda: 1)
+
+
+def test_deaf_proposers_cannot_keep_a_server_from_starting_a_ballot() -> None:
+    server, sent = core(), []
+    for ballot, deaf in enumerate("ac" * 6, 1):
+        server.step(Prepare(deaf, "b", ballot))
+        sent += server.tick().send
+    assert any(isinstance(message, Prepare) for message in sent)
