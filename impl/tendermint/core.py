@@ -76,6 +76,7 @@ class TendermintCore(Rules):
         self.config = config
         # The greatest height that each replica has reported, and the tick of the last answer: see `_on_status`.
         self._reported: dict[str, int] = {}
+        self._old_statuses: dict[str, tuple[int, int]] = {}
         self._answered: dict[tuple[str, bool], int] = {}
         self._forget_height()
         for vote in (*self.position.entry, *self.position.votes):
@@ -258,12 +259,26 @@ class TendermintCore(Rules):
         if not self._is_authentic(message):
             return Refusal.BAD_SIGNATURE
         self._reported[sender] = max(reported, status.height)
-        if not is_too_soon:
+        if not is_too_soon and (status.height >= reported or self._answers_old_status(sender, status.height)):
             self._answered[key] = self._ticks
             self._send_decisions(sender, status.height)
             if status.height == self.position.height:
                 self._send_again(sender)
         return None
+
+    def _answers_old_status(self, sender: str, height: int) -> bool:
+        """Back off from an old height that recurs while `sender` also reports its greatest: one of them is replayed.
+
+        It is still answered now and then, because the sender may have been restored from a backup.
+        """
+        period, heard_at = self.config.status_ticks, self._answered.get((sender, True))
+        before, wait = self._old_statuses.get(sender, (None, 0))
+        if height != before or heard_at is None or self._ticks - heard_at > 2 * period:
+            wait = 0
+        elif self._ticks - self._answered[sender, False] < wait:
+            return False
+        self._old_statuses[sender] = height, 4 * max(wait, period)
+        return True
 
     def _send_decisions(self, dest: str, height: int) -> None:
         """Send the decisions from `height` on, up to the limits on their number and size."""

@@ -40,3 +40,10 @@ def test_the_trace_of_a_single_replica_has_its_votes() -> None:
 
 def test_a_changed_observation_is_refused_where_it_is_made() -> None:
     assert_changes_are_refused(tendermint_validator(), simulate(2, "mixed").trace_lines, 12)
+
+
+@pytest.mark.slow
+def test_a_replayed_status_does_not_keep_an_idle_cluster_sending_decisions(monkeypatch):
+    assert run_seed("tendermint", 1204, validate=False).failure is None
+    monkeypatch.setattr("comitia.impl.tendermint.TendermintCore._answers_old_status", lambda *_: True)
+    assert run_seed("tendermint", 1204, validate=False).failure == "transfer"
