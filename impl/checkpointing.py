@@ -37,7 +37,7 @@ from .snapshots import (
     is_well_formed,
     split_state,
 )
-from .transfers import MAX_TIMEOUTS, RetryTimer
+from .transfers import BYTES_PER_BACKOFF, BYTES_PER_TIMEOUT, MAX_TIMEOUTS, RetryTimer
 
 CHECKPOINTS_KEPT = 2
 """The number of unstable snapshots that a replica keeps, and of checkpoint signatures per replica."""
@@ -340,7 +340,9 @@ class CheckpointingReplica(Replica[Position, Message, Decided]):
     def _request_part(self, download: _Download) -> None:
         assert download.chosen is not None
         checkpoint = download.chosen.checkpoint
-        download.timer.sent(self._ticks, checkpoint.size, self._cluster.status_ticks)
+        # `status_ticks` can be far shorter than a timeout, so a snapshot of a few kilobytes already needs a backoff.
+        weight = checkpoint.size * BYTES_PER_TIMEOUT // BYTES_PER_BACKOFF
+        download.timer.sent(self._ticks, weight, self._cluster.status_ticks)
         self._post(self.authentication.sign(PartRequest(checkpoint.height, len(download.parts))), self._server)
 
     def _is_next_part(self, part: Part, expected: Digest) -> bool:

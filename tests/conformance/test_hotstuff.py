@@ -7,6 +7,7 @@ from comitia.impl.simulator.hotstuff import simulate
 
 from ..impl.hotstuff.seeded import SEEDED_BUGS
 from .attacks import assert_all_conform, assert_changes_are_refused, assert_published_seeds_expose
+from .campaign import run_seed
 from .harness import hotstuff_validator
 
 RUNS, BASIC_RUNS = 78, 22
@@ -37,3 +38,10 @@ def test_the_seeds_of_the_published_table_show_the_bug(guard: str) -> None:
 
 def test_a_changed_observation_is_refused_where_it_is_made() -> None:
     assert_changes_are_refused(hotstuff_validator(), simulate(2, "mixed").trace_lines, 12)
+
+
+@pytest.mark.slow
+def test_requests_for_a_small_snapshot_back_off_on_a_slow_link(monkeypatch):
+    assert run_seed("hotstuff", 1464, validate=False).failure is None
+    monkeypatch.setattr("comitia.impl.checkpointing.BYTES_PER_BACKOFF", 2**16)
+    assert run_seed("hotstuff", 1464, validate=False).failure == "transfer"
