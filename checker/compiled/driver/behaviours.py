@@ -103,7 +103,7 @@ class RecordedGraph:
         return value
 
     @cached_property
-    def _names(self) -> Sequence[str]:
+    def _names(self) -> list[str]:
         return string_order()
 
     def parents(self) -> Numbers:

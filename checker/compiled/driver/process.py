@@ -75,7 +75,7 @@ class OverBudget(SearchFailed):
     """The child process needs more memory than it may use."""
 
     kind = "memory"
-    extent: Sequence[int] = (0, 0, 0)
+    extent: tuple[int, int, int] = (0, 0, 0)
     """The bytes that the process needed, and the numbers of states that it had found and expanded."""
 
 
@@ -310,7 +310,7 @@ class SearchProcess:
             return Renumbered("the compiled search cannot generate a stored behaviour again", hint=HINT)
         if last.get("what") == "over budget":
             error = OverBudget("the search needs more memory than it may use", hint="`--memory SIZE` sets the limit")
-            error.extent = last["extent"]
+            error.extent = tuple(last["extent"])
             return error
         if last.get("fault") == "checkpoint" and self.saving is not None and self.saving.resume is not None:
             path, reason = self.saving.resume, last["what"]
