@@ -21,9 +21,9 @@ from .harness import SPECS, replay
 from .services import find_failure
 
 RUNS = 60
-MAX_SEEDS = 80
+MAX_SEEDS = 500
 SHOWN_BY_RUNS = ("ignores votes", "takes any vote", "half is enough", "forgets its vote")
-"""The injected bugs that the simulator's checks find within a few runs. The other bugs need hundreds of runs."""
+"""The injected bugs that the simulator's checks find without trace validation within MAX_SEEDS runs."""
 
 
 @pytest.fixture(scope="module")

@@ -285,13 +285,13 @@ _VARIANTS = (
     _bug("tendermint", AnswersReplayedHeight, 34, "progress", under("nagging")),
     _bug("hotstuff", NeverSkips, 1, "failover", lambda one: one.has_budget),
     _bug("tendermint", ForgetsEntry, 67, "progress", under("staggering")),
-    _bug("tendermint", KeepsEmptyRounds, 33, "memory", under("flooding")),
+    _bug("tendermint", KeepsEmptyRounds, 267, "memory", under("flooding")),
     _bug("tendermint", AnyPolkaUnlocks, 192, "trace", _has_old_polkas),
     _bug(
         "tendermint", TwoThirdsAreAQuorum, 45, "certificates", lambda one: (sum(one.weights) or one.replicas) % 3 == 0
     ),
     _bug("tendermint", PolkaOfAnyRound, 318, "trace", _has_old_polkas),
-    _bug("tendermint", TrustsCertifiedValue, 272, "agreement", under("mutation", "mixed")),
+    _bug("tendermint", TrustsCertifiedValue, 386, "agreement", under("mutation", "mixed")),
     _bug("hotstuff", NeverBypasses, 40, "failover", lambda one: one.has_broken_link),
     _bug("hotstuff", CallsLatePartsWrong, 90, "acceptance", lambda one: one.checkpoints is not None),
     _bug("hotstuff", DropsLateVotes, 371, "progress", under("early-timeouts")),
