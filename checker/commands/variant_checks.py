@@ -25,7 +25,7 @@ from .workers_option import workers_of_rank
 
 
 class Summary(NamedTuple):
-    """What a table needs of a result. It has no TLA+ values, so it can be sent to another process."""
+    """The fields of a result that a table shows. It has no TLA+ values, so it can be sent to another process."""
 
     verdict: Verdict
     violated: str | None
