@@ -22,7 +22,7 @@ MAX_CONJUNCT_SIZE, MAX_KEY_SIZE = 600, 12
 """The most IR nodes in a conjunct, whose code is written twice, and in a key, which is evaluated in advance."""
 MAX_KEYS = 8
 INNER = Evaluated(None)
-"""The binding of the names that a conjunct itself binds. A key cannot depend on them."""
+"""The binding of names that have no value at the choice: those that a conjunct itself, or an inner loop, binds."""
 
 
 class Reads(IntEnum):
@@ -85,7 +85,7 @@ class Planner:
         """Return the steps for the conjuncts that follow the choice, or [] if they cannot prune it."""
         steps: list[Step] = []
         for node, context in (one for formula in formulas for one in self._conjuncts(*formula)):
-            if not self._is_repeatable(node, context):
+            if not self._is_repeatable(node, context) or self._mentions(node, context, INNER):
                 break
             if self._reads_variables(node, context, self._others):
                 step = self._assignment(node, context)

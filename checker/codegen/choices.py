@@ -15,13 +15,14 @@ the same element as TLC.
 
 from __future__ import annotations
 
-from collections.abc import Sequence
-from contextlib import ExitStack, suppress
+from collections.abc import Iterator, Sequence
+from contextlib import ExitStack, contextmanager, suppress
 
 from ...model.diagnostics import EvaluationError
 from ...model.semantics import ir
+from ...model.structs import replace
 from ...model.values import sets
-from .choice_plans import ForAll, Planner, Step, Test, builtin_name
+from .choice_plans import INNER, ForAll, Planner, Step, Test, builtin_name
 from .context import Context, Deferred, Evaluated
 from .paths import Continuation, Formula, PathWriter
 from .tree import Const, Name, call, join, prim
@@ -40,17 +41,69 @@ def pruned_assignment(
     return _write(walk, index, planner, planner.plan(then.formulas), values, of_powerset=of_powerset)
 
 
-def pruned_witness(walk: PathWriter, bound: ir.Bound, body: ir.Expr, context: Context) -> Name | None:
-    r"""Write the pruning of `\E x \in S : body`. Return the runtime's choice, if any."""
-    chosen = Evaluated(None)
-    planner = None if bound.is_tuple or len(bound.locals) > 1 else _planner(walk, chosen, bound.set, context)
+@contextmanager
+def pruned_witnesses(
+    walk: PathWriter, bounds: Sequence[ir.Bound], body: ir.Expr, context: Context
+) -> Iterator[Context | None]:
+    r"""Open the loops of `\E bounds : body`, and yield the body's context. Yield None if no set can be pruned.
+
+    As in TLC, the first variable varies fastest. So a conjunct cannot prune the variables after one that it reads.
+    """
+    emitter, span = walk.emitter, body.span
+    singles = [single for bound in bounds for single in _split(bound)]
+    if not _may_prune(walk, singles, body, context):
+        yield None
+        return
+    with ExitStack() as loops:
+        if len(singles) > 1:  # TLC evaluates all the sets first, and so fails on one even if another is empty
+            tests = (ir.Quantifier(span, False, (bound,), ir.Literal(span, True)) for bound in singles)
+            for has_elements in [emitter.writer.let(emitter.name("t", "bool"), emitter.test(one, context)) for one in tests]:
+                loops.enter_context(walk.when(has_elements))
+        while singles:
+            bound, chosen = singles[-1], Evaluated(None)
+            needed = [body, *(inner.set for inner in singles[:-1])]
+            plan, choice = _witness_plan(walk, chosen, singles, body, context), None
+            if plan is not None:
+                emitter.prepare_loop(needed, context)
+                choice = _write(walk, chosen, *plan, (bound.set, context))
+            if choice is None:
+                context = loops.enter_context(emitter.loops([bound], context, needed))
+            else:
+                element = loops.enter_context(walk.candidates(prim("{}.elements()", choice)))
+                context = context.bind({bound.locals[0]: Evaluated(element)})
+            singles.pop()
+        yield context
+
+
+def _split(bound: ir.Bound) -> list[ir.Bound]:
+    return [bound] if bound.is_tuple else [replace(bound, locals=(local,)) for local in bound.locals]
+
+
+def _may_prune(walk: PathWriter, bounds: Sequence[ir.Bound], body: ir.Expr, context: Context) -> bool:
+    emitter = walk.emitter
+    if len(bounds) == 1:
+        plan = _witness_plan(walk, Evaluated(None), bounds, body, context)
+        return plan is not None and not walk.has_faster_filter(bounds[0], body, context, len(plan[1]))
+    inner = context.bind({local: Evaluated(None) for bound in bounds for local in bound.locals})
+    parts = emitter.parts([bound.set for bound in bounds], context)
+    return (
+        any(_witness_plan(walk, Evaluated(None), bounds[: at + 1], body, inner) for at in range(len(bounds)))
+        and not any(emitter.analysis.facts(part).impure for part, _ in parts)
+        and not walk.is_deep(len(bounds) + 1)
+    )
+
+
+def _witness_plan(
+    walk: PathWriter, chosen: Evaluated, bounds: Sequence[ir.Bound], body: ir.Expr, context: Context
+) -> tuple[Planner, list[Step]] | None:
+    """Plan the pruning of the last of `bounds`, before the others have values."""
+    *others, bound = bounds
+    planner = None if bound.is_tuple else _planner(walk, chosen, bound.set, context)
     if planner is None:
         return None
-    steps = planner.plan([(body, context.bind(dict.fromkeys(bound.locals, chosen)))])
-    if not steps or walk.has_faster_filter(bound, body, context, len(steps)):
-        return None
-    walk.emitter.prepare_loop([body], context)
-    return _write(walk, chosen, planner, steps, (bound.set, context))
+    unknown = {local: INNER for other in others for local in other.locals}
+    steps = planner.plan([(body, context.bind({**unknown, bound.locals[0]: chosen}))])
+    return (planner, steps) if steps else None
 
 
 def _planner(

@@ -22,8 +22,8 @@ from typing import Any
 from ...model.semantics import ir
 from .applications import walk_application
 from .bindings import is_current_word, is_lazy
-from .choices import pruned_assignment, pruned_witness
-from .context import Context, Deferred, Evaluated
+from .choices import pruned_assignment, pruned_witnesses
+from .context import Context, Deferred
 from .continuations import share
 from .coverage import Point
 from .paths import Continuation, Instances, PathWriter
@@ -181,13 +181,12 @@ class Walk(PathWriter):
     @contextmanager
     def _witness_loops(self, bounds: Sequence[ir.Bound], body: ir.Expr, context: Context) -> Iterator[LoopBody]:
         r"""Start the loops of an `\E`, over a pruned set if `body` allows that."""
-        choice = pruned_witness(self, bounds[0], body, context) if len(bounds) == 1 else None
-        if choice is None:
-            with self.search_loops(bounds, body, context) as opened:
-                yield opened
-        else:
-            with self.candidates(prim("{}.elements()", choice)) as element:
-                yield context.bind({bounds[0].locals[0]: Evaluated(element)}), body
+        with pruned_witnesses(self, bounds, body, context) as inner:
+            if inner is not None:
+                yield inner, body
+                return
+        with self.search_loops(bounds, body, context) as opened:
+            yield opened
 
     def witnessed(self, node: ir.Quantifier, body: ir.Expr, context: Context, then: Continuation) -> None:
         r"""Translate the body of an `\E` in an action, inside the loops over its bound variables.

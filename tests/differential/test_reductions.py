@@ -115,14 +115,16 @@ Subsets == /\ s' \subseteq 1..60 /\ UNCHANGED <<f, r>>
            /\ Cardinality(s') = 2 /\ 2 \in s' /\ \A e \in s' : e % 2 = 0
 Records == \E m \in [a : 1..999, b : 1..999, c : 1..999, d : 1..999] :
              m.d = 1 /\ m.c = 2 /\ m.b = 3 /\ m.a < 4 /\ r' = m.a /\ UNCHANGED <<f, s>>
-Next == f[1] = 1 /\ s = {} /\ r = 0 /\ (Subsets \/ Records)
+Several == \E p, q \in SUBSET (1..60), n \in 1..2 :
+             q \subseteq {n} /\ p \subseteq q /\ s' = p /\ r' = n /\ f' = f
+Next == f[1] = 1 /\ s = {} /\ r = 0 /\ (Subsets \/ Records \/ Several)
 ===="""
 
 
 @pytest.mark.parametrize("engine", ENGINES)
 def test_choices_from_sets_too_large_to_enumerate(tmp_path: Path, engine) -> None:
     result = engine().check(problem(tmp_path, CONFIG, HEAD + HUGE))
-    assert (result.verdict, result.stats.generated) == (Verdict.PASS, 21 + 29 + 3)
+    assert (result.verdict, result.stats.generated) == (Verdict.PASS, 21 + 29 + 3 + 6)
 
 
 @pytest.mark.parametrize(

@@ -67,6 +67,12 @@ SETS = (
     ("SUBSET (N..7)", ("0", "1", "5")),
 )
 """The sets to choose from, and some keys. N is a number that depends on the state."""
+FURTHER_BOUNDS = (
+    ("m", "m", ("0..2", "{0, 2}", "1..N", r"{2 \div (2 - N)}")),
+    ("a, b", "(a + b)", ("0..1", "N..1")),
+    ("<<c, d>>", "(c * d)", (r"{1} \X {0, 2}",)),
+)
+"""Further variables of a choice, a number made from them, and their sets. Some sets are empty or fail at times."""
 DEFINITIONS = r"""VARIABLES x, y, z
 At(g, k) == g[k]
 Both(P, Q) == P /\ Q
@@ -125,6 +131,15 @@ class _Guards:
             rf"LET {name} == {self._number(keys)} IN {name} # 0 /\ {p} /\ {name} # 3",
         )
 
+    def _exists(self, values: str, body: str) -> str:
+        r"""Return an `\E` over `f`, and perhaps over further variables, which replace N in some places."""
+        random, bounds = self.random, [rf"f \in {values}"]
+        for names, number, sets in random.sample(FURTHER_BOUNDS, random.choice((0, 1, 1, 2))):
+            bounds.insert(random.randint(0, len(bounds)), rf"{names} \in {random.choice(sets)}")
+            first, *rest = re.split(r"\bN\b", body)
+            body = first + "".join(random.choice(("N", number)) + part for part in rest)
+        return rf"\E {', '.join(bounds)} : {body}"
+
     def action(self, values: str, prime: str, number: str) -> str:
         """Return a choice with its guards, and the other assignments in random places."""
         random = self.random
@@ -138,7 +153,7 @@ class _Guards:
         for other in others + [f"x{prime} = $"] * is_bound:
             conjuncts.insert(random.randint(0, len(conjuncts)), other)
         body = r" /\ ".join(conjuncts).replace("$", "f" if is_bound else f"x{prime}")
-        choice = rf"\E f \in {values} : {body}" if is_bound else rf"x{prime} \in {values} /\ {body}"
+        choice = self._exists(values, body) if is_bound else rf"x{prime} \in {values} /\ {body}"
         if not is_bound and random.random() < 0.5:
             choice = choice.replace(r"\in SUBSET", r"\subseteq")
         return re.sub(r"\bN\b", lambda _: number, r" /\ ".join([*before, choice]))
