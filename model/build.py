@@ -245,6 +245,17 @@ def _named(problem: Problem, name: ConfigName, use: str, max_level: Level) -> Na
     return NamedExpr(name.name, ir.Call(definition.span or name.span, definition), name.span)
 
 
+def _alias(problem: Problem, name: ConfigName) -> NamedExpr | None:
+    """Return the ALIAS. Only warn about an unknown name, because TLC needs it only to print a counterexample."""
+    module = problem.module
+    if name.name in module.definitions or _kind(module, name.name):
+        return _named(problem, name, "ALIAS", Level.ACTION)
+    hint = did_you_mean(name.name, module.definitions)
+    text = f"{name.span.place}: ALIAS is ignored, because `{name.name}` is not defined in module {module.name}"
+    problem.warnings.append(f"{text}; {hint}" if hint else text)
+    return None
+
+
 # --- constants -------------------------------------------------------------------------------------------------------
 
 
@@ -611,7 +622,7 @@ def _restrictions(problem: Problem, config: ModelConfig) -> None:
     if config.view is not None:
         problem.view = _named(problem, config.view, "VIEW", Level.STATE)
     if config.alias is not None:
-        problem.alias = _named(problem, config.alias, "ALIAS", Level.ACTION)
+        problem.alias = _alias(problem, config.alias)
     for name in config.possible:
         _add_possible(problem, name)
     for name in config.postconditions:

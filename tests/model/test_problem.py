@@ -345,6 +345,12 @@ def test_restrictions_of_too_high_a_level(config: str) -> None:
     assert "cannot be" in refused(f"SPECIFICATION Spec {config}").message
 
 
+def test_an_undefined_alias_is_only_a_warning() -> None:
+    found = problem("SPECIFICATION Spec ALIAS varz")
+    assert found.alias is None
+    assert any("ALIAS is ignored, because `varz` is not defined" in one and "`vars`" in one for one in found.warnings)
+
+
 def test_a_name_that_is_replaced_means_its_replacement() -> None:
     found = problem("SPECIFICATION Spec INVARIANT Small CONSTANT Small <- TypeOK")
     assert shapes(found.invariants) == [("Small", "TypeOK")]
