@@ -20,8 +20,10 @@ Numbers = NDArray[np.int64]
 BoolArray = NDArray[np.bool_]
 NO_NODE = -9999
 """scipy's predecessor of the start and of the nodes that are not reached."""
-_python_budget = 1_000_000
+_python_budget = 600_000
 """The nodes and edges that Python may still visit in this process. All of them take as long as importing scipy."""
+SEARCHES = 4
+"""The typical number of searches of one graph."""
 
 
 class Digraph(Struct, frozen=False):
@@ -69,9 +71,9 @@ class Digraph(Struct, frozen=False):
 
 
 def _fits_budget(work: int) -> bool:
-    """Charge a search to Python's budget, and return whether that covers it."""
+    """Charge a search to Python's budget, and return whether that would also cover the searches that follow it."""
     global _python_budget
-    _python_budget -= work
+    _python_budget = _python_budget - work if work * SEARCHES <= _python_budget else -1
     return _python_budget >= 0
 
 

@@ -4,12 +4,15 @@ from __future__ import annotations
 
 from collections import Counter
 from collections.abc import Iterator
+from pathlib import Path
 from typing import cast
 
+from ...model import pluscal
 from ...model.diagnostics import ParseError, SemanticError
 from ...model.pluscal.algorithm import find_algorithm
 from ...model.semantics import ir
 from ...model.source import Source
+from ...model.syntax.tree_cache import cached_tree
 from ...model.values.core import as_frozenset
 from ...model.values.text import brief
 from ..interpreted.failures import constant_value
@@ -23,9 +26,10 @@ def shared_identifier_warnings(program: Program, process_set: ir.Definition) -> 
     is_constant = problem.levels.definition_level(process_set) is ir.Level.CONSTANT
     if not (has_pc and is_constant and (span := process_set.span)) or problem.resolve(process_set) is not process_set:
         return
-    parts = _operands(process_set.body, _process_count(span.source))
+    count = cached_tree(span.source, "!processes", _process_count, Path(pluscal.__file__).parent)
+    parts = _operands(process_set.body, count)
     counts = Counter(one for part in parts for one in as_frozenset(constant_value(program, part)))
-    if shared := frozenset(one for one, count in counts.items() if count > 1):
+    if shared := frozenset(one for one in counts if counts[one] > 1):
         yield (
             f"{span.place}: several processes have an identifier in {brief(shared)}. "
             "They share one entry of `pc`, so only the first of them runs"

@@ -38,10 +38,12 @@ def cached_tree(source: Source, name: str, parse: Callable[[Source], T], folder:
         return parse(source)
     location = f"{source.path.absolute()}!{name}".encode(errors="surrogateescape")
     key = f"{_version()}{_version(folder) if folder else ''}\n{source.text}".encode(errors="surrogatepass")
+    parsed = cache(lambda: parse(source))
     try:
-        return _Reader(cached(f"tree-{zlib.crc32(location):08x}", key, lambda: _pickled(parse(source))), source).load()
+        data = cached(f"tree-{zlib.crc32(location):08x}", key, lambda: _pickled(parsed()))
+        return parsed() if parsed.cache_info().currsize else _Reader(data, source).load()
     except RecursionError:  # the tree is too deep to pickle
-        return parse(source)
+        return parsed()
 
 
 def _parsed(source: Source) -> tree.Module:
