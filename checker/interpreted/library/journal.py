@@ -7,6 +7,7 @@ another.
 
 from __future__ import annotations
 
+import os
 import time
 from array import array
 from collections import Counter, defaultdict
@@ -41,7 +42,9 @@ class Journal:
         self._scope: _Record | None = None
         self._record: _Record | None = None
         self._files: dict[Hashable, Value] = {}
-        self._is_silent = self._repeats_files = self._has_read = False
+        self._is_silent = self._has_read = False
+        self._rewritten: set[str] | None = None
+        """The files that a silenced block has overwritten, or None if it writes none."""
         self.replayed = 0
         """The number of answers that were taken from earlier attempts."""
 
@@ -73,20 +76,30 @@ class Journal:
     def silenced(self, *, repeats_files: bool = False) -> Iterator[None]:
         """Discard the output of a block that evaluates something for the second time.
 
-        With `repeats_files`, a search that reads files still writes them, because the block may read its own output.
+        With `repeats_files`, a search that reads files still overwrites them, since the block may read its own output.
         """
-        outer = self._is_silent, self._repeats_files
-        self._is_silent, self._repeats_files = True, repeats_files and self._has_read
+        outer = self._is_silent, self._rewritten
+        self._is_silent, self._rewritten = True, set() if repeats_files and self._has_read else None
         try:
             yield
         finally:
-            self._is_silent, self._repeats_files = outer
+            self._is_silent, self._rewritten = outer
 
-    def write(self, file: Hashable, texts: Sequence[str], write: Callable[[Sequence[str]], object]) -> None:
-        """Call `write` with those of `texts` that no earlier attempt has written. `file` is None for printing."""
-        if self._is_silent and (file is None or not self._repeats_files):
-            return
-        record = self._record
+    def write(
+        self, file: tuple[str, str] | None, texts: Sequence[str], write: Callable[[Sequence[str]], object]
+    ) -> None:
+        """Call `write` with those of `texts` that no earlier attempt has written.
+
+        `file` is a path and a mode, or None for printing.
+        """
+        if self._is_silent:
+            if file is None or self._rewritten is None:
+                return
+            path, mode = os.path.realpath(file[0]), file[1]
+            if mode == "a" and path not in self._rewritten:
+                return  # the file has the text already
+            self._rewritten.add(path)
+        record = None if self._is_silent else self._record
         if file is not None:
             self._files.clear()
         if record is not None and record.to_skip:
