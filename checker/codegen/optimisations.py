@@ -43,6 +43,7 @@ class Optimisations(NamedTuple):
     compiled_constants: bool = True
     compiled_effects: bool = True
     ordered_caches: bool = True
+    early_handover: bool = True
     unpacked_logs: bool = True
     skipping_repeated_steps: bool = True
     symmetry_without_permuting: bool = True

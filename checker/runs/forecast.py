@@ -17,6 +17,8 @@ GENERATION_SECONDS = 0.125
 """Code that takes this long to generate for the interpreter doubles the shortest time to compile a model."""
 DESCENDANTS = 8
 """The number of states that each queued state is expected to lead to."""
+FAIRNESS_FACTOR = 3
+"""How many times longer a check takes if it evaluates fair actions again on each state and step."""
 
 
 def compile_seconds(shortest_seconds: float, generation_seconds: float) -> float:
@@ -27,12 +29,13 @@ def compile_seconds(shortest_seconds: float, generation_seconds: float) -> float
 def interpreter_seconds(traversal: Search | RandomBehaviours, spent_seconds: float) -> float:
     """Estimate the whole time of a search or simulation. A short sample is never extrapolated far."""
     if not isinstance(traversal, Search):
-        growth = traversal.simulation.behaviours / (traversal.stats.behaviours or 1)
-    elif traversal.is_complete:
-        growth = 0.5  # the temporal check imports numpy, which says nothing about the size of the model
-    else:
-        found, expanded = len(traversal.states), traversal.position
-        growth = 1 + DESCENDANTS * ((found - expanded) / expanded if expanded else 0.5)
-        if traversal.limits.max_states is not None and found:
-            growth = min(growth, traversal.limits.max_states / found)
+        return spent_seconds * min(traversal.simulation.behaviours / (traversal.stats.behaviours or 1), 1 + DESCENDANTS)
+    if traversal.is_complete:
+        return spent_seconds / 2  # the temporal check imports numpy, which says nothing about the size of the model
+    found, expanded, problem = len(traversal.states), traversal.position, traversal.problem
+    growth = 1 + DESCENDANTS * ((found - expanded) / expanded if expanded else 0.5)
+    if traversal.limits.max_states is not None and found:
+        growth = min(growth, traversal.limits.max_states / found)
+    if problem.temporal_properties and problem.fairness:
+        growth *= FAIRNESS_FACTOR
     return spent_seconds * min(growth, 1 + DESCENDANTS)

@@ -14,7 +14,6 @@ from pathlib import Path
 from threading import Thread
 from typing import TYPE_CHECKING
 
-from ..analysis.reachable import searched
 from ..compiled.driver.budget import resident_bytes
 from ..interpreted.search import Search
 from .forecast import compile_seconds, interpreter_seconds
@@ -47,11 +46,11 @@ well end before the compiler does.
 """
 
 
-class HandedOver(Exception):
+class HandedOver(BaseException):
     """Raised to abandon the interpreted search once the compiled search is ready to replace it.
 
     `initial_hits` holds the coverage counts from before the search began, when assumptions and constants were
-    evaluated.
+    evaluated. It is no `Exception`, because the handlers of failed evaluations must not run.
     """
 
     def __init__(self, built: Built, initial_hits: list[int]) -> None:
@@ -68,6 +67,7 @@ class CompilerHandover:
 
     def __init__(self, run: Run, patience_seconds: float) -> None:
         self._run = run
+        self._is_early = run.program.optimisations.early_handover
         self._initial_hits: list[int] = []
         self._compile_seconds = patience_seconds
         self._created = time.thread_time()
@@ -99,11 +99,8 @@ class CompilerHandover:
         self._advance(self._polled_at)
 
     def watching(self) -> AbstractContextManager[None]:
-        """Return a context in which the handover also happens during a long evaluation, if that has no effects."""
-        run = self._run
-        if any(run.program.analysis.facts(expr).impure for expr in searched(run.problem)):
-            return nullcontext()
-        return interrupting(self._poll_if_stalled)
+        """Return a context in which the handover also happens during a long evaluation."""
+        return interrupting(self._poll_if_stalled) if self._is_early else nullcontext()
 
     def _poll_if_stalled(self) -> None:
         if (now := time.monotonic()) >= self._polled_at + STALL_SECONDS:
@@ -117,8 +114,10 @@ class CompilerHandover:
                 self._finish()
         elif now >= self._forecast_at and self._run.traversal is not None:
             self._forecast_at = now + FORECAST_SECONDS
-            pays = interpreter_seconds(self._run.traversal, self._spent_seconds()) >= self._compile_seconds
-            if pays or self._is_short_of_memory():
+            seconds = self._spent_seconds()
+            if self._is_early:
+                seconds = interpreter_seconds(self._run.traversal, seconds)
+            if seconds >= self._compile_seconds or self._is_short_of_memory():
                 self._start()
 
     def _is_short_of_memory(self) -> bool:

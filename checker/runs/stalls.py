@@ -10,11 +10,12 @@ from contextlib import contextmanager
 from types import FrameType
 
 from ..interpreted import program, search
+from ..interpreted.library import journal, registers
 
 SAMPLE_SECONDS = 0.01
 MOST_FRAMES = 200
 """A deeper recursion is not interrupted, because the callback needs room on the stack."""
-NOT_REENTRANT = (program.__file__, os.path.dirname(__file__))
+NOT_REENTRANT = (program.__file__, journal.__file__, registers.__file__, os.path.dirname(__file__))
 
 
 @contextmanager
@@ -43,7 +44,7 @@ def interrupting(callback: Callable[[], None]) -> Iterator[None]:
 
 
 def _is_safe(frame: FrameType | None) -> bool:
-    """Test whether generated code runs for the search itself, and not for a constant or a translation.
+    """Test whether generated code runs for the search itself, and not for a constant, an effect or a translation.
 
     Generated code may fail at any point, so no shared table is half updated while it runs.
     """

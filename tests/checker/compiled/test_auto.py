@@ -32,6 +32,7 @@ Small == x # 9223372036854775807
 Huge == x * 1000000000000000000 < 0
 Never == x < 900
 Again == []<>(x < 2000)
+Fair == Init /\\ [][Next]_x /\\ WF_x(Next)
 Later == [](x = 7 => [](x * 1000000000000000000 >= 0))
 ====
 """
@@ -210,16 +211,18 @@ def test_the_interpreter_pauses_for_a_short_build_if_its_queue_is_long(
 
 
 @pytest.mark.parametrize(
-    ("step", "generation", "max_states", "expanded"),
+    ("step", "generation", "max_states", "variant", "expanded"),
     [
-        (r"x' \in {2 * x + 1, 2 * x + 2}", 0.0, None, 56),
-        (r"x' \in {2 * x + 1, 2 * x + 2}", 0.0, 800, None),
-        ("x' = x + 1", 0.0, None, 493),
-        ("x' = x + 1", 1.0, None, None),
+        (r"x' \in {2 * x + 1, 2 * x + 2}", 0.0, None, "", 56),
+        (r"x' \in {2 * x + 1, 2 * x + 2}", 0.0, None, "disabled", 501),
+        (r"x' \in {2 * x + 1, 2 * x + 2}", 0.0, 800, "", None),
+        ("x' = x + 1", 0.0, None, "", 493),
+        ("x' = x + 1", 0.0, None, "fair", 159),
+        ("x' = x + 1", 1.0, None, "", None),
     ],
 )
 def test_compiling_starts_early_for_a_growing_queue_and_late_for_a_long_specification(
-    step, generation, max_states, expanded, tmp_path, monkeypatch
+    step, generation, max_states, variant, expanded, tmp_path, monkeypatch
 ):
     """The clock is simulated: a state takes a millisecond."""
     clock, started = [0.0], []
@@ -229,16 +232,19 @@ def test_compiling_starts_early_for_a_growing_queue_and_late_for_a_long_specific
     monkeypatch.setattr(Search, "_expand", lambda *given: (expand(*given), clock.append(clock[-1] + 0.000999)))
     monkeypatch.setattr(handover.CompilerHandover, "search_starts", lambda h: (clock.append(generation), starts(h)))
     monkeypatch.setattr(handover.CompilerHandover, "_start", lambda h: started.append(h._run.traversal.position))
-    model = problem(tmp_path, CONFIG + "CONSTRAINT Never", CLOCK.replace("x' = (x + 1) % Limit", step))
+    monkeypatch.setenv("COMITIA_DISABLE", "early_handover" * (variant == "disabled"))
+    config = "CONSTANT Limit = 1000 SPECIFICATION Fair PROPERTY Again\n" if variant == "fair" else CONFIG
+    model = problem(tmp_path, config + "CONSTRAINT Never", CLOCK.replace("x' = (x + 1) % Limit", step))
     AutoEngine().check(model, Limits(max_states))
     assert next(iter(started), None) == expanded
 
 
 @pytest.mark.parametrize(("more", "engine"), [("", "compiled"), ("INVARIANT Small", "interpreted")])
-def test_the_compiler_starts_during_a_long_evaluation(more, engine, tmp_path, monkeypatch):
+@pytest.mark.parametrize("last", ["1500", "RandomElement({1500})"])
+def test_the_compiler_starts_during_a_long_evaluation(last, more, engine, tmp_path, monkeypatch):
     monkeypatch.setattr(handover, "STALL_SECONDS", 0)
     monkeypatch.setattr(handover.CompilerHandover, "poll", lambda _: None)
-    init = r"x \in 1..1500 /\ \A y \in 1..1500 : x * y # x * 1500 \/ x < 4"
+    init = rf"x \in 1..{last} /\ \A y \in 1..1500 : x * y # x * 1500 \/ x < 4"
     model = problem(tmp_path, CONFIG + more, CLOCK.replace("x = 0", init, 1))
     result = AutoEngine(1, 0.0).check(model, options=Options(vacuity=False))
     assert (result.engine, result.stats.generated, len(result.warnings)) == (engine, 1003, bool(more))

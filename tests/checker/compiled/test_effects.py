@@ -3,20 +3,21 @@
 from __future__ import annotations
 
 import shutil
-from contextlib import chdir
+import sys
+from contextlib import chdir, contextmanager, nullcontext
 from itertools import count
 
 import pytest
 from comitia.checker.compiled.driver.callbacks import HostCallbacks
 from comitia.checker.engine import Options, Simulation
 from comitia.checker.result import Verdict
-from comitia.checker.runs import constants
+from comitia.checker.runs import constants, stalls
 from comitia.checker.runs.auto import AutoEngine
 from comitia.checker.runs.compiled import CompiledEngine, translation
 from comitia.checker.runs.handover import CompilerHandover
 from comitia.checker.runs.interpreted import InterpretedEngine
 
-from ...differential.generator.effects import CONFIG, effects_module
+from ...differential.generator.effects import CONFIG, LOG, effects_module
 from ..interpreted.models import behaviour, problem
 
 pytestmark = pytest.mark.usefixtures("compiler")
@@ -45,7 +46,32 @@ def observed(tmp_path, capfd):
 
 def hand_over_after(monkeypatch, polls):
     counter = count()
+    monkeypatch.setattr(CompilerHandover, "watching", nullcontext)
     monkeypatch.setattr(CompilerHandover, "poll", lambda self: next(counter) == polls and self.compile_now())
+
+
+def hand_over_within_an_evaluation(monkeypatch, lines):
+    """Hand over after so many lines of generated code, in place of the timer."""
+    counter = count()
+
+    @contextmanager
+    def watching(handover):
+        def trace(frame, _event, _argument):
+            if not stalls._is_safe(frame):
+                return None
+            if next(counter) == lines:
+                handover.compile_now()
+            return trace
+
+        before = sys.gettrace()
+        sys.settrace(trace)
+        try:
+            yield
+        finally:
+            sys.settrace(before)
+
+    monkeypatch.setattr(CompilerHandover, "poll", lambda _: None)
+    monkeypatch.setattr(CompilerHandover, "watching", watching)
 
 
 def posed(folder, body, config=""):
@@ -59,10 +85,14 @@ def posed(folder, body, config=""):
 def test_generated_specs_have_the_same_effects(tmp_path, monkeypatch, observed, seed):
     for name in ("CONSTANT_SECONDS", "ASSUMPTION_SECONDS", "RUNTIME_SECONDS"):
         monkeypatch.setattr(constants, name, 0.004 if seed % 3 == 2 else 60)
+    (tmp_path / "log.json").write_text(LOG)
     model = problem(tmp_path, CONFIG, effects_module(seed))
     simulation = Simulation(12, 4, seed) if seed % 5 == 4 else None
     _, expected = observed(InterpretedEngine(), model, simulation)
-    hand_over_after(monkeypatch, seed % 4)
+    if simulation is None and seed % 7 < 4:
+        hand_over_within_an_evaluation(monkeypatch, 13 * seed % 300)
+    else:
+        hand_over_after(monkeypatch, seed % 4)
     result, found = observed(AutoEngine(3), model, simulation)
     assert result.error is None
     assert result.engine == "compiled" or "61 bits" in result.warnings[0]
@@ -157,6 +187,13 @@ def test_the_states_of_a_trace_specification_are_not_packed(tmp_path, monkeypatc
     model = posed(tmp_path, 'Log == JsonDeserialize("log.json")\nNext == x\' = Log[x + 1]')
     assert InterpretedEngine().check(model).stats.distinct == 3
     assert ("make_numbers" in translation(model, Options())) is is_packed
+
+
+def test_locating_an_error_does_not_append_to_a_file_again(tmp_path, observed):
+    (tmp_path / "log.json").write_text("[1, 2]")
+    body = r"""Next == CSVWrite("%s", <<x>>, "rows.csv") /\ x' = JsonDeserialize("log.json")[x + 1]"""
+    result, found = observed(InterpretedEngine(), posed(tmp_path, body))
+    assert (result.verdict, found["rows.csv"]) == (Verdict.ERROR, ["0", "1", "2"])
 
 
 def test_an_error_is_located_with_the_files_that_its_step_has_written(tmp_path, observed):

@@ -88,6 +88,7 @@ RECURSIVE Sum(_)
 Sum(a) == IF a = 0 THEN 0 ELSE a + Sum(a - 1)
 Slow(a) == Cardinality({{b \in 1..{work} : \E c \in 1..100 : (b * c + a) % 211 = 0}}) % 7
 ASSUME TLCSet(1, 0) /\ TLCSet("s:v", 0) /\ JsonSerialize("last.json", <<>>)
+Log == JsonDeserialize("../log.json")
 Plain == Slow({plain})
 Drawn == Slow(Loud(RandomElement(1..99))) + {drawn}
 {assumptions}
@@ -102,6 +103,8 @@ Post == PrintT(<<TLCGet("all"), TLCGet("s:v"), RandomElement(1..1000), Plain, Dr
 ====
 """
 CONFIG = "CONSTANT M = M INIT Init NEXT Next INVARIANT TypeOK Inv CONSTRAINT Within PROPERTY Step POSTCONDITION Post"
+LOG = "[3, 1]" + " " * 60_000
+"""The text of ../log.json. Odd seeds read it, and so count as trace specifications."""
 ENDINGS = ("TRUE", "TRUE", "TRUE", "<<x, y>> # <<3, 2>>", r"(<<x, y>> = <<3, 2>> => 2^(60 + x) > 0)")
 """The search passes, finds a violation, or meets a limit of the compiled engine."""
 
@@ -125,7 +128,7 @@ def effects_module(seed: int) -> str:
         *(expression("E", grammars, names, 4) for _ in range(5)),
         value=expression("I", grammars, names, 3),
         initial=expression("E", grammars, ("x",), 3),
-        plain=expression("I", [PURE], (), 3),
+        plain=expression("I", [PURE], (), 3) + " + Log[2]" * (seed % 2),
         drawn=expression("I", [PURE, PRINTING], ("Plain",), 3),
         assumptions="\n".join(f"ASSUME {one}" for one in assumed),
         work=4000 if is_slow else 1,
