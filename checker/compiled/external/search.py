@@ -246,7 +246,7 @@ class ExternalSearch:
         seconds = max(ROUND_SECONDS, EXPANSION_RATIO * (time.monotonic() - expanded))
         links, finding = ranks.attempt(lambda: child.check(are_new))
         if stop > start:
-            self._capacity = child.capacity(self._child_limit)
+            self._capacity = child.capacity(self._child_limit, at.distinct // ranks.count)
             self._timely = max(self._job.block_states, int((stop - start) * seconds / max(expanded - began, 1e-6)))
         self._measure(store)
         done = ranks.gather(Slice(start, stop, len(links) // LINK.size, finding))

@@ -16,6 +16,11 @@ PREDICATE_KINDS = ("invariant", "initial", "action")
 FIRST_SLICE = 1 << 12
 MAX_SLICE = 1 << 30
 MAX_GROWTH = 8
+USEFUL_SLICE, STORED_RATIO = 1 << 16, 16
+"""A slice of this size, and of this fraction of the stored states, outweighs the fixed costs of a round.
+
+A larger one only takes more memory.
+"""
 FILL = 0.65
 """The share of its free memory that a child is planned to use. The rest allows for tables that double."""
 Reply = dict[str, Any]
@@ -78,7 +83,8 @@ class SliceProcess(SearchProcess):
         self._request("path", len(ordinals), data=array("Q", ordinals).tobytes())
         return self.frame(), self.reply()["path"]
 
-    def capacity(self, limit: int) -> int:
-        """Estimate how many states a new child can expand with `limit` bytes, from the memory that this one took."""
+    def capacity(self, limit: int, stored: int) -> int:
+        """Estimate how many states a new child should expand within `limit` bytes, if the rank has `stored` states."""
         ratio = FILL * (limit - self.initial_bytes) / max(1, self.memory_bytes - self.initial_bytes)
-        return max(1, min(MAX_SLICE, int(self.expanded * min(ratio, MAX_GROWTH))))
+        useful = max(USEFUL_SLICE, stored // STORED_RATIO)
+        return max(1, min(MAX_SLICE, useful, int(self.expanded * min(ratio, MAX_GROWTH))))
