@@ -80,12 +80,28 @@ static V sample_of(const Object* set, u64 size) {
     return found.set();
 }
 
+// Count a set of functions, records or tuples up to a size that no sample reaches. The exact number may overflow.
+static i64 capped_cardinality(V set) {
+    if (!is_kind(set, FUNCTION_SET) && !is_kind(set, RECORD_SET) && !is_kind(set, PRODUCT)) return cardinality(set);
+    const Object* object = object_of(set);
+    const V* parts = object->items();
+    i64 count = 1;
+    auto multiply = [&](i64 factor) { count = i64(std::min(__int128(count) * factor, __int128(1) << 60)); };
+    if (object->kind == FUNCTION_SET) {
+        i64 range = capped_cardinality(parts[1]);
+        for (i64 keys = std::min(cardinality(parts[0]), i64(60)); keys > 0; keys--) multiply(range);
+    } else {
+        for (u32 i = object->kind == RECORD_SET; i < object->size; i++) multiply(capped_cardinality(parts[i]));
+    }
+    return count;
+}
+
 V random_subset(const HostCall& call) {
     return or_host(call, [&] {
         V set = call.arguments[1];
         if (number(call.arguments[0]) < 0 || !is_set(set) || !is_finite(set)) return UNSET;
-        i64 count = cardinality(set), size = std::min(int_of(call.arguments[0]), count);
-        if (is_kind(set, SET) || count <= 2 * size) return sample_of(ordered_set(set), size);
+        i64 count = capped_cardinality(set), size = std::min(int_of(call.arguments[0]), count);
+        if (is_kind(set, SET) || (size > 0 && count <= 2 * size)) return sample_of(ordered_set(set), size);
         V found = empty_set();
         while (i64 missing = size - object_of(found)->size) {
             Collector more;
