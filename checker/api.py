@@ -78,6 +78,7 @@ class Request(Struct, eq=True):
     simulation: Simulation | None = None
     no_deadlock: bool = False
     watches: tuple[str, ...] = ()
+    seed: int | None = None
 
 
 class ProofRequest(Struct, eq=True):
@@ -110,6 +111,7 @@ def check(
     max_depth: int | None = None,
     watch: Iterable[str] = (),
     cinit: str | None = None,
+    seed: int | None = None,
 ) -> Result:
     """Check all reachable states of a model, as `comitia check` does. docs/python.md describes the parameters.
 
@@ -119,7 +121,9 @@ def check(
     for name, limit in (("max_states", max_states), ("max_depth", max_depth)):
         if limit is not None:
             _require_integer(name, limit)
-    request = replace(_request(engine, workers, deadlock, watch), limits=Limits(max_states, max_depth))
+    if seed is not None:
+        _require_integer("seed", seed, least=0)
+    request = replace(_request(engine, workers, deadlock, watch), limits=Limits(max_states, max_depth), seed=seed)
     if engine == SYMBOLIC and (max_depth is None or max_states is not None or workers not in (1, AUTO)):
         raise ValueError("the symbolic engine needs max_depth, and takes neither max_states nor workers")
     if engine != SYMBOLIC and cinit is not None:
@@ -527,6 +531,8 @@ def _load(target: Target, request: Request) -> Problem:
     if request.engine == SYMBOLIC:
         target = replace(target, settings=replace(target.settings, action_invariants=True))
     problem = load_problem(target)
+    if request.simulation is None:
+        problem.seed = request.seed
     if request.no_deadlock:
         problem.check_deadlock = False
     if request.watches:

@@ -104,6 +104,8 @@ class Problem(Struct, frozen=False):
     """The name and the recorded number of generated states, if this is an unchanged model of the catalog."""
     data_files: dict[str, str | None] = field(default_factory=dict)
     """The hash of each file that the specification has read and not written, by name. None marks a missing file."""
+    seed: int | None = None
+    """The user's seed for the random values of an exhaustive search."""
 
     def resolve(self, target: object) -> object:
         """Follow the configuration's assignments and overrides from `target` to the final definition or value."""

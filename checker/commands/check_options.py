@@ -62,10 +62,13 @@ SIMULATING: tuple[Callable[..., Any], ...] = (
         help=f"With --simulate: maximum length of a behaviour.  [default: {DEFAULT_DEPTH}]",
     ),
     click.option(
-        "--seed", type=click.IntRange(min=0), metavar="N", help="With --simulate: seed of the random choices."
+        "--seed",
+        type=click.IntRange(min=0),
+        metavar="N",
+        help="Seed of --simulate, and of operators like RandomSubset.",
     ),
 )
-SIMULATION_OPTIONS = ("--num", "--depth", "--seed")
+SIMULATION_OPTIONS = ("--num", "--depth")
 
 
 def simulation_options(command: Callable[..., Any]) -> Callable[..., Any]:
@@ -189,7 +192,16 @@ SEARCH_OPTIONS = (
 )
 EXPLICIT_OPTIONS = (
     *(name for name in SEARCH_OPTIONS if name != "--max-depth"),
-    *("--workers", "--distributed", "--fingerprint", "--emit-cpp", "--simulate", "--show", *SIMULATION_OPTIONS),
+    *(
+        "--workers",
+        "--distributed",
+        "--fingerprint",
+        "--emit-cpp",
+        "--simulate",
+        "--show",
+        "--seed",
+        *SIMULATION_OPTIONS,
+    ),
 )
 """The options that have no effect on the symbolic engine."""
 
@@ -263,7 +275,9 @@ def parse_check_options(given: dict[str, Any]) -> CheckOptions:
     limits = Limits(given["max_states"], given["max_depth"])
     engine = "compiled" if given["distributed"] else given["engine"]
     return CheckOptions(
-        request=Request(engine, given["workers"], limits, options, simulation, given["no_deadlock"], given["watch"]),
+        request=Request(
+            engine, given["workers"], limits, options, simulation, given["no_deadlock"], given["watch"], given["seed"]
+        ),
         emit_cpp=given["emit_cpp"],
         json=given["json"],
         itf=given["itf"],

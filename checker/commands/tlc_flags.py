@@ -42,6 +42,7 @@ def refuse_tlc_flags(arguments: Sequence[str]) -> None:
         if argument == "--":
             return
         if name in OURS:
-            raise click.UsageError(f"{argument} is an option of TLC; here it is {OURS[name]}\n{ALTERNATIVE}")
+            place = "here" if arguments[0] == "check" else "for `comitia check`"
+            raise click.UsageError(f"{argument} is an option of TLC; {place} it is {OURS[name]}\n{ALTERNATIVE}")
         if name in OTHERS:
             raise click.UsageError(f"{argument} is an option of TLC that Comitia does not have\n{ALTERNATIVE}")

@@ -88,4 +88,6 @@ def parse_request(given: dict[str, Any]) -> Request:
     simulation = parse_simulation(given, ("--max-states",))
     limits = Limits(given["max_states"])
     options = Options(vacuity=False, memory_bytes=given["memory"], spill=parse_spill(given))
-    return Request(given["engine"], given["workers"], limits, options, simulation, given["no_deadlock"])
+    return Request(
+        given["engine"], given["workers"], limits, options, simulation, given["no_deadlock"], seed=given["seed"]
+    )

@@ -205,7 +205,12 @@ class Check:
         )
         engine = "interpreted" if self._trace or flags.behaviour_files else "auto"
         return Request(
-            engine, flags.workers, options=options, simulation=simulation, no_deadlock=flags.ignores_deadlock
+            engine,
+            flags.workers,
+            options=options,
+            simulation=simulation,
+            no_deadlock=flags.ignores_deadlock,
+            seed=flags.seed and flags.seed & SEED_BITS,
         )
 
     def _simulation(self) -> Simulation | None:

@@ -21,6 +21,7 @@ from ..codegen.coverage import Coverage
 from ..engine import Interrupted, Limits, Observer, Options, Simulation
 from ..interpreted.canonical import Canonical
 from ..interpreted.failures import constant_value, prepared_interpreter
+from ..interpreted.library import Registers
 from ..interpreted.program import Program
 from ..interpreted.quantifiers import constant_truth, instances
 from ..interpreted.reduction import Exact, Identity, OrbitView, Symmetric, SymmetricView, View
@@ -111,7 +112,7 @@ class Run:
         self.checkpointing = options.checkpointing
         set_string_order(problem.strings)
         self._implications: list[Implication] = []
-        self.program = Program(problem, coverage=self._make_coverage())
+        self.program = Program(problem, coverage=self._make_coverage(), registers=Registers(problem.seed or 0))
         self.program.registers.constants = {}
         self._growth = GrowthWatch(self.program, observer)
         self.observer = None if observer is None else self._growth
@@ -350,6 +351,8 @@ class Run:
             is_complete = result.verdict is Verdict.PASS and not self.program.registers.is_exiting
             if is_complete and search.stats.distinct > 0:  # a model without states gets a different warning
                 warnings.extend(vacuity_warnings(search, self._implications))
+            if is_complete and self.problem.seed is None and self.program.registers.has_drawn:
+                warnings.append("the model draws the same random values in every run; `--seed N` gives others")
             result = replace(result, warnings=tuple(warnings))
         if options.why is not None:
             result = replace(result, why=action_report(options.why, search))

@@ -68,6 +68,26 @@ def test_unencodable_characters_become_json_escapes(folder: Path) -> None:
 # --- check -----------------------------------------------------------------------------------------------------------
 
 
+@pytest.mark.parametrize("engine", ["interpreted", pytest.param("compiled", marks=pytest.mark.slow)])
+def test_the_seed_selects_the_random_values_of_a_search(folder: Path, engine: str) -> None:
+    (folder / "Dice.tla").write_text(
+        "---- MODULE Dice ----\nEXTENDS Naturals, TLC\nVARIABLE x\n"
+        "Init == x = RandomElement(9..999)\nNext == x' = IF x > 0 THEN x - 1 ELSE x\n===="
+    )
+
+    def check(*options: str) -> Result:
+        return run("check", "Dice.tla", "--engine", engine, *options)
+
+    plain, *seeded = (
+        json.loads(check("--json", "-", *options).stdout) for options in ([], *(["--seed", seed] for seed in "011"))
+    )
+    assert plain["distinct"] == seeded[0]["distinct"] != seeded[1]["distinct"] == seeded[2]["distinct"]
+    assert "--seed N" in str(plain["warnings"]) and "--seed" not in str(seeded)
+    check("--seed", "1", "--max-states", "3", "--checkpoint", "saved")
+    assert "a change in --seed" in check("--resume", "saved").output
+    assert check("--resume", "saved", "--seed", "1").exit_code == 0
+
+
 def test_a_model_without_errors(folder: Path) -> None:
     result = run("check", "Counter.tla")
     assert result.exit_code == 0

@@ -53,7 +53,6 @@ def report(*arguments: str) -> dict[str, object]:
 @pytest.mark.parametrize(
     ("options", "message"),
     [
-        (("--seed", "0"), "--seed cannot be used without --simulate"),
         (("--depth", "3"), "--depth cannot be used without --simulate"),
         (("--num", "3"), "--num cannot be used without --simulate"),
         (("--simulate", "--coverage"), "--coverage cannot be used with --simulate"),

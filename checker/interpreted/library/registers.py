@@ -445,6 +445,11 @@ class Registers:
 
     # --- randomness ---------------------------------------------------------------------------------------------------
 
+    @property
+    def has_drawn(self) -> bool:
+        """True once the specification has drawn a random value."""
+        return self.random.getstate() != random.Random(self.seed).getstate()
+
     def random_element(self, values: Value) -> Value:
         """Pick an element uniformly at random, without expanding sets of functions, records or tuples."""
         match values:
@@ -468,7 +473,7 @@ class Registers:
         if type(size) is not int or size < 0:
             raise EvaluationError(f"RandomSubset of {brief(size)} elements", expected="a number, 0 or more")
         size = min(size, cardinality(values))
-        if isinstance(values, LazySet) and cardinality(values) > 2 * size:
+        if isinstance(values, LazySet) and (size == 0 or cardinality(values) > 2 * size):
             return self._random_elements(size, values)
         return frozenset(self.random.sample(ordered(values), size))
 

@@ -1,7 +1,7 @@
 """Records a search's inputs besides its modules and configuration, so that it never resumes with different ones.
 
-These are the expressions of `--invariant` and `--property`, the data files that the specification has read, and the
-environment variables that it names. Checkpoint formats 2 and 3 do not record them.
+These are the expressions of `--invariant` and `--property`, the seed, the data files that the specification has read,
+and the environment variables that it names. Checkpoint formats 2 and 3 do not record them.
 """
 
 from __future__ import annotations
@@ -28,7 +28,7 @@ def input_fields(problem: Problem) -> dict[str, object]:
 def check_inputs(header: Mapping[str, Any], folder: Path, problem: Problem) -> None:
     """Raise InputError if an input differs from the one in the header of the checkpoint in `folder`."""
     current, files = _settings(problem), Files(root_folder(problem))
-    stored = header.get("settings", current)
+    stored = header.get("settings", {name: value for name, value in current.items() if name != "--seed"})
     changed = [name for name in sorted({*stored, *current}) if stored.get(name) != current.get(name)]
     changed += [name for name, digest in header.get("files", {}).items() if file_hash(files.input(name)) != digest]
     if changed:
@@ -47,8 +47,10 @@ def unrecorded_file_warnings(header: Mapping[str, Any], problem: Problem) -> Ite
 
 
 def _settings(problem: Problem) -> dict[str, str]:
-    """Return hashes of the expressions on the command line and of the environment variables that IOEnv may read."""
+    """Return hashes of the given expressions and seed, and of the environment variables that IOEnv may read."""
     texts = {name: repr([one.text for one in problem.sources if one.name == name]) for name in EXPRESSION_OPTIONS}
+    if problem.seed:
+        texts["--seed"] = str(problem.seed)
     if any("IOEnv" in source.text for source in problem.sources):
         texts |= {
             f"the environment variable {name}": os.environ[name] for name in problem.strings if name in os.environ

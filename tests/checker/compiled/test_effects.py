@@ -75,7 +75,8 @@ def hand_over_within_an_evaluation(monkeypatch, lines):
 
 
 def posed(folder, body, config=""):
-    head = "---- MODULE M ----\nEXTENDS Integers, Sequences, TLC, TLCExt, Json, CSV, IOUtils\nVARIABLE x\nInit == x = 0"
+    head = "---- MODULE M ----\nEXTENDS Integers, Sequences, TLC, TLCExt, Json, CSV, IOUtils, Randomization\n"
+    head += "VARIABLE x\nInit == x = 0"
     return problem(folder, f"INIT Init NEXT Next CHECK_DEADLOCK FALSE {config}", f"{head}\n{body}\n====\n")
 
 
@@ -105,6 +106,7 @@ ASSUME TLCSet(1, <<0>>) /\ JsonSerialize("in.json", <<7>>)
 Next == /\ x < 300 /\ x' = x + 1
         /\ TLCSet(1, <<TLCGet(1)[1] + RandomElement(1..9)>>) /\ TLCSet("exit", TLCGet("duration") > 600)
         /\ PrintT(<<TLCGet(1), TLCGet("stats").diameter, TLCGet("config").mode, "PATH" \in DOMAIN IOEnv>>)
+        /\ PrintT(RandomSubset(2, [a : [1..20 -> 0..20], b : 1..(x % 3)]))
         /\ IF x < 150 THEN JsonDeserialize("in.json")[1] = 7 ELSE CSVWrite("%s", <<ToJson(TLCGet(1))>>, "rows.csv")
 """
 
@@ -115,6 +117,7 @@ def test_a_search_does_not_call_python_for_each_state(tmp_path, monkeypatch, obs
     monkeypatch.setenv("COMITIA_DISABLE", disabled)
     model, calls, answer = posed(tmp_path, BUSY), count(), HostCallbacks.answer
     monkeypatch.setattr(HostCallbacks, "answer", lambda self, request: (next(calls), answer(self, request))[1])
+    model.seed = 5
     hand_over_after(monkeypatch, 200)
     result, found = observed(AutoEngine(2), model)
     assert (result.engine, result.warnings, len(found["rows.csv"])) == ("compiled", (), 150)
