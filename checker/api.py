@@ -468,7 +468,7 @@ def _run(problem: Problem, target: Target, request: Request, observer: Observer 
 
         result = check_bounded(problem, request.limits, observer)
         return replace(result, warnings=(*problem.warnings, *result.warnings))
-    simulation = request.simulation or _catalog_simulation(target)
+    simulation = request.simulation or _catalog_simulation(target, request.seed)
     engine = make_engine(request.engine, request.workers)
     unverified: Iterable[str] = ()
     with ExitStack() as stack:
@@ -518,11 +518,11 @@ def seeded_simulation(behaviours: int, depth: int, seed: int | None) -> Simulati
     return Simulation(behaviours, depth, randbelow(MAX_RANDOM_SEED) if seed is None else seed)
 
 
-def _catalog_simulation(target: Target) -> Simulation | None:
+def _catalog_simulation(target: Target, seed: int | None) -> Simulation | None:
     if target.model is None or target.model.simulate is None:
         return None
     given = target.model.simulate
-    return Simulation(given["num"], given["depth"], given["seed"])
+    return Simulation(given["num"], given["depth"], given["seed"] if seed is None else seed)
 
 
 def _load(target: Target, request: Request) -> Problem:

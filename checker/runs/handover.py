@@ -50,7 +50,7 @@ class HandedOver(BaseException):
     """Raised to abandon the interpreted search once the compiled search is ready to replace it.
 
     `initial_hits` holds the coverage counts from before the search began, when assumptions and constants were
-    evaluated. It is no `Exception`, because the handlers of failed evaluations must not run.
+    evaluated. It is not an `Exception`, because the handlers of failed evaluations must not run.
     """
 
     def __init__(self, built: Built, initial_hits: list[int]) -> None:

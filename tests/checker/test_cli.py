@@ -88,6 +88,12 @@ def test_the_seed_selects_the_random_values_of_a_search(folder: Path, engine: st
     assert check("--resume", "saved", "--seed", "1").exit_code == 0
 
 
+def test_the_seed_replaces_that_of_a_bundled_simulation(monkeypatch: pytest.MonkeyPatch) -> None:
+    model = next(model for model in catalog() if model.simulate)
+    monkeypatch.setitem(model.simulate, "num", 1)
+    assert json.loads(run("check", model.name, "--seed", "4711", "--json", "-").stdout)["seed"] == 4711
+
+
 def test_a_model_without_errors(folder: Path) -> None:
     result = run("check", "Counter.tla")
     assert result.exit_code == 0

@@ -17,9 +17,9 @@ FIRST_SLICE = 1 << 12
 MAX_SLICE = 1 << 30
 MAX_GROWTH = 8
 USEFUL_SLICE, STORED_RATIO = 1 << 16, 16
-"""A slice of this size, and of this fraction of the stored states, outweighs the fixed costs of a round.
+"""A slice is limited to the larger of this size and this fraction of the stored states.
 
-A larger one only takes more memory.
+That spreads the fixed costs of a round, and keeps a rank's memory proportional to its share of the states.
 """
 FILL = 0.65
 """The share of its free memory that a child is planned to use. The rest allows for tables that double."""
