@@ -5,14 +5,17 @@ from __future__ import annotations
 import math
 from collections.abc import Sequence
 from functools import cached_property
+from itertools import pairwise
 
 from ...model.diagnostics import EvaluationError
 from ...model.semantics import ir
 from ...model.source import Span
-from ...model.values.core import ModelValue, Value, is_function
+from ...model.values.core import ModelValue, Value, function, is_function
 from ...model.values.order import ordered
 from ...model.values.sets import cardinality, is_set
 from ...model.values.text import brief
+from .failures import constant_value
+from .program import Program
 from .runtime import as_function, pairs_of
 
 Mapping = dict[Value, Value]
@@ -66,6 +69,40 @@ class Group:
 
 def _name(point: ModelValue) -> str:
     return point.name
+
+
+def generating_set(program: Program, symmetry: ir.Expr) -> Value:
+    """Evaluate a SYMMETRY set. In a union of sets `Permutations(S)`, keep only permutations that generate the rest."""
+    sets = _permuted_sets(program, symmetry) if program.optimisations.canonical_states else None
+    values = [constant_value(program, one) for one in sets or ()]
+    valid = [one for one in values if isinstance(one, frozenset) and all(type(item) is ModelValue for item in one)]
+    if sets is None or len(valid) < len(sets):
+        return constant_value(program, symmetry)
+    generators: set[Value] = set()
+    for points in valid:
+        identity = {point: point for point in points}
+        generators.add(function(identity))  # it counts in `lists_permutations`
+        generators.update(function(identity | {a: b, b: a}) for a, b in pairwise(ordered(points)))
+    return frozenset(generators)
+
+
+def _permuted_sets(program: Program, node: ir.Argument) -> list[ir.Expr] | None:
+    """Return the sets S of a union of `Permutations(S)`, or None if the expression has another form."""
+    operands: Sequence[ir.Argument] = ()
+    if isinstance(node, ir.Call) and not node.args:
+        target = program.resolve(node.target)
+        if isinstance(target, ir.Definition) and not target.is_recursive:
+            operands = (target.body,)
+    elif isinstance(node, ir.Builtin):
+        match node.operator.name, node.args:
+            case "Permutations", (points,) if isinstance(points, ir.Expr):
+                return [points]
+            case ("UNION", (ir.SetEnumeration(elements=parts),)) | (r"\cup", parts):
+                operands = parts
+            case _:
+                pass
+    found = [_permuted_sets(program, operand) for operand in operands]
+    return [one for sets in found for one in sets or ()] if found and all(found) else None
 
 
 def lists_permutations(symmetry: ir.Expr, permutations: Value) -> bool:

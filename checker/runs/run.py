@@ -20,14 +20,14 @@ from ..analysis.repeatable import unrepeatable_uses
 from ..codegen.coverage import Coverage
 from ..engine import Interrupted, Limits, Observer, Options, Simulation
 from ..interpreted.canonical import Canonical
-from ..interpreted.failures import constant_value, prepared_interpreter
+from ..interpreted.failures import prepared_interpreter
 from ..interpreted.library import Registers
 from ..interpreted.program import Program
 from ..interpreted.quantifiers import constant_truth, instances
 from ..interpreted.reduction import Exact, Identity, OrbitView, Symmetric, SymmetricView, View
 from ..interpreted.search import UNNAMED_ACTION, Search
 from ..interpreted.startup import create_startup_strings
-from ..interpreted.symmetry_group import Group, lists_permutations, symmetry_group
+from ..interpreted.symmetry_group import Group, generating_set, lists_permutations, symmetry_group
 from ..interpreted.vacuity import Implication, implications, missing_arguments, vacuity_warnings
 from ..liveness.plan import Obligation, atoms, make_plan, soundness_warnings
 from ..result import CheckResult, Stats, Verdict, Violation
@@ -302,7 +302,7 @@ class Run:
             self._group = Group()
             symmetry = self.problem.symmetry
             if symmetry is not None:
-                value = constant_value(self.program, symmetry.expr)
+                value = generating_set(self.program, symmetry.expr)
                 self._group = symmetry_group(value, symmetry.span)
                 if lists_permutations(symmetry.expr, value):
                     self._ignores_symmetry, self._group = bool(self._group), Group()
