@@ -203,3 +203,16 @@ def test_an_error_is_located_with_the_files_that_its_step_has_written(tmp_path, 
     body = r"""Next == \E i \in 1..2 :
     JsonSerialize("w.json", <<i>>) /\ x' = <<5>>[IF JsonDeserialize("w.json")[1] = i THEN i ELSE 1 \div 0]"""
     assert "has no element 2" in str(observed(InterpretedEngine(), posed(tmp_path, body))[0].error)
+
+
+@pytest.mark.slow
+def test_a_register_keeps_a_growing_value(tmp_path, observed):
+    body = r"""ASSUME TLCSet(1, <<>>) /\ TLCSet(2, [all |-> {}]) /\ TLCSet(3, <<>>)
+Next == /\ x < 300 /\ x' = x + 1
+        /\ TLCSet(1, IF x = 200 THEN <<>> ELSE Append(TLCGet(1), [n |-> x, s |-> {x % 3}]))
+        /\ TLCSet(2, [TLCGet(2) EXCEPT !.all = @ \cup {<<-x, Len(TLCGet(1))>>}])
+        /\ TLCSet(3, Append(TLCGet(3), 1..(x % 4)))
+Post == \A i \in 1..3 : PrintT(TLCGet(i))"""
+    model = posed(tmp_path, body, "POSTCONDITION Post")
+    result, found = observed(CompiledEngine(), model)
+    assert result.verdict is Verdict.PASS and found == observed(InterpretedEngine(), model)[1]

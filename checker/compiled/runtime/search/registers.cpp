@@ -9,10 +9,14 @@ struct Register {
     V value;
     std::vector<u64> memory;  // holds the parts of `value` that are not interned, so that they can be freed
     u32 reads;                // since the last write
+    u64 interned_at;          // the words of the last value that was interned for its size
     bool is_reported;
 };
 
 constexpr u32 READS_BEFORE_INTERNING = 100;
+// A growing value is interned whenever it has gained this many words and this fraction of its size. Its elements then
+// need no copies, and the memory that is never freed stays proportional to the largest value.
+constexpr u64 GROWTH_WORDS = 64, GROWTH_RATIO = 32;
 static std::map<V, Register> written_registers;  // only an ordered search, with its one worker, writes registers
 static std::vector<V> unreported_registers;
 
@@ -24,8 +28,10 @@ constexpr u64 HEADER_WORDS = sizeof(Object) / sizeof(u64);
 
 static u64 words_to_copy(V v) {
     if (is_canonical(v)) return 0;
-    u64 words = HEADER_WORDS;
-    for (u32 i = 0; i < object_of(v)->size; i++) words += 1 + words_to_copy(object_of(v)->items()[i]);
+    const Object* object = object_of(v);
+    u64 words = HEADER_WORDS + object->size;
+    for (u32 i = 0; i < object->size; i++)
+        if (!is_canonical(object->items()[i])) words += words_to_copy(object->items()[i]);
     return words;
 }
 
@@ -36,7 +42,10 @@ static V copy_to(u64*& room, V v) {
     Object* made = new (std::exchange(room, room + HEADER_WORDS + from->size)) Object(*from);
     made->flags = (from->flags & (UNORDERED | HASHED)) | (is_permanent ? PERMANENT : 0);
     if (from->kind != FUNCTION) made->expanded = nullptr;
-    for (u32 i = 0; i < from->size; i++) made->items()[i] = copy_to(room, from->items()[i]);
+    for (u32 i = 0; i < from->size; i++) {
+        V item = from->items()[i];
+        made->items()[i] = is_canonical(item) ? item : copy_to(room, item);
+    }
     return value_of(made);
 }
 
@@ -61,7 +70,12 @@ V set_register(const HostCall& call) {
     if (is_new || stored.is_reported) unreported_registers.push_back(key);
     stored.is_reported = false;
     stored.reads = 0;
-    stored.memory.resize(words_to_copy(value));
+    u64 words = words_to_copy(value);
+    if (words > stored.interned_at + std::max(GROWTH_WORDS, words / GROWTH_RATIO)) {
+        stored.interned_at = words;
+        value = shared_constant(value);
+    }
+    stored.memory.resize(words);
     u64* room = stored.memory.data();
     stored.value = copy_to(room, value);
     return TRUE_VALUE;
@@ -71,7 +85,8 @@ V get_register_or_default(const HostCall& call) {
     auto place = written_registers.find(call.arguments[0]);
     if (place == written_registers.end()) return call_host(call);
     Register& stored = place->second;
-    u64* room = static_cast<u64*>(allocate(words_to_copy(stored.value) * sizeof(u64)));
+    if (is_canonical(stored.value)) return stored.value;
+    u64* room = static_cast<u64*>(allocate(stored.memory.size() * sizeof(u64)));
     V value = copy_to(room, stored.value);
     if (++stored.reads == READS_BEFORE_INTERNING && is_canonical(value = shared_constant(value))) stored.value = value;
     return value;

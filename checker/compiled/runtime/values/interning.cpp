@@ -110,7 +110,7 @@ bool is_fully_explicit(V v) {
     if (!is_explicit(v)) return false;
     const Object* object = object_of(v);
     for (u32 i = 0; i < object->size; i++)
-        if (!is_fully_explicit(object->items()[i])) return false;
+        if (!is_canonical(object->items()[i]) && !is_fully_explicit(object->items()[i])) return false;
     return true;
 }
 
