@@ -50,6 +50,12 @@ EXPANSION_RATIO = 4
 AUDITED_PATHS = 4
 
 
+class BehaviourTooLarge(SearchFailed):
+    """A counterexample does not fit in memory. Unlike after `OverBudget`, a smaller round would not help."""
+
+    kind = "memory"
+
+
 class Saved(NamedTuple):
     """A checkpoint: the folder of its files, the position of the search, and the description of each rank's store."""
 
@@ -155,10 +161,20 @@ class ExternalSearch:
         """Raise Renumbered unless this program finds some stored behaviours again, with the stored fingerprints."""
         distinct = self.position.distinct
         for state in range(distinct - 1, -1, -(distinct // AUDITED_PATHS + 1)):
-            keys = np.sort(seen.keys_of(self._path(state)[0], self._key_type))
+            keys = np.sort(seen.keys_of(self._audited_keys(state), self._key_type))
             self._ranks.attempt(partial(_require_none_missing, self._look_up(keys)[1]))
         self._end_child()
         self._is_begun = True
+
+    def _audited_keys(self, state: int) -> bytes:
+        """Return the keys of the behaviour to a state or, if its values do not fit in memory, to an earlier state."""
+        try:
+            return self._path(state, with_steps=False)[0]
+        except OverBudget:
+            if state == 0:
+                raise
+        self._end_child()
+        return self._audited_keys(state // 2)
 
     def _enumerate_initial(self) -> None:
         def enumerate_all() -> Reply:
@@ -321,7 +337,11 @@ class ExternalSearch:
         if at.level == 0:
             path = [[parent - ORIGIN, state] for _, state in finding["path"]]
         else:
-            path = self._path(parent)[1] + finding["path"]
+            try:
+                path = self._path(parent, with_steps=True)[1] + finding["path"]
+            except OverBudget as error:
+                reason = f"the search found a violation or error at depth {at.level:,}, but its behaviour does not fit"
+                raise BehaviourTooLarge(f"{reason} in memory", hint=error.hint) from error
             self._end_child()
         if goes_on:
             violation = {"found": finding["found"], "index": finding["index"], "path": path}
@@ -332,7 +352,7 @@ class ExternalSearch:
         queue = after.queue - any(self._ranks.gather(is_new))
         return self._answer("violation", after, **_finding_fields(finding), path=path, queue=queue)
 
-    def _path(self, state: int) -> tuple[bytes, list[Any]]:
+    def _path(self, state: int, *, with_steps: bool) -> tuple[bytes, list[Any]]:
         """Return the keys and the steps of the behaviour by which a state was first reached."""
         ranks = self._ranks
         index = ranks.attempt(lambda: LinkIndex(self._store.links))
@@ -340,7 +360,7 @@ class ExternalSearch:
         while state >= 0:
             ((state, ordinal),) = filter(None, ranks.gather(ranks.attempt(partial(index.find, state))))
             ordinals.append(ordinal if state >= 0 else state - ORIGIN)
-        return ranks.attempt(lambda: self._running().path(ordinals[::-1]))
+        return ranks.attempt(lambda: self._running().path(ordinals[::-1], with_steps=with_steps))
 
     def _answer(self, verdict: str, at: Position, **more: Any) -> Answer:
         self._end_child()

@@ -78,9 +78,9 @@ class SliceProcess(SearchProcess):
         self._request("states")
         return self.frames()
 
-    def path(self, ordinals: Sequence[int]) -> tuple[bytes, list[Any]]:
-        """Generate the behaviour that takes these choices. Return the keys of its states, and its steps."""
-        self._request("path", len(ordinals), data=array("Q", ordinals).tobytes())
+    def path(self, ordinals: Sequence[int], *, with_steps: bool) -> tuple[bytes, list[Any]]:
+        """Generate the behaviour that takes these choices. Return the keys of its states, and its steps if asked."""
+        self._request("path", len(ordinals), int(with_steps), array("Q", ordinals).tobytes())
         return self.frame(), self.reply()["path"]
 
     def capacity(self, limit: int, stored: int) -> int:

@@ -354,3 +354,22 @@ def test_failed_checkpoints_are_reported_during_the_search_and_once_at_its_end(t
         result = CompiledEngine().check(posed, Limits(), observer, Options(checkpointing=Checkpointing(tmp_path, 0)))
     assert "cannot be written" in observer.progress.call_args.args[0].hint
     assert sum("checkpoint" in warning for warning in result.warnings) == 1
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("config", ["", "INVARIANT Short"])
+def test_a_search_moves_to_disk_although_its_behaviour_does_not_fit_in_memory(tmp_path, monkeypatch, config):
+    text = r"""---- MODULE History ----
+EXTENDS Integers, Sequences
+VARIABLE h
+Init == h = <<>>
+Next == Len(h) < 90000 /\ h' = h \o [i \in 1..600 |-> Len(h)]
+Short == Len(h) < 90000
+===="""
+    for method in ("free_bytes", "remaining_bytes"):
+        monkeypatch.setattr(Budget, method, lambda _: 48 << 20)
+    result = CompiledEngine().check(problem(tmp_path, PLAIN + config, text), options=Options(spill=tmp_path))
+    if config:
+        assert result.verdict is Verdict.ERROR and "found a violation" in result.error.message
+    else:
+        assert (result.verdict, result.stats.distinct) == (Verdict.PASS, 151) and result.stats.usage.disk_bytes > 0

@@ -274,13 +274,13 @@ static void remember(u64, u64) {
     in_parallel(options.workers, [](u64) { merge_level(); });
 }
 
-static void send_path(u64 length, u64) {
+static void send_path(u64 length, u64 has_steps) {
     std::vector<u64> ordinals(length), keys;
     receive(ordinals.data(), length * sizeof(u64));
     Text text;
     text.add(",\"path\":[");
     follow_path(ordinals, [&](u64 ordinal, const V* state) {
-        write_step(text, ordinal, state);
+        if (has_steps) write_step(text, ordinal, state);
         is_checking_successor = true;
         StateKey key = key_of_state(state);
         is_checking_successor = false;
