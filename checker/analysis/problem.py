@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from abc import ABC, abstractmethod
 from collections.abc import Collection, Iterable
+from functools import cache
 
 from ...model.diagnostics import EvaluationError
 from ...model.problem import Problem
@@ -11,6 +12,7 @@ from ...model.semantics import ir
 from ...model.values import sets
 from ...model.values.core import Value
 from ...model.verifying import is_verifying
+from ..operators import effective_definition
 from .branching import Branching
 from .facts import Analysis
 from .strings import StringAnalysis
@@ -24,6 +26,7 @@ class AnalysedProblem(ABC):
 
     def __init__(self, problem: Problem) -> None:
         self.problem = problem
+        self._effective = cache(effective_definition)
         self.analysis = Analysis(self.resolve)
         # The verifier has its own analysis, so that verifying cannot change the generated code.
         self._verifier = None
@@ -50,7 +53,7 @@ class AnalysedProblem(ABC):
         found = self.problem.resolve(target)
         if isinstance(found, ir.Constant):
             raise EvaluationError(f"the constant {found.name} has no value")
-        return found
+        return self._effective(found) if isinstance(found, ir.Definition) else found
 
     def reads_level(self, definition: ir.Definition) -> bool:
         """Test whether a top-level definition reads TLCGet("level")."""

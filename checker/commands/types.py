@@ -33,7 +33,7 @@ def show_types(
     set_string_order(problem.strings)
     program = Program(problem)
     create_startup_strings(program)
-    types = infer_types(problem, program.constant_value)
+    types = infer_types(problem, program.constant_value, resolve=program.resolve)
     if json_file != STANDARD_OUTPUT:
         for line in types_lines(problem, types, definitions=definitions):
             click.echo(line)

@@ -8,7 +8,11 @@ overridden.
 
 from __future__ import annotations
 
-from ...model.modules.library import STANDARD_FOLDER
+from collections.abc import Mapping
+from functools import cache
+
+from ...model.modules.library import STANDARD_FOLDER, standard_text
+from ...model.modules.loader import load_module
 from ...model.semantics import ir
 from ...model.semantics.operators import Operator, all_operators
 from .row import INLINE, Effect, Key, Row, Trait
@@ -35,14 +39,33 @@ def native_of(definition: ir.Definition) -> Row | None:
 
 
 def builtin_of(definition: ir.Definition) -> Operator | None:
-    """Return the built-in operator that replaces a definition in a user's copy of a module such as Json.
-
-    The body of such a definition is only a placeholder.
-    """
-    if native_of(definition) is None:
+    """Return the built-in operator that replaces a definition whose body is only a placeholder."""
+    row = native_of(definition)
+    if row is None:
         return None
-    key = key_of(definition)
-    return next((one for one in all_operators() if (one.module, one.name) == key), None)
+    module, name = key_of(definition)
+    if Trait.NO_BODY in row.traits:
+        operators = tuple((index, param.arity) for index, param in enumerate(definition.params) if param.arity)
+        return Operator(name, module, len(definition.params), operators)
+    return next((one for one in all_operators() if (one.module, one.name) == (module, name)), None)
+
+
+def effective_definition(definition: ir.Definition) -> ir.Definition:
+    """Return the bundled definition for one that TLC overrides in a user's copy of a module; otherwise the same.
+
+    The body in the copy need not say what TLC computes. For example, that of FoldSet folds in the opposite order.
+    """
+    if native_of(definition) is None or is_shipped(definition) or builtin_of(definition) is not None:
+        return definition
+    bundled = _bundled_definitions(definition.module).get(key_of(definition)[1], definition)
+    is_compatible = [param.arity for param in bundled.params] == [param.arity for param in definition.params]
+    return bundled if is_compatible else definition
+
+
+@cache
+def _bundled_definitions(module: str) -> Mapping[str, ir.Definition]:
+    path = standard_text(module)
+    return {} if path is None else load_module(path).definitions
 
 
 def is_shipped(definition: ir.Definition) -> bool:
@@ -72,6 +95,7 @@ __all__ = [
     "Trait",
     "builtin_of",
     "effect_of",
+    "effective_definition",
     "has_trait",
     "is_shipped",
     "key_of",

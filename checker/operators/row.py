@@ -48,6 +48,8 @@ class Trait(IntFlag):
     """The operator reads a register or the clock, and changes nothing."""
     READS_FILE = auto()
     """The operator reads a file, and changes nothing."""
+    NO_BODY = auto()
+    """No bundled TLA+ definition computes what the override does, so the compiled engine must not translate one."""
 
 
 class Row(NamedTuple):

@@ -219,7 +219,7 @@ _MODULES: Final[dict[str | None, dict[str, Row]]] = {
         "ExistsBijection": Row("functions.exists_bijection", "bool", arity=2, in_tlc=False),
     },
     "TransitiveClosure": {
-        "Warshall": Row("graphs.warshall", "set", arity=1),
+        "Warshall": Row("graphs.warshall", "set", traits=Trait.NO_BODY, arity=1),
     },
     "Relation": {
         "TransitiveClosure": Row("graphs.transitive_closure", arity=2, in_tlc=False),
@@ -241,10 +241,10 @@ _MODULES: Final[dict[str | None, dict[str, Row]]] = {
         "ConnectedComponents": Row("graphs.connected_components", "set", arity=1),
     },
     "GraphViz": {
-        "DotDiGraph": Row("graphs.dot_digraph", "str", traits=Trait.CREATES_STRING, arity=3),
+        "DotDiGraph": Row("graphs.dot_digraph", "str", traits=Trait.CREATES_STRING | Trait.NO_BODY, arity=3),
     },
     "VectorClocks": {
-        "CausalOrder": Row("graphs.causal_order", arity=4),
+        "CausalOrder": Row("graphs.causal_order", traits=Trait.NO_BODY, arity=4),
     },
     "Bitwise": {
         "&": Row("numbers.bit_and", "int", arity=2, in_tlc=False),
@@ -257,19 +257,19 @@ _MODULES: Final[dict[str | None, dict[str, Row]]] = {
         "shiftR": Row("numbers.shift_right", "int", arity=2),
     },
     "Combinatorics": {
-        "choose": Row("numbers.choose", "int", arity=2),
+        "choose": Row("numbers.choose", "int", traits=Trait.NO_BODY, arity=2),
     },
     "DyadicRationals": {
         "Reduce": Row("numbers.reduced", arity=1),
     },
     "Statistics": {
-        "ChiSquare": Row("numbers.chi_square", "bool", arity=3),
+        "ChiSquare": Row("numbers.chi_square", "bool", traits=Trait.NO_BODY, arity=3),
     },
     "SVG": {
-        "SVGElemToString": Row("pictures.element_text", "str", traits=Trait.CREATES_STRING, arity=1),
-        "NodeOfRingNetwork": Row("pictures.node_of_ring", arity=5),
-        "PointOnLine": Row("pictures.point_on_line", arity=3),
-        "NodesOfDirectedMultiGraph": Row("pictures.nodes_of_graph", arity=3),
+        "SVGElemToString": Row("pictures.element_text", "str", traits=Trait.CREATES_STRING | Trait.NO_BODY, arity=1),
+        "NodeOfRingNetwork": Row("pictures.node_of_ring", traits=Trait.NO_BODY, arity=5),
+        "PointOnLine": Row("pictures.point_on_line", traits=Trait.NO_BODY, arity=3),
+        "NodesOfDirectedMultiGraph": Row("pictures.nodes_of_graph", traits=Trait.NO_BODY, arity=3),
     },
     "SequencesExt": {
         "ToSet": Row("functions.as_range", "set", arity=1, in_tlc=False),

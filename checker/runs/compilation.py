@@ -186,7 +186,7 @@ class Compilation:
         packs = self.packs and program.optimisations.packed_states
         if not packs or is_symmetric or counts_all or self.creates_strings or self._follows_a_log():
             return None
-        inferred = layouts.model_layouts(program.problem, program.constant_value, program.optimisations.bit_sets)
+        inferred = layouts.model_layouts(program, program.optimisations.bit_sets)
         if self.checkpoints is not None:
             self.checkpoints.adopt_layouts(inferred)
         return inferred

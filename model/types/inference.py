@@ -13,7 +13,7 @@ from ..values.core import Domain, Value
 from . import actions, builtin_rules, expressions, guards
 from .actions import UNASSIGNED
 from .environment import Env
-from .interpreter import ConstantValue, Interpreter, Model, Records
+from .interpreter import ConstantValue, Interpreter, Model, Records, Resolve
 from .lattice import Tags, join, join_all, leq, struct
 from .types import (
     BOOL,
@@ -115,20 +115,26 @@ class Types(Struct, eq=True, frozen=False):
         return {variable: unknown for variable, unknown in found.items() if unknown is not None}
 
 
-def infer_types(problem: Checked, constant_value: ConstantValue | None = None, *, of_nodes: bool = True) -> Types:
+def infer_types(
+    problem: Checked,
+    constant_value: ConstantValue | None = None,
+    *,
+    of_nodes: bool = True,
+    resolve: Resolve | None = None,
+) -> Types:
     """Infer the types of a problem's variables, and of everything that a check evaluates.
 
     `constant_value` evaluates constant definitions, where that gives more precise types. The result is valid until
     `values.set_string_order` is called again. With `of_nodes=False`, the pass that finds the types of nodes, locals and
-    definitions is skipped.
+    definitions is skipped. `resolve` replaces `problem.resolve`, for an engine that overrides further definitions.
     """
     with _deep_recursion():
-        first = _Analysis(problem, constant_value, {})
+        first = _Analysis(problem, constant_value, {}, resolve)
         first.run()
         tags = choose_tags(first.records_made())
         if not tags:
             return first.result(of_nodes=of_nodes)
-        second = _Analysis(problem, constant_value, tags)
+        second = _Analysis(problem, constant_value, tags, resolve)
         second.run()
         return second.result(of_nodes=of_nodes)
 
@@ -214,9 +220,11 @@ class _Analysis:
     It uses a fixed choice of tags: the fields, like `type` in a message, that tell the variants of a record apart.
     """
 
-    def __init__(self, problem: Checked, constant_value: ConstantValue | None, tags: Tags) -> None:
+    def __init__(
+        self, problem: Checked, constant_value: ConstantValue | None, tags: Tags, resolve: Resolve | None
+    ) -> None:
         self.problem = problem
-        self.interpreter = Interpreter(problem, constant_value, tags)
+        self.interpreter = Interpreter(problem, constant_value, tags, resolve)
         self.variables = problem.module.variables
         self.passes = 0
         self.interpreter.thresholds = _thresholds(problem)

@@ -75,6 +75,8 @@ class Model(Protocol):
     def resolve(self, target: object) -> object: ...
 
 
+Resolve = Callable[[object], object]
+"""Follows the overrides of a constant or definition to a definition or a value."""
 ConstantValue = Callable[[ir.Expr], Value | None]
 """A function that evaluates a constant expression. It returns None if the expression has free names or fails."""
 
@@ -105,8 +107,14 @@ class _Activation(Struct, frozen=False):
 class Interpreter:
     """The state of one analysis. `variables` is the current approximation of the variables' types."""
 
-    def __init__(self, model: Model, constant_value: ConstantValue | None = None, tags: Tags = NO_TAGS) -> None:
-        self.model = model
+    def __init__(
+        self,
+        model: Model,
+        constant_value: ConstantValue | None = None,
+        tags: Tags = NO_TAGS,
+        resolve: Resolve | None = None,
+    ) -> None:
+        self.resolve = resolve or model.resolve
         self.tags = tags
         self.variables: tuple[Type, ...] = (NEVER,) * len(model.module.variables)
         self.thresholds: tuple[int, ...] = ()
@@ -133,10 +141,6 @@ class Interpreter:
         self._known.clear()
 
     # --- names --------------------------------------------------------------------------------------------------------
-
-    def resolve(self, target: object) -> object:
-        """Follow the configuration's overrides from `target` to a definition or a value."""
-        return self.model.resolve(target)
 
     def constant(self, value: object, span: Span | None) -> Type:
         """Return the type of a value that the configuration assigns to a constant or definition."""

@@ -30,6 +30,8 @@ def _points() -> Type:
 
 _NATIVES: Final[dict[tuple[str, str], Callable[[], Type]]] = {
     ("CSV", "CSVRead"): lambda: FROM_A_FILE,
+    ("Combinatorics", "choose"): lambda: INT,
+    ("TransitiveClosure", "Warshall"): lambda: AnyType(Reason("it is a transitive closure")),
     ("GraphViz", "DotDiGraph"): lambda: STR,
     ("Statistics", "ChiSquare"): lambda: BOOL,
     ("SVG", "SVGElemToString"): lambda: STR,

@@ -18,11 +18,10 @@ from __future__ import annotations
 
 import functools
 import itertools
-from collections.abc import Callable, Iterable, Sequence
+from collections.abc import Iterable, Sequence
 from functools import cached_property
 
 from ....model.diagnostics import EvaluationError
-from ....model.problem import Problem
 from ....model.semantics import ir
 from ....model.structs import Struct, field
 from ....model.types import BoolType, IntType, SetType, StructType, Type, Types, infer_types, join, universe
@@ -30,6 +29,7 @@ from ....model.values import core
 from ....model.values.core import FALSE, TRUE, Bool, Domain, ModelValue, Value, expanded
 from ....model.values.order import ordered
 from ....model.values.sets import LazySet, as_frozenset
+from ...analysis.problem import AnalysedProblem
 from ...interpreted.runtime import EVALUATION_FAILURES
 from ..notation import INTEGER_LIMIT
 
@@ -441,11 +441,9 @@ def _is_ordered(values: tuple[Value, ...]) -> bool:
         return False
 
 
-def model_layouts(
-    problem: Problem, constant_value: Callable[[ir.Node], Value | None], has_bit_sets: bool = True
-) -> Layouts:
+def model_layouts(program: AnalysedProblem, has_bit_sets: bool = True) -> Layouts:
     """Infer the types of the variables, and give a layout to each variable whose type is small enough."""
-    types = infer_types(problem, constant_value, of_nodes=False)
+    types = infer_types(program.problem, program.constant_value, of_nodes=False, resolve=program.resolve)
     layouts = Layouts(types=types, has_bit_sets=has_bit_sets)
     for variable, t in types.variables.items():
         layouts.add_variable(variable.index, t)

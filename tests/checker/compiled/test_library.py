@@ -1,0 +1,90 @@
+"""The compiled engine computes the operators of the community modules like the interpreter, also in users' copies."""
+
+from random import Random
+
+import pytest
+from comitia.checker.operators import ROWS, Trait
+from comitia.checker.result import Verdict
+from comitia.checker.runs.auto import AutoEngine
+from comitia.checker.runs.compiled import CompiledEngine
+from comitia.model.modules.library import standard_text
+from comitia.model.modules.loader import load_module
+
+from ...differential.library_expressions import APPLICATIONS, LibraryGenerator
+from ..interpreted.models import behaviour, check, problem
+from ..interpreted.test_library import SUPPORT, expressions_of, value_of
+
+pytestmark = pytest.mark.usefixtures("compiler")
+
+EXAMPLES = {
+    ("Combinatorics", "choose"): ["2", "3"],
+    ("Statistics", "ChiSquare"): ["[a |-> 5, b |-> 5]", "[a |-> 90, b |-> 1]", '"0.2"'],
+    ("SVG", "SVGElemToString"): ['[name |-> "g", attrs |-> [a |-> "b"], children |-> <<>>, innerText |-> ""]'],
+    ("SVG", "NodeOfRingNetwork"): ["10", "10", "50", "1", "3"],
+    ("SVG", "PointOnLine"): ["[x |-> 9, y |-> 4]", "[x |-> -40, y |-> 0]", "3"],
+    ("SVG", "NodesOfDirectedMultiGraph"): ["{1, 2}", "{<<1, 2>>}", "[view_width |-> 90, view_height |-> 90]"],
+}
+INTERPRETED = {
+    ("GraphViz", "DotDiGraph"): "[node |-> {x}, edge |-> {}], ToString, ToString",
+    ("VectorClocks", "CausalOrder"): "<<x>>, LAMBDA e : <<1>>, LAMBDA e : 1, LAMBDA c : DOMAIN c",
+}
+OVERRIDDEN = [
+    key for key, row in ROWS.items() if row.in_tlc and (key in EXAMPLES or key[1] in APPLICATIONS.get(key[0], ()))
+]
+
+
+def posed(folder, module, calls):
+    """Return a model whose counterexample has the value of each call in a variable of its own."""
+    names = [f"v{number}" for number in range(len(calls))]
+    lines = [
+        f"---- MODULE M ----\nEXTENDS {SUPPORT}, {module}\nVARIABLES step, {', '.join(names)}",
+        "Init == step = 0" + "".join(f" /\\ {name} = ({call})" for name, call in zip(names, calls, strict=True)),
+        f"Next == step' = 1 /\\ UNCHANGED <<{', '.join(names)}>>\nInv == step = 0\n====",
+    ]
+    return problem(folder, "INIT Init NEXT Next INVARIANT Inv", "\n".join(lines))
+
+
+def calls_of(module, names, definitions):
+    """Return calls that have values. Their arguments read a variable, so that they are not evaluated beforehand."""
+    generator, calls = LibraryGenerator(Random(module)), {}
+    for name in names * 3:
+        args = EXAMPLES.get((module, name)) or [generator.argument(kind) for kind in APPLICATIONS[module][name]]
+        params = definitions[name].params
+        opaque = [arg if param.arity else f"<<{arg}>>[step + 1]" for arg, param in zip(args, params, strict=True)]
+        calls[f"{name}({', '.join(args)})"] = f"{name}({', '.join(opaque)})"
+    constants, expressions = expressions_of(module, list(calls))
+    return [
+        call for call, expr in zip(calls.values(), expressions, strict=True) if value_of(constants, expr) != "error"
+    ]
+
+
+@pytest.mark.slow
+@pytest.mark.sampled(3)
+@pytest.mark.parametrize("is_copy", [False, True])
+@pytest.mark.parametrize("module", sorted({module for module, _ in OVERRIDDEN - INTERPRETED.keys()}))
+def test_an_overridden_operator_does_not_depend_on_its_body(tmp_path, module, is_copy):
+    definitions = load_module(standard_text(module)).definitions
+    names = [name for home, name in OVERRIDDEN if home == module]
+    calls = calls_of(module, names, definitions)
+    if is_copy:
+        lines = [f"---- MODULE {module} ----"]
+        for name in names:
+            params = [p.name + f"({', '.join('_' * p.arity)})" * bool(p.arity) for p in definitions[name].params]
+            lines.append(f"{name}({', '.join(params)}) == TRUE")
+        (tmp_path / f"{module}.tla").write_text("\n".join([*lines, "===="]))
+    expected = behaviour(check(posed(tmp_path, module, calls)))
+    result = CompiledEngine().check(posed(tmp_path, module, calls))
+    assert result.verdict is Verdict.INVARIANT and behaviour(result) == expected
+
+
+@pytest.mark.parametrize("key", INTERPRETED)
+def test_an_operator_that_only_the_interpreter_has_is_not_compiled(tmp_path, key):
+    model = posed(tmp_path, key[0], [f"LET x == step IN {key[1]}({INTERPRETED[key]})"])
+    assert key[1] in CompiledEngine().check(model).error.message
+    assert AutoEngine(patience_seconds=0).check(model).verdict is Verdict.INVARIANT
+
+
+def test_each_translated_body_is_compared_with_its_override():
+    translated = {key for key, row in ROWS.items() if row.arity and not row.cpp and Trait.NO_BODY not in row.traits}
+    untested = {name for home, name in translated if standard_text(home) and name not in APPLICATIONS.get(home, ())}
+    assert untested == {"And", "Or", "Xor", "Reduce"}  # LOCAL definitions
