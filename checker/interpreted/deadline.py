@@ -10,11 +10,15 @@ from collections.abc import Callable, Iterator
 from contextlib import AbstractContextManager, contextmanager
 from types import FrameType
 
+from ...model.values.order import sort_key
+from ...model.values.sets import LazySet
 from . import library
 from .program import GENERATED_FILE
 
 SAMPLE_SECONDS = 0.001
 LIBRARY_FOLDER = os.path.dirname(library.__file__)
+INTERRUPTIBLE = {sort_key.__code__, *(kind.elements.__code__ for kind in LazySet.__subclasses__())}
+"""The functions that expand and sort a large set. Like generated code, they may fail at any point."""
 
 
 class DeadlineExceeded(BaseException):
@@ -57,7 +61,7 @@ class Budget:
             signal.signal(signal.SIGVTALRM, signal.SIG_DFL)
 
     def _sample(self, _number: int, frame: FrameType | None) -> None:
-        """Handle the timer's signal. Raise DeadlineExceeded only while generated code is running.
+        """Handle the timer's signal. Raise DeadlineExceeded only in generated code, or in INTERRUPTIBLE on its behalf.
 
         Generated code may fail at any point, so its callers are prepared for an exception. An exception in other code
         could leave a shared table half updated.
@@ -68,7 +72,8 @@ class Budget:
         is_generated = caller is not None and caller.f_code.co_filename.startswith(GENERATED_FILE)
         if is_generated or not self._only_generated:
             self._left -= time.process_time() - self._sampled
-        if self._left <= 0 and is_generated and caller is frame:
+        is_safe = caller is frame or (frame is not None and frame.f_code in INTERRUPTIBLE)
+        if self._left <= 0 and is_generated and is_safe:
             self._left = self._extension()
             if self._left <= 0:
                 raise DeadlineExceeded
