@@ -15,7 +15,7 @@ from .test_library import expressions_of, value_of
 @pytest.mark.parametrize("moment", [1, 8, 20])
 @pytest.mark.parametrize("part", ["[1..n -> 1..3]", "SUBSET (1..2 * n)", r"(1..n) \X (1..4)"])
 def test_an_interrupted_evaluation_can_be_repeated(monkeypatch, part, moment, function):
-    text = rf"{{<<x>> : x \in UNION {{{part} : n \in 1..3}}}}"
+    text = rf"[k \in {{3}} |-> {{x \in UNION {{{part} : n \in 0..k}} : x = x}}]"
     problem, (expr,) = expressions_of("Folds", [text])
     program, events = Program(problem), count()
 
