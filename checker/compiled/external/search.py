@@ -340,8 +340,10 @@ class ExternalSearch:
             try:
                 path = self._path(parent, with_steps=True)[1] + finding["path"]
             except OverBudget as error:
-                reason = f"the search found a violation or error at depth {at.level:,}, but its behaviour does not fit"
-                raise BehaviourTooLarge(f"{reason} in memory", hint=error.hint) from error
+                reason = f"the search found a violation or error while expanding depth {at.level:,}"
+                raise BehaviourTooLarge(
+                    f"{reason}, but its behaviour does not fit in memory", hint=error.hint
+                ) from error
             self._end_child()
         if goes_on:
             violation = {"found": finding["found"], "index": finding["index"], "path": path}
