@@ -24,6 +24,7 @@ from ..model.structs import Struct, replace
 from ..model.values.order import ORDER_LOCK, StringOrder
 from .catalog import CONSTANT, Settings, Target, assignment, find_target
 from .engine import Engine, Limits, Observer, Options, Simulation
+from .expected_warnings import expected_among
 from .plain_result import InferredProof, Proof, Result, Sweep, Validation, plain_result, plain_step
 from .plain_values import Converter
 from .result import CheckResult
@@ -481,10 +482,12 @@ def _run(problem: Problem, target: Target, request: Request, observer: Observer 
                 unverified = watch_data_files(checkpointing.resume, problem)
             problem.warnings += set_aside(checkpointing, problem)
         if simulation is None:
-            result = engine.check(problem, request.limits, observer, request.options)
+            options = request.options if target.model is None else replace(request.options, all_warnings=True)
+            result = engine.check(problem, request.limits, observer, options)
         else:
             result = engine.simulate(problem, simulation, observer)
-    return replace(result, warnings=(*problem.warnings, *result.warnings, *unverified))
+    warnings = (*problem.warnings, *result.warnings, *unverified)
+    return replace(result, warnings=warnings, expected_warnings=expected_among(warnings, target.expected_warnings))
 
 
 def generate_cpp(target: Target, request: Request) -> str:

@@ -6,6 +6,7 @@
 from __future__ import annotations
 
 import re
+from collections import Counter
 from collections.abc import Iterator
 from functools import cache
 from pathlib import Path
@@ -16,6 +17,7 @@ from ..model.config import holds_config
 from ..model.diagnostics import InputError, did_you_mean
 from ..model.files import is_file, is_folder, read_source
 from ..model.structs import Struct, field
+from .expected_warnings import Topic, read_topics
 from .explanation import DROPPED
 from .result import Verdict
 
@@ -108,6 +110,8 @@ class CatalogModel(Struct, eq=True):
     """The name of the seeded bug from which this model is derived, by restoring the guards that the bug drops."""
     library: tuple[str, ...] = ()
     """The other protocols whose modules this model uses."""
+    warnings: Counter[Topic] = field(default_factory=Counter)
+    """The number of warnings that checking this model gives on each topic."""
 
     @property
     def settings(self) -> Settings:
@@ -189,6 +193,14 @@ class Target(Struct, eq=True):
     settings: Settings = NO_SETTINGS
     proof: CatalogProof | None = None
 
+    @property
+    def expected_warnings(self) -> Counter[Topic]:
+        """The warnings that the catalog expects. It expects none with another configuration or other constants."""
+        model = self.model
+        if model is None or self.config != specs_folder() / model.config:
+            return Counter()
+        return model.warnings if self.settings.constants == model.settings.constants else Counter()
+
 
 @cache
 def catalog() -> tuple[CatalogModel, ...]:
@@ -215,14 +227,15 @@ def _tables() -> dict[str, dict[str, Any]]:
 def _models(protocol: str, table: dict[str, Any]) -> Iterator[CatalogModel]:
     defaults = {key: value for key, value in table.items() if key not in ("model", "proof")}
     for entry in ({**defaults, **model} for model in table["model"]):
-        twin = entry.pop("twin", None)
+        twin, warnings = entry.pop("twin", None), entry.pop("twin_warnings", {})
         yield _model(protocol, entry)
         if twin is not None:
-            yield _model(protocol, _twin_entry(entry, {"source": table.get("source"), **twin}))
+            yield _model(protocol, _twin_entry(entry, {"source": table.get("source"), "warnings": warnings, **twin}))
 
 
 def _model(protocol: str, entry: dict[str, Any]) -> CatalogModel:
-    return CatalogModel(**{**_fields(protocol, entry), "verdict": Verdict(entry["verdict"])})
+    parsed: dict[str, Any] = {"verdict": Verdict(entry["verdict"]), "warnings": read_topics(entry.get("warnings", {}))}
+    return CatalogModel(**(_fields(protocol, entry) | parsed))
 
 
 def _fields(protocol: str, entry: dict[str, Any]) -> dict[str, Any]:

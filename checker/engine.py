@@ -81,6 +81,7 @@ class Options(Struct, eq=True):
     of `memory_bytes`.
     memory_bytes: the most memory for a compiled search. None means most of what the machine allows.
     spill: the folder for the states that do not fit in memory.
+    all_warnings: give every vacuity warning, even if they fill more than a screen.
     """
 
     keep_going: bool = False
@@ -95,6 +96,7 @@ class Options(Struct, eq=True):
     edge_arguments: bool = False
     memory_bytes: int | None = None
     spill: Path | None = None
+    all_warnings: bool = False
 
 
 class Simulation(Struct, eq=True):

@@ -264,6 +264,12 @@ class CheckResult(Struct, eq=True):
     """The limits of a symbolic check other than its depth, each as a phrase."""
     unchecked: tuple[str, ...] = ()
     """Those of `warnings` that say that a temporal property was skipped. The verdict is then never `pass`."""
+    expected_warnings: tuple[str, ...] = ()
+    """Those of `warnings` that the entry of a bundled model expects."""
+
+    @property
+    def unexpected_warnings(self) -> tuple[str, ...]:
+        return tuple(warning for warning in self.warnings if warning not in self.expected_warnings)
 
     @property
     def explanation(self) -> Explanation | None:

@@ -36,7 +36,7 @@ LAYERS = (
     ("model/properties", "model/tables", "model/config_warnings", "model/verifier"),
     ("model/constant_init",),
     ("model/actions", "model/build"),
-    ("checker/explanation",),
+    ("checker/explanation", "checker/expected_warnings"),
     ("checker/result", "checker/plain_values", "checker/notebook", "checker/workers", "checker/operators"),
     ("checker/engine", "checker/difference", "checker/plain_result", "checker/analysis"),
     ("checker/liveness", "checker/codegen"),

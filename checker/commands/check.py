@@ -162,8 +162,10 @@ def _run(name: str, find: Callable[[], Target], request: Request, page: _Page | 
 
 
 def _report(result: CheckResult, name: str, parsed: CheckOptions) -> None:
-    for warning in result.warnings:
+    for warning in result.unexpected_warnings:
         click.echo(f"warning: {warning}", err=True)
+    if count := len(result.expected_warnings):
+        click.echo(f"{count} expected warning{'s' * (count > 1)} not shown; `--json -` lists all", err=True)
     if parsed.json != STANDARD_OUTPUT and (result.error is None or result.stats.generated or result.counterexample):
         from ..report.terminal import print_result
 

@@ -73,8 +73,8 @@ def missing_arguments(coverage: Coverage) -> list[str]:
     ]
 
 
-def vacuity_warnings(search: Search, found: Sequence[Implication]) -> list[str]:
-    """Return the vacuity warnings of a passing search. Those beyond MAX_WARNINGS are summarised in one line.
+def vacuity_warnings(search: Search, found: Sequence[Implication], *, is_all: bool = False) -> list[str]:
+    """Return the vacuity warnings of a passing search. Unless `is_all`, one line sums up those beyond MAX_WARNINGS.
 
     This function evaluates invariants in extra states, which changes the coverage counts. A caller that reports those
     counts must therefore read them before the call.
@@ -95,7 +95,7 @@ def vacuity_warnings(search: Search, found: Sequence[Implication]) -> list[str]:
     more = len(warnings) - MAX_WARNINGS
     return (
         warnings
-        if more <= 1
+        if is_all or more <= 1
         else [*warnings[:MAX_WARNINGS], f"{more} more warnings of this kind; --coverage shows all"]
     )
 

@@ -29,6 +29,8 @@ def report_object(
         "error": None if result.error is None else error_object(result.error),
         "warnings": list(result.warnings),
     }
+    if result.expected_warnings:
+        report["expected_warnings"] = list(result.expected_warnings)
     if result.explanation is not None:
         report["explanation"] = explanation_object(result.explanation)
     if bug is not None:

@@ -350,7 +350,7 @@ class Run:
             warnings = [*result.warnings, *missing_arguments(coverage)]
             is_complete = result.verdict is Verdict.PASS and not self.program.registers.is_exiting
             if is_complete and search.stats.distinct > 0:  # a model without states gets a different warning
-                warnings.extend(vacuity_warnings(search, self._implications))
+                warnings.extend(vacuity_warnings(search, self._implications, is_all=options.all_warnings))
             if is_complete and self.problem.seed is None and self.program.registers.has_drawn:
                 warnings.append("the model draws the same random values in every run; `--seed N` gives others")
             result = replace(result, warnings=tuple(warnings))

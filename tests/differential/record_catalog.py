@@ -1,16 +1,19 @@
-"""Checks bundled models and writes their state counts into `models.toml`.
+"""Checks bundled models and writes their state counts and warnings into `models.toml`.
 
     python -m tests.differential.record_catalog 'paxos/*' 'raft/with-*'
 
 A model whose verdict differs from the recorded one is reported and left unchanged. Models that generate at most
 `--tlc-states` states are also checked by TLC, which must agree and is then named as the source of the counts.
+New warnings are printed. Read them: one may show that the model misses its purpose.
 """
 
 from __future__ import annotations
 
 import argparse
+import json
 import re
 import sys
+from collections import Counter
 from fnmatch import fnmatch
 from pathlib import Path
 from tempfile import TemporaryDirectory
@@ -18,7 +21,7 @@ from tempfile import TemporaryDirectory
 from comitia.checker import tlc
 from comitia.checker.api import Request, run_check
 from comitia.checker.catalog import MODELS, CatalogModel, catalog, find_target, specs_folder
-from comitia.checker.engine import Options
+from comitia.checker.expected_warnings import KINDS, Topic, count_topics, topic_of
 from comitia.checker.result import CheckResult, Verdict
 
 from .test_catalog import figures_of, run_in_tlc
@@ -41,6 +44,30 @@ def source_of(model: CatalogModel, ours: CheckResult, tlc_states: int) -> str:
     return f"TLC {version[1] if version else tlc.installation().jar.name}, -workers 1"
 
 
+def entry_range(text: str, model: CatalogModel) -> tuple[int, int]:
+    """Return the start and end of the model's entry in `text`. A twin shares the entry of its seeded bug."""
+    name = (model.twin_of or model.name).partition("/")[2]
+    start = text.index(f'\nname = "{name}"\n')
+    return start, (text + "\n").index("\n\n", start) + 1
+
+
+def with_warnings(text: str, model: CatalogModel, topics: Counter[Topic]) -> str:
+    """Return the text of `models.toml` in which the model expects the warnings on `topics`."""
+    key = "warnings" if model.twin_of is None else "twin_warnings"
+    start, end = entry_range(text, model)
+    entry = re.sub(rf"^{key}\..*\n", "", text[start:end], flags=re.MULTILINE)
+    for kind in KINDS:
+        names = sorted(name + f"*{count}" * (count > 1) for (of, name), count in topics.items() if of == kind)
+        if names:
+            entry += f"{key}.{kind} = {json.dumps(True if names == [''] else names)}\n"
+    return text[:start] + entry + text[end:]
+
+
+def record_warnings(model: CatalogModel, warnings: tuple[str, ...]) -> None:
+    file = specs_folder() / model.protocol / MODELS
+    file.write_text(with_warnings(file.read_text(encoding="utf-8"), model, count_topics(warnings)), encoding="utf-8")
+
+
 def record(model: CatalogModel, result: CheckResult, source: str) -> None:
     """Write the counts into the model's entry or, for a derived twin, into the `twin` field of its seeded bug."""
     stats, file = result.stats, specs_folder() / model.protocol / MODELS
@@ -48,9 +75,7 @@ def record(model: CatalogModel, result: CheckResult, source: str) -> None:
     text = file.read_text(encoding="utf-8")
     if f'source = "{source}"' not in text.partition("[[model]]")[0]:
         fields.append(f'source = "{source}"')
-    name = (model.twin_of or model.name).partition("/")[2]
-    start = text.index(f'\nname = "{name}"\n')
-    end = (text + "\n").index("\n\n", start) + 1
+    start, end = entry_range(text, model)
     entry = text[start:end]
     if model.twin_of is None:
         twin = "".join(line + "\n" for line in TWIN.findall(entry))
@@ -72,16 +97,21 @@ def main() -> int:
     for model in catalog():
         if not any(fnmatch(model.name, one) for one in options.patterns) or (options.missing and model.generated):
             continue
-        result = run_check(find_target(model.name), Request(options.engine, options=Options(vacuity=False)))
+        result = run_check(find_target(model.name), Request(options.engine))
         figures = figures_of(result)
         if figures[:2] != (model.verdict, model.violated):
             status, outcome = 1, f"UNEXPECTED {result.error or ''}"
         elif figures[2:] == (model.generated, model.distinct, model.depth) and (model.source or "").startswith("TLC"):
-            outcome = "unchanged"
+            outcome = "same counts"
         else:
             outcome = source_of(model, result, options.tlc_states)
             record(model, result, outcome)
         print(model.name, *figures, f"{result.stats.seconds:.1f} s:", outcome, flush=True)
+        if figures[:2] == (model.verdict, model.violated):
+            record_warnings(model, result.warnings)
+        for warning in result.unexpected_warnings:
+            print("  new warning:" if topic_of(warning) else "  UNEXPECTED warning:", warning, flush=True)
+            status |= topic_of(warning) is None
     return status
 
 

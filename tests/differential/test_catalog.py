@@ -16,6 +16,7 @@ from comitia.checker.api import Request, run_check
 from comitia.checker.catalog import CatalogModel, catalog, find_target
 from comitia.checker.commands.export import files_for_tlc
 from comitia.checker.compiled.toolchain.build import FLAGS_VARIABLE
+from comitia.checker.expected_warnings import count_topics
 from comitia.checker.result import CheckResult, Verdict
 from comitia.model.diagnostics import InputError
 
@@ -64,6 +65,8 @@ def test_a_model_matches_tlc(
     ours = run_check(find_target(model.name), Request(engine))
     assert figures_of(ours)[2:] == (model.generated, model.distinct, model.depth), "the catalog is out of date"
     assert (ours.verdict, ours.violated) == (model.verdict, model.violated), "the catalog is out of date"
+    assert not ours.unexpected_warnings
+    assert count_topics(ours.warnings) == model.warnings, "the catalog expects a warning that is not given"
     if model.simulate is not None:
         return  # TLC's simulation picks different behaviours
     if tlc_states and (model.generated or 0) > tlc_states and (model.source or "").startswith("TLC"):

@@ -1,0 +1,54 @@
+"""Matches the warnings of a check with those that a bundled model's entry in `models.toml` expects.
+
+An entry identifies warnings by their kind, the definition that they are about, and their number. It holds no positions,
+so it survives edits of the specification. A warning of no kind in `KINDS` cannot be expected.
+"""
+
+from __future__ import annotations
+
+import re
+from collections import Counter
+from collections.abc import Iterable, Mapping, Sequence
+
+KINDS = {
+    "switched_off": r"the action (\S+) .*?is switched off: ",
+    "never_enabled": r"the action (\S+) .*?was never enabled: ",
+    "no_change": r"the action (\S+) .* never changed a variable$",
+    "never_true": r"in the action (\S+), .* was never TRUE$",
+    "false_premise": r"in (\S+), the left side of `[=~]>` was never TRUE: ",
+    "constant": r"(?:in )?the invariant ([^\s,]+).* depends on no variable$",
+    "implied_by_types": r"(?:in )?the invariant ([^\s,]+).* holds in every state allowed by ",
+    "no_types": r"()no invariant gives the type of a variable ",
+}
+"""The pattern of each kind of warning. Its group is the name of the definition, or empty if there is none."""
+
+Topic = tuple[str, str]
+"""The kind of a warning, and the name of the definition that it is about."""
+
+
+def topic_of(warning: str) -> Topic | None:
+    """Return the topic of a warning, or None if it is of no kind that an entry can expect."""
+    return next(((kind, match[1]) for kind, pattern in KINDS.items() if (match := re.match(pattern, warning))), None)
+
+
+def count_topics(warnings: Iterable[str]) -> Counter[Topic]:
+    """Count the warnings on each topic."""
+    return Counter(filter(None, map(topic_of, warnings)))
+
+
+def read_topics(table: Mapping[str, Sequence[str] | bool]) -> Counter[Topic]:
+    """Read the field `warnings` of an entry, in which `Name*3` stands for three warnings about `Name`."""
+    topics = Counter[Topic]()
+    for kind, items in table.items():
+        if kind not in KINDS:
+            raise ValueError(f"`{kind}` is no kind of warning; the kinds are {', '.join(KINDS)}")
+        for item in [""] * items if isinstance(items, bool) else items:
+            name, _, count = item.partition("*")
+            topics[kind, name] += int(count or 1)
+    return topics
+
+
+def expected_among(warnings: Sequence[str], expected: Counter[Topic]) -> tuple[str, ...]:
+    """Return the expected warnings. If a topic has too many, any of them may be the new one, so none is returned."""
+    covered = {topic for topic, count in count_topics(warnings).items() if count <= expected[topic]}
+    return tuple(warning for warning in warnings if topic_of(warning) in covered)
