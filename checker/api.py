@@ -37,6 +37,7 @@ __all__ = [
     "linearize",
     "load",
     "make_engine",
+    "mutate",
     "prove_inductive",
     "prove_infer",
     "run_check",
@@ -54,6 +55,7 @@ if TYPE_CHECKING:
 
     from .histories.checking import HistoryResult
     from .interactive.model import Model
+    from .mutation.results import MutationResult
     from .scenarios.source import Scenarios
     from .symbolic.finite import Bounds
     from .symbolic.inference.infer import Inference
@@ -64,6 +66,7 @@ ENGINES = ("auto", "interpreted", "compiled")
 """The engines that enumerate states."""
 SYMBOLIC = "symbolic"
 DEFAULT_BEHAVIOURS, DEFAULT_DEPTH = 1_000, 100
+DEFAULT_SAMPLE = 100
 MAX_RANDOM_SEED = 1 << 31
 
 AnyPath = str | os.PathLike[str]
@@ -305,6 +308,36 @@ def sweep(target: AnyPath, constants: Mapping[str, Iterable[int | bool | str]], 
     return Sweep((values, check(target, constants=values, **options)) for values in combinations)
 
 
+def mutate(
+    *targets: AnyPath,
+    module: str | None = None,
+    sample: int = DEFAULT_SAMPLE,
+    seed: int = 0,
+    only: Iterable[str] = (),
+    budget: int | None = None,
+    library: Iterable[AnyPath] = (),
+    engine: str = "auto",
+    workers: int | str = AUTO,
+) -> MutationResult:
+    """Check mutants of a module against models, as `comitia mutate` does. docs/mutation.md has the parameters.
+
+    Raise SpecError if a model cannot be loaded, or if none passes without a mutation.
+    """
+    from .mutation.campaign import Selection, run_campaign
+    from .mutation.trial import Resources
+
+    if not targets:
+        raise TypeError("mutate needs at least one target")
+    if engine == SYMBOLIC:
+        raise ValueError("the symbolic engine cannot check mutants")
+    _require_list("only", only)
+    selection = Selection(module, _require_integer("sample", sample), _require_integer("seed", seed, 0), tuple(only))
+    states = None if budget is None else _require_integer("budget", budget)
+    resources = Resources(engine, _request(engine, workers, True, ()).workers, states)
+    with _isolated():
+        return run_campaign([os.fspath(one) for one in targets], _folders(library), selection, resources)
+
+
 def validate(
     trace: AnyPath,
     spec: AnyPath,
@@ -469,7 +502,9 @@ def _run(problem: Problem, target: Target, request: Request, observer: Observer 
 
         result = check_bounded(problem, request.limits, observer)
         return replace(result, warnings=(*problem.warnings, *result.warnings))
-    simulation = request.simulation or _catalog_simulation(target, request.seed)
+    from .loading import catalog_simulation
+
+    simulation = request.simulation or catalog_simulation(target, request.seed)
     engine = make_engine(request.engine, request.workers)
     unverified: Iterable[str] = ()
     with ExitStack() as stack:
@@ -519,13 +554,6 @@ def seeded_simulation(behaviours: int, depth: int, seed: int | None) -> Simulati
     from secrets import randbelow
 
     return Simulation(behaviours, depth, randbelow(MAX_RANDOM_SEED) if seed is None else seed)
-
-
-def _catalog_simulation(target: Target, seed: int | None) -> Simulation | None:
-    if target.model is None or target.model.simulate is None:
-        return None
-    given = target.model.simulate
-    return Simulation(given["num"], given["depth"], given["seed"] if seed is None else seed)
 
 
 def _load(target: Target, request: Request) -> Problem:

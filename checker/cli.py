@@ -30,6 +30,7 @@ SUBCOMMANDS = {
     "export": ".commands.export:export",
     "explore": ".commands.explore:explore",
     "kills": ".commands.kills:kills",
+    "mutate": ".commands.mutate:mutate",
     "prove": ".commands.prove:prove",
     "sweep": ".commands.sweep:sweep",
     "simulate": ".commands.simulate:simulate",

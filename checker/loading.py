@@ -12,6 +12,7 @@ from ..model.problem import Problem
 from ..model.semantics.resolved import ResolvedModule
 from ..model.source import Source
 from .catalog import NO_SETTINGS, Target, find_target
+from .engine import Simulation
 
 DEFAULT = "<default configuration>"
 
@@ -30,6 +31,14 @@ def load_problem(target: Target) -> Problem:
     if not target.check_deadlock:
         problem.check_deadlock = False
     return problem
+
+
+def catalog_simulation(target: Target, seed: int | None) -> Simulation | None:
+    """Return the simulation that the entry of a bundled model asks for, if any."""
+    if target.model is None or target.model.simulate is None:
+        return None
+    given = target.model.simulate
+    return Simulation(given["num"], given["depth"], given["seed"] if seed is None else seed)
 
 
 def _termination_warnings(problem: Problem, config: Source) -> list[str]:

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from .semantics.ir import Builtin, Constant, Definition, Expr, Level
+from .semantics.ir import Builtin, Constant, Definition, Expr, Level, Node, Variable
 from .semantics.levels import Levels
 from .semantics.resolved import ResolvedModule
 from .source import Source, Span
@@ -37,6 +37,17 @@ class Possible(NamedExpr, frozen=False):
     def predicate(self) -> Expr:
         assert isinstance(self.expr, Builtin)
         return self.expr.args[0]  # type: ignore[return-value]  # the operands of `=>` are expressions
+
+
+class MutantSchema(Struct, frozen=False):
+    """Selects one of the `count` mutants in a model; see `checker.mutation.schema`."""
+
+    selector: Variable
+    """The last state variable. The engines set it to `selected` in Init, and keep it in each step."""
+    count: int
+    relevant: dict[Node, frozenset[int]]
+    """For some disjuncts of Next, the only mutants that can affect their steps."""
+    selected: int = 0
 
 
 class Problem(Struct, frozen=False):
@@ -106,6 +117,7 @@ class Problem(Struct, frozen=False):
     """The hash of each file that the specification has read and not written, by name. None marks a missing file."""
     seed: int | None = None
     """The user's seed for the random values of an exhaustive search."""
+    schema: MutantSchema | None = None
 
     def resolve(self, target: object) -> object:
         """Follow the configuration's assignments and overrides from `target` to the final definition or value."""

@@ -80,7 +80,24 @@ class Walk(PathWriter):
         return self.action.name if self.action is not None else ""
 
     def run(self, node: ir.Expr, context: Context) -> None:
-        self.walk(node, context, Continuation(lambda: self.finish(self), 1))
+        self.start(node, context, Continuation(lambda: self.finish(self), 1))
+
+    def start(self, node: ir.Expr, context: Context, then: Continuation) -> None:
+        """Walk a whole formula. In a mutant schema, first assign the variable that selects the mutant."""
+        emitter, schema = self.emitter, self.emitter.program.problem.schema
+        if schema is not None and emitter.is_init:
+            value = self.selected_mutant(ir.Literal(node.span, schema.selected))
+            self.assign(schema.selector.index, value, Continuation(lambda: None, 1))
+        elif schema is not None and emitter.current_state is not None:
+            self.assigned[schema.selector.index] = emitter.component(schema.selector.index, primed=False)
+        self.walk(node, context, then)
+
+    def selected_mutant(self, number: ir.Literal) -> Expr:
+        """Return the code for the number of the active mutant, which is `number` at the time of translation."""
+        return self.emitter.value(number, Context({})).boxed
+
+    def enter_disjunct(self, node: ir.Expr) -> None:
+        self.disjunct = node
 
     # --- the walk -----------------------------------------------------------------------------------------------------
 
@@ -155,7 +172,7 @@ class Walk(PathWriter):
 
     def disjuncts(self, items: Sequence[ir.Expr], context: Context, then: Continuation) -> None:
         def walk(item: ir.Expr, shared: Continuation) -> None:
-            self.disjunct = item
+            self.enter_disjunct(item)
             self.walk(item, context, shared)
 
         def emit(shared: Continuation) -> None:

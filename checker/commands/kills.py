@@ -21,17 +21,16 @@ import click
 
 from ...model.diagnostics import InputError, did_you_mean
 from ..catalog import CatalogModel, catalog, find_target
-from ..result import Verdict
+from ..report.summary import NOTHING_VIOLATED, Summary
 from ..seeded_bugs import dropped_guards, seeded_bugs, twin
 from .output import require_output, write_output
 from .target_options import settings_options, target_options
-from .variant_checks import Checks, Summary, run_checks
+from .variant_checks import Checks, run_checks
 from .variants import combinations, parse_request, request_options, settings_of
 
 AS_EXPECTED, NOT_AS_EXPECTED = 0, 1
 SEEDED = re.compile(r"/(?:.+-)?without-")
 END = "<!-- end of kills -->"
-SURVIVED = (Verdict.PASS, Verdict.INCOMPLETE)
 RESULT_COLUMNS = ("verdict", "killed by", "depth", "seconds")
 
 
@@ -85,7 +84,7 @@ def result_cells(result: Summary) -> tuple[str, ...]:
     """Return the table cells of a result: the verdict, the property that found the bug, the depth and the seconds."""
     stats = result.stats
     killer = f"`{result.violated}`" if result.violated else str(result.verdict)
-    if result.verdict in SURVIVED:
+    if result.verdict in NOTHING_VIOLATED:
         killer = "none: it survives"
     depth = stats.depth if stats.behaviours is None else result.steps
     return str(result.verdict), killer, str(depth), f"{stats.seconds:.1f}"
@@ -98,7 +97,7 @@ def variant_rows(variants: Iterable[dict[str, str]], results: Iterable[Summary])
     """
     for values, result in zip(variants, results, strict=True):
         cells = (*(f"`{value}`" for value in values.values()), *result_cells(result))
-        yield Row(cells, result.verdict not in (*SURVIVED, Verdict.ERROR))
+        yield Row(cells, result.killer is not None)
 
 
 TABLES = {

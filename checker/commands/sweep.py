@@ -9,15 +9,14 @@ from typing import Any
 import click
 
 from ..catalog import find_target
-from ..result import Verdict
+from ..report.summary import Summary
 from .output import STANDARD_OUTPUT, protect_named_files, require_output, write_json
 from .target_options import settings_options, target_options
-from .variant_checks import Checks, Summary, run_checks
+from .variant_checks import Checks, run_checks
 from .variants import combinations, parse_request, request_options, settings_of
 
 NOT_FOUND = 1
 HEADINGS = ("verdict", "violated", "distinct", "depth", "seconds")
-NOTHING_VIOLATED = (Verdict.PASS, Verdict.INCOMPLETE, Verdict.ERROR)
 
 
 @click.command(short_help="Check a model under several values of its constants.")
@@ -80,7 +79,7 @@ def _report(
             ]
             click.echo(_line([*values.values(), *cells], widths))
         code = code or (result.exit_code if result.error is not None else 0)
-        is_found = result.verdict not in NOTHING_VIOLATED
+        is_found = result.killer is not None
         if until is not None and is_found:
             break
     if json_file is not None:

@@ -18,33 +18,13 @@ from ..api import Request, run_check
 from ..catalog import Target
 from ..compiled.driver.budget import COMPANION_BYTES, MARGIN_BYTES, budget_of, resident_bytes
 from ..engine import Interruption, Simulation
-from ..report.json_report import error_object
+from ..report.summary import Summary, summary_of
 from ..result import CheckResult, Stats, Verdict
 from .interrupts import STOP_REQUESTS, Stopped
 from .workers_option import workers_of_rank
 
-
-class Summary(NamedTuple):
-    """The fields of a result that a table shows. It has no TLA+ values, so it can be sent to another process."""
-
-    verdict: Verdict
-    violated: str | None
-    stats: Stats
-    steps: int
-    warnings: tuple[str, ...]
-    error: dict[str, object] | None
-    error_text: str
-    exit_code: int
-
-
 Checks = Callable[[Iterable[Target]], Iterator[Summary]]
 """Checks models, and yields their results in order. An error is printed, and the other models are still checked."""
-
-
-def summary_of(result: CheckResult) -> Summary:
-    steps = len(result.counterexample.steps) if result.counterexample is not None else 0
-    error = (None, "") if result.error is None else (error_object(result.error), str(result.error))
-    return Summary(result.verdict, result.violated, result.stats, steps, result.warnings, *error, result.exit_code)
 
 
 def run_checks(lead: Callable[[Checks], int], request: Request, *, is_distributed: bool) -> int:

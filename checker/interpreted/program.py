@@ -93,6 +93,8 @@ class Program(Namespace):
         self._files: dict[str, list[Place]] = {}
         weakref.finalize(self, _forget_sources, self._files).atexit = False
         self._functions: dict[ir.Definition, Function] = {}
+        self.next_functions: dict[ir.Expr, Callable[[State, Found], None]] = {}
+        """The cached results of `compile_next`."""
         self._constants: dict[int, tuple[object, Value]] = {}
         """The cached values of constant expressions, keyed by the `id` of the expression's IR node.
 
@@ -360,8 +362,10 @@ class Program(Namespace):
 
     def compile_next(self, node: ir.Expr) -> Callable[[State, Found], None]:
         """Compile Next to a function that calls `found((successor, action number))` for each successor of a state."""
-        walk = PythonWalk(self.emitter(CURRENT, {}), finish_state, is_step=True)
-        return self._compile_walk(walk, Name("A0", role=Role.GLOBAL), [CURRENT, FOUND], node, Context({}))
+        if node not in self.next_functions:
+            walk, name = PythonWalk(self.emitter(CURRENT, {}), finish_state, is_step=True), Name("A0", role=Role.GLOBAL)
+            self.next_functions[node] = self._compile_walk(walk, name, [CURRENT, FOUND], node, Context({}))
+        return self.next_functions[node]
 
     def compile_steps(self, node: ir.Expr) -> Callable[[State, FoundStep], None]:
         """Compile Next like `compile_next`, but also pass the arguments of each action to `found`."""

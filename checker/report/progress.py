@@ -56,6 +56,30 @@ class ProgressLine:
             self._is_shown = False
 
 
+class ProgressBar:
+    """Shows the finished share of a task on `stream`."""
+
+    WIDTH = 20
+
+    def __init__(self, stream: TextIO) -> None:
+        self._stream = stream
+        self._logged = time.monotonic()
+
+    def show(self, share: float, text: str) -> None:
+        if self._stream.isatty():
+            import shutil  # slow to import
+
+            line = f"[{'#' * int(share * self.WIDTH):{self.WIDTH}}] {share:.0%}, {text}"
+            print(ERASE_LINE + line[: shutil.get_terminal_size().columns - 1], end="", file=self._stream, flush=True)
+        elif time.monotonic() - self._logged >= LOG_SECONDS:
+            self._logged = time.monotonic()
+            print(f"progress: {share:.0%}, {text}", file=self._stream, flush=True)
+
+    def close(self) -> None:
+        if self._stream.isatty():
+            print(ERASE_LINE, end="", file=self._stream, flush=True)
+
+
 def progress_text(stats: Stats, rate: float, elapsed_seconds: float) -> str:
     """Format progress as `12,345 generated, 678 distinct, 90 on queue, depth 12, 3,456 states/s, 0:07`."""
     minutes, seconds = divmod(int(elapsed_seconds), 60)

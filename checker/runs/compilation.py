@@ -43,7 +43,7 @@ class Compilation:
 
     def __init__(self, run: Run) -> None:
         self._run = run
-        self.packs = True
+        self.packs = run.problem.schema is None  # mutants do not keep to the inferred types
         """True if variables of finite type are packed into bits. Set to False once a value does not fit its bits."""
         self.creates_strings = False
         """True once the search has been found to create new strings.

@@ -143,7 +143,7 @@ class Run:
 
     def check(self, limits: Limits) -> CheckResult:
         """Check the assumptions, then all behaviours. Raise SpecError for an error in the specification."""
-        violated = self._check_assumptions()
+        violated = self.check_assumptions()
         if violated is not None:
             return violated
         self.warn_about_configuration()
@@ -155,7 +155,7 @@ class Run:
         """Check the assumptions, then random behaviours. Raise SpecError for an error in the specification."""
         self.program.registers.is_simulation = True
         is_compiled = self.search.name == "compiled"  # the default engine may take that name for the assumptions
-        violated = self._check_assumptions()
+        violated = self.check_assumptions()
         if violated is not None:
             return violated
         if self.problem.init is None or self.problem.next is None:
@@ -212,7 +212,7 @@ class Run:
             return False
         return not any(self.program.analysis.facts(atom.expr).impure for atom in atoms(self.obligations()))
 
-    def _check_assumptions(self) -> CheckResult | None:
+    def check_assumptions(self) -> CheckResult | None:
         """Run the checks that come before any state is computed. Return a result only if an assumption is FALSE."""
         if self._assumptions_hold:  # the search starts again in another engine
             return None

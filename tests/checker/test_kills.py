@@ -11,7 +11,7 @@ from comitia.checker.catalog import catalog, find_target
 from comitia.checker.cli import main
 from comitia.checker.commands import kills
 from comitia.checker.commands.kills import AS_EXPECTED, END, NOT_AS_EXPECTED, SEEDED, TABLES, Row, Table
-from comitia.checker.commands.variant_checks import summary_of
+from comitia.checker.report.summary import summary_of
 from comitia.checker.result import CheckResult, Stats, Verdict
 from comitia.model.diagnostics import InputError
 

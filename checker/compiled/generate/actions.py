@@ -51,6 +51,16 @@ class CppWalk(Walk):
         """
         return self.emitter.unit.label_number(self.action, conditions, is_step=self.is_step)
 
+    def selected_mutant(self, number: ir.Literal) -> Expr:
+        return call("selected_mutant")
+
+    def enter_disjunct(self, node: ir.Expr) -> None:
+        super().enter_disjunct(node)
+        schema = self.emitter.program.problem.schema
+        if schema is not None and self.is_step and node in schema.relevant:
+            skips = (int(number > 0 and number not in schema.relevant[node]) for number in range(schema.count + 1))
+            self.emitter.writer.when(prim("{}[mutant_focus]", self.emitter.unit.table("u8", skips)), self.fail())
+
     # --- control flow -------------------------------------------------------------------------------------------------
 
     def statement(self, effect: Expr) -> None:

@@ -295,7 +295,7 @@ class NextWalk(CppWalk):
         self._calls: list[_Call] = []
 
     def run(self, node: ir.Expr, context: Context) -> None:
-        self.walk(node, context, self._whole)
+        self.start(node, context, self._whole)
 
     def _is_disjunct(self, then: Continuation) -> bool:
         """Test whether the current subformula is a plain disjunct of Next, which is evaluated in every state.

@@ -9,4 +9,5 @@
 #include "liveness/predicate_bits.cpp"
 #include "liveness/fairness.cpp"
 #include "search/simulation.cpp"
+#include "search/mutants.cpp"
 #include "main.cpp"

@@ -66,11 +66,10 @@ WorkerProgress done[MAX_WORKERS];
 static u64 next_position;  // the position in the level of the next state that a worker can claim
 static u64 taken_before;   // states before this position were already claimed in an earlier pass over this level
 static u64 level_count;    // the number of states in the level being expanded
-static u64 generated_before;
 static Rows<u32> generated_from;  // the number of successors of each state of the level
 // How many successors each action generated, counted separately for each chunk of the level's states.
 static Rows<u32> chunk_labels;
-static u64 chunk_size;
+static u64 chunk_size, generated_before;
 constexpr u32 NOT_EXPANDED = ~u32(0);
 
 // --- expanding -------------------------------------------------------------------------------------------------------
@@ -93,6 +92,7 @@ void enumerate(const V* state) {
 u32 expand(u64 position, const V* queued) {
     V* state = room_for_pending();
     copy_values(state, queued, SPECIFICATION.words);
+    if (UNLIKELY(probes_mutants)) probe_mutants(state);
     u64 first = successors.size;
     Fault met{FaultKind::EVALUATION, nullptr};
     defers_interning = interns_new_states_only || tests_constraints_first;

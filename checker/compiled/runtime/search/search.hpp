@@ -105,6 +105,13 @@ const char* name_of_fault(FaultKind kind);
 // 63, which is never set, so they always count as changed.
 extern __thread u64 unchanged_words;
 
+// --- mutants ---------------------------------------------------------------------------------------------------------
+
+V selected_mutant();         // Return the number of the active mutant of a schema, and start the probe if there is one.
+extern u32 mutant_focus;     // if not 0, Next skips the disjuncts that this mutant cannot affect
+extern bool probes_mutants;  // true if each state must be passed to `probe_mutants`; there is then one worker
+void probe_mutants(const V* state);
+
 // --- helpers for generated code --------------------------------------------------------------------------------------
 
 // Build a state from the given words. Allocate it in the scratch arena instead of on the stack, so that it outlives the

@@ -130,6 +130,7 @@ struct CheckingScope {
 static bool check_found(Behaviour& behaviour, const V* before, std::vector<u64>& inside) {
     Fault met{FaultKind::EVALUATION, nullptr};
     level_of_state = behaviour.path.size();
+    if (probes_mutants && before != nullptr) probe_mutants(before);
     try {
         enumerate(before);
     } catch (const Fault& fault) {

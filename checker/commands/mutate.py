@@ -1,0 +1,83 @@
+"""`comitia mutate`: changes the actions of a specification, and lists the changes that no model notices."""
+
+from __future__ import annotations
+
+import sys
+from contextlib import closing
+from pathlib import Path
+
+import click
+from click.core import ParameterSource
+
+from ..api import DEFAULT_SAMPLE, ENGINES
+from ..mutation.campaign import Selection, run_campaign
+from ..mutation.trial import GROWTH, LEAST_STATES, Resources
+from ..report.progress import ProgressBar
+from ..workers import AUTO
+from .output import STANDARD_OUTPUT, protect_named_files, require_output, write_json
+from .target_options import library_option
+from .workers_option import workers_option_with
+
+POSITIVE = click.IntRange(min=1)
+
+
+@click.command(short_help="Change the actions mechanically, and see whether the models notice.")
+@click.argument("targets", nargs=-1, required=True, metavar="TARGET...")
+@click.option("--module", metavar="NAME", help="The module to mutate.  [default: the one with most actions]")
+@click.option(
+    "--sample", type=POSITIVE, default=DEFAULT_SAMPLE, show_default=True, metavar="N", help="Check N random mutants."
+)
+@click.option("--seed", type=click.IntRange(min=0), default=0, show_default=True, metavar="N", help="Seed the sample.")
+@click.option("--only", multiple=True, metavar="ID", help="Check this mutant, or all of a definition. May be repeated.")
+@click.option(
+    "--budget",
+    type=POSITIVE,
+    metavar="STATES",
+    help="The most distinct states of a mutant in one model.  "
+    f"[default: {GROWTH} times the model's own, at least {LEAST_STATES}]",
+)
+@library_option
+@click.option("--engine", type=click.Choice(ENGINES), default="auto", show_default=True, help="The engine to use.")
+@workers_option_with("Number of mutants to check at a time.", AUTO)
+@click.option("--json", "json_file", metavar="FILE|-", help="Write the results as JSON to FILE. With `-`, only that.")
+@click.pass_context
+def mutate(
+    ctx: click.Context,
+    targets: tuple[str, ...],
+    module: str | None,
+    sample: int,
+    seed: int,
+    only: tuple[str, ...],
+    budget: int | None,
+    library: tuple[Path, ...],
+    engine: str,
+    workers: int,
+    json_file: str | None,
+) -> None:
+    """Check mutants of a module against models, cheapest first, and list those that violate no property.
+
+    A TARGET is a name of `comitia list`, a pattern such as 'raft/extended-*', a .tla file, or a .cfg file for the .tla
+    file before it.
+
+    The exit code is 1 if a mutant survives without a reason in the file survivors.toml beside the module.
+    """
+    if only and any(ctx.get_parameter_source(name) is not ParameterSource.DEFAULT for name in ("sample", "seed")):
+        raise click.UsageError("--sample and --seed have no effect with --only")
+    for target in targets:
+        protect_named_files(target)
+    require_output(json_file)
+    with closing(ProgressBar(sys.stderr)) as bar:
+        result = run_campaign(
+            targets,
+            library,
+            Selection(module, sample, seed, only),
+            Resources(engine, workers, budget),
+            lambda share, model, killed: bar.show(share, f"{killed} killed, checking {model}"),
+        )
+    for warning in result.warnings:
+        click.echo(f"warning: {warning}", err=True)
+    if json_file != STANDARD_OUTPUT:
+        click.echo(result.report, nl=False)
+    if json_file is not None:
+        write_json(json_file, result.data)
+    ctx.exit(result.exit_code)

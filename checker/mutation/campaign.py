@@ -1,0 +1,150 @@
+"""Checks a sample of mutants against models, cheapest first, until each is killed or no model is left."""
+
+from __future__ import annotations
+
+import gc
+import math
+import os
+from collections.abc import Callable, Sequence
+from contextlib import redirect_stdout
+from dataclasses import replace
+from pathlib import Path
+from typing import NamedTuple
+
+from ...model.diagnostics import InputError, SpecError, did_you_mean
+from ..catalog import Target
+from ..loading import catalog_simulation, load_problem
+from ..report.summary import Summary, summary_of
+from ..runs.auto import AutoEngine
+from ..runs.interpreted import InterpretedEngine
+from .forks import run_one
+from .mutants import Mutant, mutants_of, sample_of
+from .reasons import SURVIVORS, read_reasons
+from .results import MutantResult, MutationResult, Outcome
+from .schema import Schema
+from .targets import Named, find_models, find_module
+from .trial import Resources, Trial
+
+Progress = Callable[[float, str, int], None]
+"""Receives the finished share of the work, the name of the current model, and the number of killed mutants."""
+
+
+class Selection(NamedTuple):
+    """The mutants to check: those with the ids `only`, or else a sample."""
+
+    module: str | None
+    sample: int
+    seed: int
+    only: tuple[str, ...]
+
+
+def run_campaign(
+    targets: Sequence[str],
+    library: tuple[Path, ...],
+    selection: Selection,
+    resources: Resources,
+    progress: Progress = lambda *_: None,
+) -> MutationResult:
+    """Check mutants. Raise SpecError if the input is invalid, or if no model can be used."""
+    models = find_models(targets, library)
+    module = find_module([one.target for one in models], selection.module)
+    every, path = mutants_of(module), module.sources[0].path
+    assert path is not None
+    if not every:
+        raise InputError(f"module {module.name} has no action to mutate", hint="`--module NAME` chooses another module")
+    file = path.with_name(SURVIVORS)
+    reasons = read_reasons(file).get(module.name, {})
+    campaign = _Campaign(_selected(every, selection), reasons, resources, progress)
+    with open(os.devnull, "w", encoding="utf-8") as null, redirect_stdout(null):  # the output of Print
+        campaign.run([one.target for one in models if _uses(one, path)])
+    results = tuple(campaign.results.values())
+    stale = [f"{file}: there is no mutant {name}" for name in sorted(reasons.keys() - {one.id for one in every})]
+    stale += [f"{file}: {one.id} is killed" for one in results if one.reason and one.outcome is Outcome.KILLED]
+    warnings = (*campaign.warnings, *stale)
+    return MutationResult(module.name, len(every), selection.seed, tuple(campaign.models), results, warnings)
+
+
+def _selected(mutants: list[Mutant], selection: Selection) -> list[Mutant]:
+    if not selection.only:
+        return sample_of(mutants, selection.sample, selection.seed)
+    chosen: set[str] = set()
+    for name in selection.only:
+        found = {one.id for one in mutants if f"{one.id}:".startswith(f"{name}:")}
+        if not found:
+            raise InputError(f"there is no mutant {name}", hint=did_you_mean(name, [one.id for one in mutants]))
+        chosen |= found
+    return [one for one in mutants if one.id in chosen]
+
+
+def _uses(model: Named, path: Path) -> bool:
+    """Test whether a model has behaviours and uses a module. Raise InputError if one that the user named does not."""
+    problem = load_problem(model.target)
+    paths = {source.path.resolve() for source in problem.module.sources if source.path is not None}
+    uses = problem.next is not None and path.resolve() in paths
+    if not (uses or model.is_matched):
+        raise InputError(f"{model.target.name} does not use the actions of {path}")
+    return uses
+
+
+class _Campaign:
+    def __init__(self, mutants: list[Mutant], reasons: dict[str, str], resources: Resources, progress: Progress):
+        self._mutants, self._resources, self._progress = mutants, resources, progress
+        self.results = {
+            one.id: MutantResult(
+                one.id, one.span.source.name, one.span.line, one.span.column, one.change, reasons.get(one.id)
+            )
+            for one in mutants
+        }
+        self.models: list[str] = []
+        self.warnings: list[str] = []
+
+    def run(self, targets: list[Target]) -> None:
+        sized = [(self._size(one, measures=len(targets) > 1), one) for one in targets]
+        failures: list[SpecError] = []
+        for index, (size, target) in enumerate(sorted(sized, key=lambda one: one[0] or math.inf)):
+            try:
+                self._check(target, size, index, len(targets))
+            except SpecError as error:
+                error.message = f"{target.name} cannot be used: {error.message}"
+                self.warnings.append(error.message)
+                failures.append(error)
+        if failures and not self.models:
+            raise failures[0]
+
+    def _alive(self) -> list[Mutant]:
+        return [one for one in self._mutants if self.results[one.id].outcome is not Outcome.KILLED]
+
+    def _size(self, target: Target, *, measures: bool) -> int | None:
+        """Return the number of states that a model generates. With `measures`, check it if the catalog has none."""
+
+        def check() -> Summary:
+            engine = InterpretedEngine() if self._resources.engine == "interpreted" else AutoEngine()
+            return summary_of(engine.check(load_problem(target)))
+
+        if target.model is not None and (target.model.generated or target.model.simulate):
+            return target.model.generated
+        self._progress(0, target.name, 0)
+        found = run_one(check).summary if measures else None
+        return None if found is None else found.stats.generated
+
+    def _check(self, target: Target, size: int | None, index: int, count: int) -> None:
+        alive = self._alive()
+        if not alive:
+            return
+        gc.collect()  # the previous model would count towards the memory of each search
+        schema = Schema(load_problem(target), alive)
+        if not schema.used:
+            return
+        killed = len(self._mutants) - len(alive)
+        self._progress(index / count, target.name, killed)
+        trial = Trial(schema, catalog_simulation(target, None), self._resources)
+        for done, (number, outcome, detail) in enumerate(trial.outcomes(size), 1):
+            known = self.results[alive[number - 1].id]
+            model = None if outcome is Outcome.UNREACHED else target.name
+            found = replace(known, outcome=outcome, model=model, detail=detail)
+            if found.rank > known.rank:
+                self.results[known.id] = found
+            killed += outcome is Outcome.KILLED
+            self._progress((index + done / len(schema.used)) / count, target.name, killed)
+        self.models.append(target.name)
+        self.warnings += [f"{target.name}: {warning}" for warning in trial.warnings]

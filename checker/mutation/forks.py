@@ -1,0 +1,77 @@
+"""Runs checks in forked processes, which inherit the translated model and have a limit on their CPU time."""
+
+from __future__ import annotations
+
+import gc
+import math
+import os
+import resource
+import signal
+import traceback
+from collections.abc import Callable, Iterator, Mapping
+from multiprocessing import Pipe
+from multiprocessing.connection import Connection, wait
+from typing import Any, NamedTuple, NoReturn
+
+from ..report.summary import Summary
+
+Check = Callable[[], Summary | None]
+
+
+class Finished(NamedTuple):
+    """The end of a check. `summary` is None if it has exceeded a limit of time, of memory or of the engine."""
+
+    summary: Summary | None
+    cpu_seconds: float
+
+
+def run_one(check: Check, cpu_seconds: float | None = None) -> Finished:
+    return dict(run_each({0: check}, 1, cpu_seconds))[0]
+
+
+def run_each(checks: Mapping[int, Check], workers: int, cpu_seconds: float | None) -> Iterator[tuple[int, Finished]]:
+    """Run at most `workers` checks at a time, and yield each one's key and result when it ends."""
+    waiting = list(reversed(checks.items()))
+    running: dict[Any, tuple[int, int]] = {}
+    try:
+        while waiting or running:
+            while waiting and len(running) < workers:
+                (key, check), (reader, writer) = waiting.pop(), Pipe(duplex=False)
+                if (process := os.fork()) == 0:
+                    _serve(check, writer, cpu_seconds)
+                running[reader] = key, process
+                writer.close()
+            ready: Any = wait(list(running))[0]
+            try:
+                answer = ready.recv()
+            except EOFError:
+                answer = None
+            key, process = running.pop(ready)
+            ready.close()
+            usage = os.wait4(process, 0)[2]
+            if isinstance(answer, str):
+                raise AssertionError(f"the check of a mutant failed:\n{answer}")
+            yield key, Finished(answer, usage.ru_utime + usage.ru_stime)
+    finally:
+        for reader, (_, process) in running.items():
+            os.kill(process, signal.SIGTERM)
+            os.waitpid(process, 0)
+            reader.close()
+
+
+def _serve(check: Check, writer: Connection, cpu_seconds: float | None) -> NoReturn:
+    try:
+        gc.freeze()  # a collection would copy the pages that are shared with the parent
+        signal.signal(signal.SIGINT, signal.SIG_IGN)
+        signal.signal(signal.SIGTERM, signal.default_int_handler)  # lets the check end its own child
+        inherited = resource.getrlimit(resource.RLIMIT_CPU)[1]
+        if cpu_seconds is not None and (inherited == resource.RLIM_INFINITY or cpu_seconds < inherited):
+            resource.setrlimit(resource.RLIMIT_CORE, (0, 0))
+            resource.setrlimit(resource.RLIMIT_CPU, (math.ceil(cpu_seconds), math.ceil(cpu_seconds)))
+        writer.send(check())
+    except MemoryError:
+        writer.send(None)
+    except Exception:
+        writer.send(traceback.format_exc())
+    finally:
+        os._exit(0)

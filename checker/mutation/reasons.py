@@ -1,0 +1,30 @@
+"""Reads `survivors.toml`: a table for each module, which says for the ids of mutants why they may survive."""
+
+from __future__ import annotations
+
+import tomllib
+from pathlib import Path
+
+from ...model.diagnostics import InputError
+from ...model.files import is_file, read_source
+
+SURVIVORS = "survivors.toml"
+FORM = 'a line `[Module]`, then lines `"Action:drop:1" = "why it is safe"`'
+
+
+def read_reasons(path: Path) -> dict[str, dict[str, str]]:
+    """Return the reasons by module and id; none if there is no such file. Raise InputError if it is malformed."""
+    if not is_file(path):
+        return {}
+    try:
+        tables = tomllib.loads(read_source(path).text)
+    except (ValueError, RecursionError) as error:
+        raise InputError(f"{path} is not valid TOML: {error}", expected=FORM) from error
+    for module, table in tables.items():
+        if not isinstance(table, dict):
+            raise InputError(f"{path}: `{module}` is not the table of a module", expected=FORM)
+        for name, reason in table.items():
+            if not isinstance(reason, str) or not reason.strip():
+                raise InputError(f"{path}: `{name}` has no reason", expected=FORM)
+            table[name] = " ".join(reason.split())
+    return tables

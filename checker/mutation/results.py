@@ -1,0 +1,96 @@
+"""The results of `comitia mutate`, as objects, text and JSON."""
+
+from __future__ import annotations
+
+from dataclasses import asdict, dataclass
+from enum import StrEnum
+from typing import Any
+
+
+class Outcome(StrEnum):
+    """The result for a mutant. If models disagree, the later of two outcomes holds."""
+
+    UNREACHED = "unreached"
+    DIFFERS = "differs"
+    UNDECIDED = "undecided"
+    ERROR = "error"
+    KILLED = "killed"
+
+
+HEADINGS = {
+    Outcome.UNREACHED: "No model reaches a difference",
+    Outcome.DIFFERS: "Behaviour differs, but no property fails",
+    Outcome.UNDECIDED: "Undecided within the budget",
+    Outcome.ERROR: "Not killed, but fails to evaluate",
+}
+ONLY_REMOVES, UNUSED = "it only removes steps", "no model uses this expression"
+
+
+@dataclass(frozen=True, slots=True)
+class MutantResult:
+    """One mutant. `model` gave the outcome, and for a killed mutant `detail` names the violated property."""
+
+    id: str
+    file: str
+    line: int
+    column: int
+    change: str
+    reason: str | None
+    outcome: Outcome = Outcome.UNREACHED
+    model: str | None = None
+    detail: str = UNUSED
+
+    @property
+    def rank(self) -> tuple[int, bool]:
+        """A key that is greater for the result that says more about the mutant."""
+        return list(Outcome).index(self.outcome), self.detail not in (ONLY_REMOVES, UNUSED)
+
+
+@dataclass(frozen=True, slots=True)
+class MutationResult:
+    """The checked `mutants` of a module, out of `total`. `models` names the models that were needed, in order."""
+
+    module: str
+    total: int
+    seed: int
+    models: tuple[str, ...]
+    mutants: tuple[MutantResult, ...]
+    warnings: tuple[str, ...]
+
+    @property
+    def survivors(self) -> tuple[MutantResult, ...]:
+        return tuple(one for one in self.mutants if one.outcome not in (Outcome.KILLED, Outcome.ERROR))
+
+    @property
+    def counts(self) -> dict[str, int]:
+        return {str(kind): sum(one.outcome is kind for one in self.mutants) for kind in (Outcome.KILLED, *HEADINGS)}
+
+    @property
+    def exit_code(self) -> int:
+        return int(any(one.reason is None for one in self.survivors))
+
+    def __bool__(self) -> bool:
+        return self.exit_code == 0
+
+    @property
+    def data(self) -> dict[str, Any]:
+        """The object that `--json` writes."""
+        return {**asdict(self), "counts": self.counts, "exit_code": self.exit_code}
+
+    @property
+    def report(self) -> str:
+        """The text that the command prints."""
+        lines: list[str] = []
+        for outcome, heading in HEADINGS.items():
+            if found := [one for one in self.mutants if one.outcome is outcome]:
+                lines += [f"{heading} ({len(found)}):", *(line for one in found for line in _lines(one)), ""]
+        counts = ", ".join(f"{count} {name}" for name, count in self.counts.items())
+        lines.append(f"{self.module}: {len(self.mutants)} of {self.total} mutants: {counts}")
+        lines.append(f"Survivors without a reason: {sum(one.reason is None for one in self.survivors)}")
+        return "\n".join(lines) + "\n"
+
+
+def _lines(mutant: MutantResult) -> list[str]:
+    note = ": ".join(filter(None, (mutant.model and f"in {mutant.model}", mutant.detail)))
+    parts = mutant.change, note, mutant.reason and f"reason: {mutant.reason}"
+    return [f"  {mutant.file}:{mutant.line}:{mutant.column}: {mutant.id}", *(f"    {part}" for part in parts if part)]

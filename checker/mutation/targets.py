@@ -1,0 +1,70 @@
+"""Finds the models that a user names, and the module to mutate."""
+
+from __future__ import annotations
+
+from collections import Counter
+from collections.abc import Iterator, Sequence
+from fnmatch import fnmatchcase
+from pathlib import Path
+from typing import NamedTuple
+
+from ...model.diagnostics import InputError, did_you_mean
+from ...model.modules.loader import load_module
+from ...model.semantics import ir
+from ...model.semantics.resolved import ResolvedModule
+from ...model.structs import replace
+from ..catalog import SUFFIX, Target, catalog, find_target
+from ..loading import load_problem, load_root_module
+from ..report.summary import NOTHING_VIOLATED
+from .mutants import reached
+
+
+class Named(NamedTuple):
+    """A model, and whether a pattern selected it."""
+
+    target: Target
+    is_matched: bool = False
+
+
+def find_models(texts: Sequence[str], library: tuple[Path, ...]) -> list[Named]:
+    """Resolve names, patterns and files. A .cfg file configures the module before it, or else that of its own name."""
+    found: list[Named] = []
+    module: str | None = None
+    for text, following in zip(texts, [*texts[1:], ""], strict=True):
+        if text.endswith(".cfg"):
+            target = find_target(module or text.removesuffix(".cfg") + SUFFIX, Path(text), library)
+            found.append(Named(replace(target, name=text)))
+            continue
+        module = text if text.endswith(SUFFIX) else None
+        if module is None and any(sign in text for sign in "*?["):
+            found += _matches(text, library)
+        elif module is None or not following.endswith(".cfg"):
+            found.append(Named(find_target(text, None, library)))
+    return [one for index, one in enumerate(found) if all(one.target != other.target for other in found[:index])]
+
+
+def _matches(pattern: str, library: tuple[Path, ...]) -> Iterator[Named]:
+    models = [one for one in catalog() if fnmatchcase(one.name, pattern) and one.verdict in NOTHING_VIOLATED]
+    if not models:
+        raise InputError(f"no passing model of `comitia list` matches {pattern}")
+    return (Named(find_target(one.name, None, library), is_matched=True) for one in models)
+
+
+def find_module(targets: Sequence[Target], name: str | None) -> ResolvedModule:
+    """Load the named module on its own. The default is the one that defines most actions of the first model."""
+    stem = _main_module(targets[0]) if name is None else Path(name).name.removesuffix(SUFFIX)
+    known: set[str] = set()
+    for target in {one.module: one for one in targets}.values():
+        for path in filter(None, (source.path for source in load_root_module(target).sources)):
+            if path.stem == stem:
+                return load_module(path, (target.module.parent, *target.library))
+            known.add(path.stem)
+    raise InputError(f"no model uses a module {stem}", hint=did_you_mean(stem, known))
+
+
+def _main_module(target: Target) -> str:
+    problem = load_problem(target)
+    used = reached([] if problem.next is None else [problem.next], problem.resolve)
+    spans = {one.body.span for one in used if isinstance(one, ir.Definition) and one.level is ir.Level.ACTION}
+    counts = Counter(span.source.path.stem for span in spans if span.source.path is not None)
+    return max(sorted(counts), key=counts.__getitem__, default=target.module.stem)

@@ -1,0 +1,163 @@
+"""Checks the mutants of a schema against its model: the original first, then the probe, then single mutants."""
+
+from __future__ import annotations
+
+import os
+from collections.abc import Iterator
+from functools import partial
+from pathlib import Path
+from tempfile import TemporaryDirectory
+from typing import NamedTuple
+
+from ...model.diagnostics import InputError, MemoryExhausted, SpecError
+from ...model.structs import replace
+from ..compiled.driver.budget import budget_of
+from ..compiled.driver.process import SearchFailed
+from ..compiled.driver.replay import EngineLimit, NotReplayable
+from ..engine import Limits, Options, Simulation
+from ..interpreted.failures import prepared_interpreter
+from ..report.summary import Summary, summary_of
+from ..result import Verdict
+from ..runs.compilation import Built, Compilation
+from ..runs.compiled_search import CompiledSearch
+from ..runs.interpreted import InterpretedSearch
+from ..runs.run import Run
+from .forks import Finished, run_each, run_one
+from .probe import Flag, Probe
+from .results import ONLY_REMOVES, Outcome
+from .schema import Schema
+
+MUTANT_VARIABLE = "COMITIA_MUTANT"
+GROWTH, LEAST_STATES = 3, 10_000
+"""By default, a mutant may have GROWTH times the distinct states of the original, and at least LEAST_STATES."""
+SLOWDOWN, LEAST_SECONDS = 4, 5
+"""A search is stopped once it takes SLOWDOWN times the CPU time that its states should take, plus LEAST_SECONDS."""
+LEAST_BYTES, STATE_BYTES = 2 << 30, 2_000
+INTERPRETED_STATES = 50_000
+"""A model is compiled if the number of its generated states, times the number of mutants, exceeds this."""
+
+
+class Resources(NamedTuple):
+    """The engine, the number of simultaneous checks, and the most distinct states of a mutant in one model."""
+
+    engine: str
+    workers: int
+    budget: int | None
+
+
+class Trial:
+    """The checks of one model. Only forked processes search, so each check starts from the same registers."""
+
+    def __init__(self, schema: Schema, simulation: Simulation | None, resources: Resources) -> None:
+        self._schema, self._simulation, self._resources = schema, simulation, resources
+        self._run = Run(schema.problem, None, Options(vacuity=False), InterpretedSearch)
+        self._run.program.registers.is_simulation = simulation is not None
+        self._built: Built | None = None
+        self.warnings: list[str] = []
+
+    def outcomes(self, generated: int | None) -> Iterator[tuple[int, Outcome, str]]:
+        """Yield the number, the outcome and its detail for each used mutant. `generated` is the model's size, if known.
+
+        Raise SpecError if the original does not pass.
+        """
+        with prepared_interpreter(), self._run.program.registers.journal.restartable():
+            if self._run.check_assumptions() is not None:
+                raise InputError("an assumption is FALSE")
+            original, seconds = self._check_original(generated)
+            if original is None or not self._has_passed(original):
+                raise InputError(f"it does not pass without a mutation: {_failure(original)}")
+            yield from self._check_mutants(original, seconds)
+
+    def _check_original(self, generated: int | None) -> Finished:
+        """Choose the engine, and check the model without a mutation."""
+        engine, problem = self._resources.engine, self._schema.problem
+        assert problem.next is not None
+        self._run.program.compile_next(problem.next)
+        if engine == "interpreted" or (self._simulation is not None and problem.temporal_properties):
+            return run_one(self._check)
+        most = max(1, INTERPRETED_STATES // len(self._schema.used))
+        if engine == "auto" and (generated or 0) <= most:
+            found = run_one(partial(self._check, 0, most), 1)
+            if found.summary and self._has_passed(found.summary) and found.summary.stats.generated <= most:
+                return found
+        try:
+            self._built = Compilation(self._run).compile()
+            if (found := run_one(self._check)).summary is None:
+                raise SearchFailed("the compiled search ended without a verdict")
+        except SpecError as error:
+            if engine != "auto":
+                raise
+            self.warnings.append(f"interpreted, since {error.message}")
+            self._built = None
+            return run_one(self._check)
+        return found
+
+    def _check_mutants(self, original: Summary, seconds: float) -> Iterator[tuple[int, Outcome, str]]:
+        run, workers, distinct = self._run, self._resources.workers, original.stats.distinct
+        budget = self._resources.budget or max(GROWTH * distinct, LEAST_STATES)
+        memory = max(LEAST_BYTES, STATE_BYTES * max(budget, distinct))
+        run.options = replace(run.options, memory_bytes=min(memory, budget_of(None, None, workers).memory_bytes))
+        flags = self._probe(LEAST_SECONDS + seconds * (SLOWDOWN + len(self._schema.used)))
+        suspect = Flag.NEEDS_SEARCH | (Flag.DEADLOCKS if run.problem.check_deadlock else 0)
+        suspect |= Flag.DIFFERS if run.problem.temporal_properties else 0
+        searched = [number for number in sorted(flags) if flags[number] & suspect or number in self._schema.in_fairness]
+        for number in flags.keys() - searched:
+            yield number, *_survival(flags[number])
+        checks = {number: partial(self._check, number, budget) for number in searched}
+        limit = (LEAST_SECONDS + SLOWDOWN * seconds) * max(1, budget / max(distinct, LEAST_STATES))
+        for number, (found, _) in run_each(checks, workers, limit):
+            if found is None:
+                yield number, Outcome.UNDECIDED, _failure(found)
+            elif found.killer is not None:
+                yield number, Outcome.KILLED, found.killer
+            elif found.error is not None:
+                yield number, Outcome.ERROR, _failure(found)
+            elif not self._has_passed(found):
+                yield number, Outcome.UNDECIDED, f"no violation in {budget:,} states"
+            elif found.stats.distinct != distinct and not flags[number] & Flag.DIFFERS:
+                yield number, Outcome.DIFFERS, ""
+            else:
+                yield number, *_survival(flags[number])
+
+    def _probe(self, cpu_seconds: float) -> dict[int, Flag]:
+        def check() -> Summary | None:
+            probe.attach(self._run.program, is_compiled=self._built is not None)
+            return self._check()
+
+        with TemporaryDirectory(prefix="comitia-") as folder:
+            probe = Probe(self._schema, Path(folder, "mutants"))
+            return probe.run(lambda: self._has_passed(run_one(check, cpu_seconds).summary))
+
+    def _has_passed(self, found: Summary | None) -> bool:
+        return found is not None and found.verdict is (Verdict.PASS if self._simulation is None else Verdict.INCOMPLETE)
+
+    def _check(self, number: int = 0, max_states: int | None = None) -> Summary | None:
+        """Check one mutant. Call this only in a forked process."""
+        run, built, simulation, limits = self._run, self._built, self._simulation, Limits(max_states)
+        self._schema.selection.selected, os.environ[MUTANT_VARIABLE] = number, str(number)
+        try:
+            if built is None:
+                return summary_of(run.simulate(simulation) if simulation else run.check(limits))
+            search = CompiledSearch(run)
+            return summary_of(search.simulate(simulation, built) if simulation else search.take_over(built, [], limits))
+        except (SearchFailed, MemoryExhausted, EngineLimit, NotReplayable):
+            return None
+        except SpecError as error:
+            return summary_of(run.error_result(error))
+
+
+def _survival(flags: Flag) -> tuple[Outcome, str]:
+    """Classify a mutant that violates nothing."""
+    if flags & Flag.DIFFERS:
+        return Outcome.DIFFERS, "" if flags & Flag.NEEDS_SEARCH else ONLY_REMOVES
+    if flags & Flag.NEEDS_SEARCH:
+        return Outcome.UNDECIDED, "no property fails, but its steps could not be compared"
+    return Outcome.UNREACHED, ""
+
+
+def _failure(found: Summary | None) -> str:
+    if found is None:
+        return "the search exceeded a limit of time, of memory or of the engine"
+    if found.error is not None:
+        return found.error_text.partition("\n")[0]
+    return f"{found.violated} is violated" if found.violated else f"the verdict is {found.verdict}"

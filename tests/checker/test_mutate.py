@@ -1,0 +1,233 @@
+"""Tests `comitia mutate`. The reference writes each mutant into the text of the module, and checks that as usual."""
+
+from __future__ import annotations
+
+import json
+import re
+from pathlib import Path
+
+import comitia
+import pytest
+from click.testing import CliRunner
+from comitia.checker.api import Request, run_check
+from comitia.checker.catalog import catalog, find_target, specs_folder
+from comitia.checker.cli import main
+from comitia.checker.compiled.toolchain import build
+from comitia.checker.engine import Limits, Options
+from comitia.checker.mutation import trial
+from comitia.checker.mutation.mutants import Mutant, mutants_of, reached, sample_of, site_of
+from comitia.checker.mutation.reasons import SURVIVORS, read_reasons
+from comitia.checker.mutation.targets import find_module
+from comitia.model.modules.loader import load_module
+from comitia.model.semantics import ir
+from comitia.model.values.core import sequence
+from comitia.model.values.text import show
+
+RULES = r"""
+VARIABLES x, y, seen
+Limit == 3
+RECURSIVE Sum(_)
+Sum(n) == IF n <= 0 THEN 0 ELSE n + Sum(n - 1)
+Init == x = 0 /\ y = 0 /\ seen = {}
+Up(d) == /\ x + d <= Limit
+         /\ x < 9
+         /\ x' = x + d
+         /\ UNCHANGED y
+Copy == LET below == {k \in 0..x : k > y /\ Sum(k) < 7}
+        IN  /\ below # {}
+            /\ y' \in below
+            /\ UNCHANGED x
+Reset == /\ ~ ENABLED Up(1)
+         /\ y > 0
+         /\ <<TRUE, FALSE, TRUE>>[y]
+         /\ x' = 0
+         /\ y' = 0
+Next == /\ \/ \E d \in {1, 2} : Up(d) \/ (d = 1 /\ Copy)
+           \/ Reset
+        /\ seen' = IF y = 2 THEN {x} ELSE seen
+Spec == Init /\ [][Next]_<<x, y, seen>> /\ WF_<<x, y, seen>>(Next)
+Safe == y <= x /\ x < 5
+Bound == x < 4
+Live == []<>(x = 0)
+"""
+SAFETY = "INIT Init NEXT Next INVARIANT Safe"
+NO_DEADLOCK = f"{SAFETY} CHECK_DEADLOCK FALSE"
+COUNTER = r"""
+VARIABLE x
+Small(n) == n < 3
+Init == x = 0
+Next == Small(x + 1) /\ x' = x + 1
+Safe == Small(x)
+"""
+ENGINES = ["interpreted", pytest.param("compiled", marks=pytest.mark.slow)]
+
+
+def write(folder: Path, body: str, config: str = NO_DEADLOCK, name: str = "M") -> Path:
+    path = folder / f"{name}.tla"
+    path.write_text(f"---- MODULE {name} ----\nEXTENDS Integers, TLC\n{body}\n====\n", encoding="utf-8")
+    path.with_suffix(".cfg").write_text(config, encoding="utf-8")
+    return path
+
+
+def outcomes(*targets: Path | str, **options) -> dict[str, str]:
+    return {one.id: one.outcome for one in comitia.mutate(*targets, workers=1, **options).mutants}
+
+
+def run(*arguments: object):
+    return CliRunner().invoke(main, ["mutate", "--workers", "1", *map(str, arguments)])
+
+
+def mutated_text(module, mutant: Mutant) -> str:
+    """Make the change that the report describes."""
+    span, words = mutant.span, mutant.change.split()
+    if words[0] == "use":
+        nodes = reached(module.definitions[name].body for name in module.definitions if "!" not in name)
+        left, right = next(one.args for one in nodes if isinstance(one, ir.Builtin) and site_of(one) == mutant.site)
+        rest = re.sub(r"[<>=#/]+|\\[lg]eq", words[1], span.text.split(left.span.text, 1)[1], count=1)
+        assert right.span.text in rest
+        text = span.text.split(left.span.text)[0] + left.span.text + rest
+    else:
+        text = {"drop": "TRUE", "change": words[-1], "leave": f"UNCHANGED {words[1].strip('`')}"}[words[0]]
+    return span.source.edited([(span, text)])
+
+
+def checked(path: Path, budget: int) -> str | set[tuple[str, str]]:
+    """Return the outcome of an ordinary check or, if it passes, its steps that change the state."""
+    request = Request("interpreted", limits=Limits(budget), options=Options(record_graph=True, vacuity=False))
+    result = run_check(find_target(str(path)), request)
+    if result.verdict != "pass":
+        return {"error": "error", "incomplete": "undecided"}.get(result.verdict, "killed")
+    assert result.graph is not None
+    states = [show(sequence(state)) for state in result.graph.states]
+    return {(states[origin], states[target]) for origin, target, _ in result.graph.steps() if origin != target}
+
+
+def reference(root: Path, path: Path, ids, budget: int) -> dict[str, str]:
+    module, original, found = load_module(path), checked(root, budget), {}
+    for mutant in mutants_of(module):
+        if mutant.id in ids:
+            path.write_text(mutated_text(module, mutant), encoding="utf-8")
+            steps = checked(root, budget)
+            found[mutant.id] = steps if isinstance(steps, str) else "unreached" if steps == original else "differs"
+    path.write_text(module.sources[0].text, encoding="utf-8")
+    return found
+
+
+@pytest.mark.parametrize("engine_name", ENGINES)
+@pytest.mark.parametrize(
+    "config",
+    [
+        f"{SAFETY} CONSTRAINT Bound",
+        pytest.param("SPECIFICATION Spec PROPERTY Live CHECK_DEADLOCK FALSE", marks=pytest.mark.slow),
+    ],
+    ids=["safety", "liveness"],
+)
+def test_outcomes_equal_those_of_edited_modules(tmp_path, request, config, engine_name):
+    if engine_name == "compiled":
+        request.getfixturevalue("compiler")
+    path = write(tmp_path, RULES, config)
+    found = outcomes(path, engine=engine_name, budget=300)
+    assert found == reference(path, path, found, 300)
+    assert {"killed", "error", "differs", "unreached"} <= set(found.values())
+
+
+def test_properties_and_assertions_keep_the_original_definitions(tmp_path):
+    assert outcomes(write(tmp_path, COUNTER), only=["Small:plus"]) == {"Small:plus:1": "killed"}
+    path = write(tmp_path, COUNTER.replace("Next ==", r'Next == Assert(Small(x), "") /\ '), "INIT Init NEXT Next")
+    path.with_suffix(".cfg").write_text("INIT Init NEXT Next CHECK_DEADLOCK FALSE")
+    assert comitia.mutate(path, only=["Small:plus"]).mutants[0].detail == "assert"
+
+
+def test_equal_counts_are_not_equal_behaviour(tmp_path):
+    path = write(tmp_path, "VARIABLE x\nInit == x = 0\nNext == x' = (x + 1) % 3\nSafe == x < 3")
+    assert outcomes(path, only=["Next:plus:1"]) == {"Next:plus:1": "differs"}
+
+
+def test_budget_and_later_models(tmp_path):
+    path = write(tmp_path, COUNTER, "INIT Init NEXT Next CHECK_DEADLOCK FALSE")
+    assert outcomes(path, only=["Next:drop"], budget=50) == {"Next:drop:1": "undecided"}
+    root = write(tmp_path, "VARIABLE z\nINSTANCE M WITH x <- z", name="Root")
+    result = comitia.mutate(path, root, only=["Next:drop"], budget=50)
+    assert [(one.outcome, one.model, one.detail) for one in result.mutants] == [("killed", "Root", "Safe")]
+
+
+def test_cheapest_model_comes_first(tmp_path):
+    path, small = write(tmp_path, COUNTER + "Late == x = 2"), tmp_path / "Small.cfg"
+    small.write_text(NO_DEADLOCK.replace("Init", "Late"))
+    assert comitia.mutate(path, path.with_suffix(".cfg"), small, only=["Next:drop"]).models == (str(small),)
+
+
+@pytest.mark.slow
+def test_endless_evaluation_affects_only_its_mutant(tmp_path, monkeypatch):
+    monkeypatch.setattr(trial, "LEAST_SECONDS", 0.5)
+    guard = r"Next == ~ (x > 5 /\ \A a, b, c, d \in 0..999 : a + b + c + d + x >= 0) /\ "
+    found = outcomes(write(tmp_path, COUNTER.replace("Next ==", guard)), only=["Next:reverse:1", "Next:shift:1"])
+    assert found == {"Next:reverse:1": "undecided", "Next:shift:1": "unreached"}
+
+
+def test_steps_with_effects_are_not_called_equal(tmp_path):
+    path = write(tmp_path, COUNTER.replace("Next ==", r"Next == x < 9 /\ TLCSet(1, x) /\ PrintT(x) /\ "))
+    assert outcomes(path, only=["Next:drop"]) == {"Next:drop:1": "undecided", "Next:drop:2": "killed"}
+
+
+def test_works_without_a_compiler(tmp_path, monkeypatch):
+    monkeypatch.setattr(trial, "INTERPRETED_STATES", 0)
+    monkeypatch.setattr(build, "_version", lambda _: None)
+    result = comitia.mutate(write(tmp_path, COUNTER), only=["Next:drop"])
+    assert result.counts["killed"] == 1 and "no C++ compiler" in result.warnings[0]
+
+
+def test_switches_and_assignments_are_not_dropped(tmp_path):
+    body = 'CONSTANT Off\nVARIABLE x\nWithout(rule) == rule \\in Off\nNext == ~ Without("A") /\\ x /\\ x\' = Off'
+    assert [one.change for one in mutants_of(load_module(write(tmp_path, body)))] == ["drop `x`", "leave `x` unchanged"]
+
+
+def test_sample_depends_on_the_seed_and_not_on_lines(tmp_path):
+    def ids(body: str, seed: int) -> list[str]:
+        return [one.id for one in sample_of(mutants_of(load_module(write(tmp_path, body))), 5, seed)]
+
+    assert ids(RULES, 1) == ids("\n\n" + RULES, 1) != ids(RULES, 2)
+
+
+def test_reasons_decide_the_exit_code(tmp_path):
+    arguments = write(tmp_path, COUNTER), "--only", "Small:minus"
+    result = run(*arguments)
+    assert result.exit_code == 1 and "M.tla:5:17: Small:minus:1\n    change 3 to 2" in result.stdout
+    (tmp_path / SURVIVORS).write_text('[M]\r\n"Small:minus:1" = "Stops early."\r\nGone = "?"', encoding="utf-8-sig")
+    result = run(*arguments)
+    assert result.exit_code == 0 and "reason: Stops early." in result.stdout and "no mutant Gone" in result.stderr
+    assert json.loads(run(*arguments, "--json", "-").stdout)["mutants"][0]["reason"] == "Stops early."
+
+
+@pytest.mark.parametrize(
+    ("config", "reasons", "arguments", "message"),
+    [
+        (SAFETY, "", (), "does not pass without a mutation"),
+        (NO_DEADLOCK, "[M", (), "not valid TOML"),
+        (NO_DEADLOCK, 'a = "b"', (), "not the table of a module"),
+        (NO_DEADLOCK, "[M]\na = 1", (), "has no reason"),
+        (NO_DEADLOCK, "", ("--only", "Next:drop:9"), "there is no mutant"),
+        (NO_DEADLOCK, "", ("--module", "N"), "no model uses a module N"),
+        (NO_DEADLOCK, "", ("paxos",), "does not use the actions"),
+        (NO_DEADLOCK, "", ("paxos/without-*",), "no passing model"),
+    ],
+)
+def test_bad_input(tmp_path, config, reasons, arguments, message):
+    (tmp_path / SURVIVORS).write_text(reasons)
+    result = run(write(tmp_path, COUNTER, config), *arguments)
+    assert result.exit_code == 255 and message in result.stderr
+
+
+def bundled_mutants(protocol: str, module: str) -> list[Mutant]:
+    return mutants_of(find_module([find_target(one.name) for one in catalog() if one.protocol == protocol], module))
+
+
+def test_rules_inside_filters_are_mutated():
+    assert "drop `log[i][k].term = currentTerm[i]`" in {one.change for one in bundled_mutants("raft", "RaftExtended")}
+    assert "use >= in `c[1] <= b[1]`" in {one.change for one in bundled_mutants("pbft", "PBFT")}
+
+
+@pytest.mark.parametrize("path", sorted(specs_folder().glob(f"*/{SURVIVORS}")), ids=lambda path: path.parent.name)
+def test_bundled_reasons_name_mutants(path):
+    for module, reasons in read_reasons(path).items():
+        assert reasons.keys() - {one.id for one in bundled_mutants(path.parent.name, module)} == set()
