@@ -4,9 +4,7 @@ from __future__ import annotations
 
 import gc
 import math
-import os
 from collections.abc import Callable, Sequence
-from contextlib import redirect_stdout
 from dataclasses import replace
 from pathlib import Path
 from typing import NamedTuple
@@ -55,8 +53,7 @@ def run_campaign(
     file = path.with_name(SURVIVORS)
     reasons = read_reasons(file).get(module.name, {})
     campaign = _Campaign(_selected(every, selection), reasons, resources, progress)
-    with open(os.devnull, "w", encoding="utf-8") as null, redirect_stdout(null):  # the output of Print
-        campaign.run([one.target for one in models if _uses(one, path)])
+    campaign.run([one.target for one in models if _uses(one, path)])
     results = tuple(campaign.results.values())
     stale = [f"{file}: there is no mutant {name}" for name in sorted(reasons.keys() - {one.id for one in every})]
     stale += [f"{file}: {one.id} is killed" for one in results if one.reason and one.outcome is Outcome.KILLED]
@@ -140,10 +137,8 @@ class _Campaign:
         trial = Trial(schema, catalog_simulation(target, None), self._resources)
         for done, (number, outcome, detail) in enumerate(trial.outcomes(size), 1):
             known = self.results[alive[number - 1].id]
-            model = None if outcome is Outcome.UNREACHED else target.name
-            found = replace(known, outcome=outcome, model=model, detail=detail)
-            if found.rank > known.rank:
-                self.results[known.id] = found
+            model = None if outcome is Outcome.UNREACHED and not detail else target.name
+            self.results[known.id] = known.merged(replace(known, outcome=outcome, model=model, detail=detail))
             killed += outcome is Outcome.KILLED
             self._progress((index + done / len(schema.used)) / count, target.name, killed)
         self.models.append(target.name)

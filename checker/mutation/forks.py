@@ -9,6 +9,7 @@ import resource
 import signal
 import traceback
 from collections.abc import Callable, Iterator, Mapping
+from contextlib import redirect_stderr
 from multiprocessing import Pipe
 from multiprocessing.connection import Connection, wait
 from typing import Any, NamedTuple, NoReturn
@@ -68,7 +69,8 @@ def _serve(check: Check, writer: Connection, cpu_seconds: float | None) -> NoRet
         if cpu_seconds is not None and (inherited == resource.RLIM_INFINITY or cpu_seconds < inherited):
             resource.setrlimit(resource.RLIMIT_CORE, (0, 0))
             resource.setrlimit(resource.RLIMIT_CPU, (math.ceil(cpu_seconds), math.ceil(cpu_seconds)))
-        writer.send(check())
+        with open(os.devnull, "w", encoding="utf-8") as null, redirect_stderr(null):  # the output of Print
+            writer.send(check())
     except MemoryError:
         writer.send(None)
     except Exception:

@@ -1,8 +1,7 @@
 """Finds, in one search of the original model, the mutants that need a search of their own.
 
 In each state, the probe compares the successors of each mutant with those of the original. A mutant that never adds a
-step has only behaviours of the original, so it cannot violate a safety property. Stuttering steps are ignored, and so
-are steps that leave the constraints and violate nothing.
+step has only behaviours of the original, so it cannot violate a safety property. Stuttering steps are ignored.
 
 The results are in a shared file of 32-bit words, so that they outlive a search that a mutant brings down. It starts
 with three words: whether the probe has started, the mutant being evaluated, and the number of entries. An entry has a
@@ -35,6 +34,8 @@ class Flag(IntFlag):
     NEEDS_SEARCH = 2
     """The mutant adds a step, or could not be compared. The probe no longer evaluates it."""
     DEADLOCKS = 4
+    LEAVES_MODEL = 8
+    """The mutant adds a step that the constraints exclude, and that violates nothing."""
 
 
 class Probe:
@@ -99,8 +100,9 @@ def _compare(predicates: Predicates, state: State, original: set[State], mutated
 
     if mutated == original:
         return 0
-    for one in mutated - original - {state}:
+    added = mutated - original - {state}
+    for one in added:
         if is_inside(one) or predicates.invariants(one) >= 0 or predicates.steps(state, one) >= 0:
             return Flag.DIFFERS | Flag.NEEDS_SEARCH
     differs = any(map(is_inside, original - mutated - {state}))
-    return (Flag.DIFFERS if differs else 0) | (0 if mutated else Flag.DEADLOCKS)
+    return (Flag.DIFFERS if differs else 0) | (0 if mutated else Flag.DEADLOCKS) | (Flag.LEAVES_MODEL if added else 0)

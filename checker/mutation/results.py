@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from dataclasses import asdict, dataclass
+from dataclasses import asdict, dataclass, replace
 from enum import StrEnum
 from typing import Any
 
@@ -24,6 +24,7 @@ HEADINGS = {
     Outcome.ERROR: "Not killed, but fails to evaluate",
 }
 ONLY_REMOVES, UNUSED = "it only removes steps", "no model uses this expression"
+EXCLUDED = "it adds steps that the constraints exclude"
 
 
 @dataclass(frozen=True, slots=True)
@@ -40,10 +41,16 @@ class MutantResult:
     model: str | None = None
     detail: str = UNUSED
 
-    @property
-    def rank(self) -> tuple[int, bool]:
-        """A key that is greater for the result that says more about the mutant."""
-        return list(Outcome).index(self.outcome), self.detail not in (ONLY_REMOVES, UNUSED)
+    def merged(self, other: MutantResult) -> MutantResult:
+        """Combine the results of two models into the one that says most about the mutant."""
+        for one, another in ((self, other), (other, self)):
+            if (one.detail, another.detail) == (EXCLUDED, ONLY_REMOVES):
+                return replace(one, outcome=Outcome.DIFFERS)
+        return max(self, other, key=MutantResult._rank)
+
+    def _rank(self) -> tuple[int, int]:
+        details = {UNUSED: -1, ONLY_REMOVES: -1, EXCLUDED: 1 if self.outcome is Outcome.UNREACHED else -1}
+        return list(Outcome).index(self.outcome), details.get(self.detail, 0)
 
 
 @dataclass(frozen=True, slots=True)

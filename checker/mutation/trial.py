@@ -24,7 +24,7 @@ from ..runs.interpreted import InterpretedSearch
 from ..runs.run import Run
 from .forks import Finished, run_each, run_one
 from .probe import Flag, Probe
-from .results import ONLY_REMOVES, Outcome
+from .results import EXCLUDED, ONLY_REMOVES, Outcome
 from .schema import Schema
 
 MUTANT_VARIABLE = "COMITIA_MUTANT"
@@ -148,11 +148,12 @@ class Trial:
 
 def _survival(flags: Flag) -> tuple[Outcome, str]:
     """Classify a mutant that violates nothing."""
+    excluded = EXCLUDED if flags & Flag.LEAVES_MODEL else ""
     if flags & Flag.DIFFERS:
-        return Outcome.DIFFERS, "" if flags & Flag.NEEDS_SEARCH else ONLY_REMOVES
+        return Outcome.DIFFERS, "" if flags & Flag.NEEDS_SEARCH else excluded or ONLY_REMOVES
     if flags & Flag.NEEDS_SEARCH:
         return Outcome.UNDECIDED, "no property fails, but its steps could not be compared"
-    return Outcome.UNREACHED, ""
+    return Outcome.UNREACHED, excluded
 
 
 def _failure(found: Summary | None) -> str:

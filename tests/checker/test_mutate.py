@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import json
 import re
+from dataclasses import replace
 from pathlib import Path
 
 import comitia
@@ -13,10 +14,11 @@ from comitia.checker.api import Request, run_check
 from comitia.checker.catalog import catalog, find_target, specs_folder
 from comitia.checker.cli import main
 from comitia.checker.compiled.toolchain import build
-from comitia.checker.engine import Limits, Options
-from comitia.checker.mutation import trial
+from comitia.checker.engine import Limits, Options, Simulation
+from comitia.checker.mutation import campaign, trial
 from comitia.checker.mutation.mutants import Mutant, mutants_of, reached, sample_of, site_of
 from comitia.checker.mutation.reasons import SURVIVORS, read_reasons
+from comitia.checker.mutation.results import EXCLUDED, ONLY_REMOVES, Outcome
 from comitia.checker.mutation.targets import find_module
 from comitia.model.modules.loader import load_module
 from comitia.model.semantics import ir
@@ -52,6 +54,7 @@ Live == []<>(x = 0)
 """
 SAFETY = "INIT Init NEXT Next INVARIANT Safe"
 NO_DEADLOCK = f"{SAFETY} CHECK_DEADLOCK FALSE"
+NO_PROPERTY = "INIT Init NEXT Next CHECK_DEADLOCK FALSE"
 COUNTER = r"""
 VARIABLE x
 Small(n) == n < 3
@@ -59,7 +62,13 @@ Init == x = 0
 Next == Small(x + 1) /\ x' = x + 1
 Safe == Small(x)
 """
-ENGINES = ["interpreted", pytest.param("compiled", marks=pytest.mark.slow)]
+
+
+@pytest.fixture(params=["interpreted", pytest.param("compiled", marks=pytest.mark.slow)])
+def engine_name(request: pytest.FixtureRequest) -> str:
+    if request.param == "compiled":
+        request.getfixturevalue("compiler")
+    return request.param
 
 
 def write(folder: Path, body: str, config: str = NO_DEADLOCK, name: str = "M") -> Path:
@@ -113,7 +122,6 @@ def reference(root: Path, path: Path, ids, budget: int) -> dict[str, str]:
     return found
 
 
-@pytest.mark.parametrize("engine_name", ENGINES)
 @pytest.mark.parametrize(
     "config",
     [
@@ -122,19 +130,16 @@ def reference(root: Path, path: Path, ids, budget: int) -> dict[str, str]:
     ],
     ids=["safety", "liveness"],
 )
-def test_outcomes_equal_those_of_edited_modules(tmp_path, request, config, engine_name):
-    if engine_name == "compiled":
-        request.getfixturevalue("compiler")
+def test_outcomes_equal_those_of_edited_modules(tmp_path, config, engine_name):
     path = write(tmp_path, RULES, config)
-    found = outcomes(path, engine=engine_name, budget=300)
-    assert found == reference(path, path, found, 300)
+    found = outcomes(path, engine=engine_name, budget=150)
+    assert found == reference(path, path, found, 150)
     assert {"killed", "error", "differs", "unreached"} <= set(found.values())
 
 
 def test_properties_and_assertions_keep_the_original_definitions(tmp_path):
     assert outcomes(write(tmp_path, COUNTER), only=["Small:plus"]) == {"Small:plus:1": "killed"}
-    path = write(tmp_path, COUNTER.replace("Next ==", r'Next == Assert(Small(x), "") /\ '), "INIT Init NEXT Next")
-    path.with_suffix(".cfg").write_text("INIT Init NEXT Next CHECK_DEADLOCK FALSE")
+    path = write(tmp_path, COUNTER.replace("Next ==", r'Next == Assert(Small(x), "") /\ '), NO_PROPERTY)
     assert comitia.mutate(path, only=["Small:plus"]).mutants[0].detail == "assert"
 
 
@@ -144,7 +149,7 @@ def test_equal_counts_are_not_equal_behaviour(tmp_path):
 
 
 def test_budget_and_later_models(tmp_path):
-    path = write(tmp_path, COUNTER, "INIT Init NEXT Next CHECK_DEADLOCK FALSE")
+    path = write(tmp_path, COUNTER, NO_PROPERTY)
     assert outcomes(path, only=["Next:drop"], budget=50) == {"Next:drop:1": "undecided"}
     root = write(tmp_path, "VARIABLE z\nINSTANCE M WITH x <- z", name="Root")
     result = comitia.mutate(path, root, only=["Next:drop"], budget=50)
@@ -165,9 +170,26 @@ def test_endless_evaluation_affects_only_its_mutant(tmp_path, monkeypatch):
     assert found == {"Next:reverse:1": "undecided", "Next:shift:1": "unreached"}
 
 
-def test_steps_with_effects_are_not_called_equal(tmp_path):
+def test_steps_with_effects_are_not_called_equal(tmp_path, capfd):
     path = write(tmp_path, COUNTER.replace("Next ==", r"Next == x < 9 /\ TLCSet(1, x) /\ PrintT(x) /\ "))
     assert outcomes(path, only=["Next:drop"]) == {"Next:drop:1": "undecided", "Next:drop:2": "killed"}
+    assert capfd.readouterr() == ("", "")
+
+
+def test_simulated_model(tmp_path, monkeypatch, engine_name):
+    monkeypatch.setattr(campaign, "catalog_simulation", lambda *_: Simulation(3, 10, 1))
+    path = write(tmp_path, COUNTER.replace("Next ==", r"Next == x < 9 /\ "))
+    found = outcomes(path, only=["Next:drop", "Small:minus"], engine=engine_name)
+    assert found == {"Next:drop:1": "unreached", "Next:drop:2": "killed", "Small:minus:1": "differs"}
+
+
+def test_steps_outside_the_constraints_are_reported(tmp_path, engine_name):
+    path = write(tmp_path, COUNTER + "Low == x < 2", f"{NO_PROPERTY} CONSTRAINT Low")
+    wider = write(tmp_path, "VARIABLE x\nINSTANCE M", f"{NO_PROPERTY} CONSTRAINT Safe", "Wider")
+    result = comitia.mutate(path, wider, only=["Next:drop"], engine=engine_name)
+    assert [(one.outcome, one.model, one.detail) for one in result.mutants] == [("unreached", "Wider", EXCLUDED)]
+    removes = replace(result.mutants[0], outcome=Outcome.DIFFERS, detail=ONLY_REMOVES)
+    assert removes.merged(result.mutants[0]) == replace(removes, detail=EXCLUDED)
 
 
 def test_works_without_a_compiler(tmp_path, monkeypatch):

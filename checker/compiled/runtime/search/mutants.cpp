@@ -16,7 +16,7 @@ bool probes_mutants;
 
 namespace probing {
 
-enum Flag : u32 { DIFFERS = 1, NEEDS_SEARCH = 2, DEADLOCKS = 4 };
+enum Flag : u32 { DIFFERS = 1, NEEDS_SEARCH = 2, DEADLOCKS = 4, LEAVES_MODEL = 8 };
 
 struct Header {
     u32 has_started, current, count;
@@ -93,10 +93,12 @@ static u32 flags_in(const V* state, const Entry& entry) {
     if (mutated.words == original.words) return 0;
     if (!has_all_original) all_original.find(state, 0, 0);
     has_all_original = true;
-    for (const V* next : mutated.sorted())
-        if (compare(next, state) != 0 && !all_original.has(next) && matters(state, next, true))
-            return DIFFERS | NEEDS_SEARCH;
     u32 flags = mutated.words.empty() && original.words.size() == all_original.words.size() ? DEADLOCKS : 0;
+    for (const V* next : mutated.sorted()) {
+        if (compare(next, state) == 0 || all_original.has(next)) continue;
+        if (matters(state, next, true)) return DIFFERS | NEEDS_SEARCH;
+        flags |= LEAVES_MODEL;
+    }
     if (entry.flags & DIFFERS) return flags;
     bool has_all_mutated = false;
     for (const V* next : original.sorted()) {
