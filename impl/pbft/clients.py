@@ -1,6 +1,6 @@
 """A replica's record of its clients: the last reply and the pending request of each.
 
-Only one request and one reply are stored per client, so no client can make the record grow.
+At most two requests and one reply are stored per client, so no client can make the record grow.
 """
 
 from __future__ import annotations
@@ -17,8 +17,10 @@ class Clients:
 
     def __init__(self) -> None:
         self._last: dict[str, ClientRecord] = {}
-        # The pending request of each client, in order of arrival.
+        # The latest pending request of each client, in the order in which the clients began to wait.
         self.pending: dict[str, Signed[Request]] = {}
+        # The request with which each of these clients began to wait, in the same order.
+        self._awaited: dict[str, Signed[Request]] = {}
 
     @property
     def records(self) -> tuple[ClientRecord, ...]:
@@ -27,8 +29,8 @@ class Clients:
 
     @property
     def oldest(self) -> Signed[Request] | None:
-        """The pending request that has waited longest."""
-        return next(iter(self.pending.values()), None)
+        """The request that has waited longest. It waits until it or a later one of its client is executed."""
+        return next(iter(self._awaited.values()), None)
 
     def last(self, client: str) -> ClientRecord | None:
         return self._last.get(client)
@@ -48,10 +50,9 @@ class Clients:
         return None if waiting.content == request else Refusal.REUSED_TIMESTAMP
 
     def wait_for(self, request: Signed[Request]) -> None:
-        """Put `request` at the end of the queue, replacing its client's earlier request. A repeat keeps its place."""
-        if self.pending.get(request.content.client) != request:
-            self.pending.pop(request.content.client, None)
-            self.pending[request.content.client] = request
+        """Queue `request`. If it replaces an earlier request of its client, it takes that one's place."""
+        self.pending[request.content.client] = request
+        self._awaited.setdefault(request.content.client, request)
 
     def executed(self, request: Request, result: bytes) -> None:
         """Cache the result as the client's last reply, and remove the request from the queue."""
@@ -65,6 +66,10 @@ class Clients:
             self._forget_pending(record.client, record.timestamp)
 
     def _forget_pending(self, client: str, timestamp: int) -> None:
-        waiting = self.pending.get(client)
-        if waiting is not None and waiting.content.timestamp <= timestamp:
-            del self.pending[client]
+        """End the client's wait if `timestamp` serves it. A later request of the client goes to the queue's end."""
+        awaited = self._awaited.get(client)
+        if awaited is not None and awaited.content.timestamp <= timestamp:
+            del self._awaited[client]
+            latest = self.pending.pop(client)
+            if latest.content.timestamp > timestamp:
+                self.wait_for(latest)

@@ -25,7 +25,7 @@ An input is either refused before it changes anything, and counted in `refusals`
 queues messages. `_effects` then collects what to persist.
 
 A faulty member cannot fill the memory. A replica stores one vote of each kind per replica and sequence number between
-the water marks, one view change per replica, one request and one reply per client, and one batch per sequence
+the water marks, one view change per replica, two requests and one reply per client, and one batch per sequence
 number and view until that number is committed. Faulty members alone cannot make more than f views fail in a row.
 """
 
@@ -323,12 +323,21 @@ class PbftCore(NormalCase):
     # Retransmission (TOCS'02, section 5.2) ---------------------------------------------------------------------------
 
     def _send_status(self) -> None:
-        self._seal_and_send(Status(self.view, self.is_active, self.low, self.executed), *self.others)
+        self._seal_and_send(Status(self.view, self.is_active, self.low, self._settled()), *self.others)
         self._fetch_state()
         slot = self.log.get(self.executed + 1)
         if slot is not None and slot.is_committed and slot.digest is not None and slot.body is None:
             self._fetch_batch(slot.sequence, slot.digest)
         self._relay_pending()
+
+    def _settled(self) -> int:
+        """Return the sequence number up to which this replica needs no more votes.
+
+        A new view repeats batches that it has executed. It must prepare them again, because a lagging replica may need
+        its COMMIT, and their PREPAREs may have been lost or have arrived before the NEW-VIEW.
+        """
+        unprepared = (slot.sequence - 1 for slot in self.log if slot.digest is not None and not slot.is_prepared)
+        return min([self.executed, *unprepared])
 
     def _relay_pending(self) -> None:
         if self.is_active and not self.is_primary:

@@ -135,7 +135,10 @@ class NewView:
 
 @dataclass(frozen=True, slots=True)
 class Status:
-    """A replica's periodic report of its progress, so that others resend what it has missed (TOCS'02, section 5.2)."""
+    """A replica's periodic report of its progress, so that others resend what it has missed (TOCS'02, section 5.2).
+
+    The sender has executed the sequence numbers up to `executed`, and needs no votes of this view for them.
+    """
 
     view: int
     is_active: bool

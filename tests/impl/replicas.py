@@ -9,8 +9,9 @@ from typing import Any
 from comitia.impl.agreement import DurableState, Effects
 from comitia.impl.signing import Authentication, Scheme, SymmetricKeyring
 
-REPLICAS = ("a", "b", "c", "d")
-SECRETS = {name: name.encode() * 16 for name in REPLICAS}
+NAMES = tuple("abcdefg")
+REPLICAS = NAMES[:4]
+SECRETS = {name: name.encode() * 16 for name in NAMES}
 BAD = b"bad"
 
 

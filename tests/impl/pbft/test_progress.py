@@ -4,10 +4,12 @@ from __future__ import annotations
 
 import pytest
 from comitia.impl.pbft import Refusal
+from comitia.impl.pbft.clients import Clients
 from comitia.impl.pbft.messages import (
     GENESIS,
     Checkpoint,
     FetchState,
+    NewView,
     Prepare,
     Proposal,
     Request,
@@ -209,3 +211,59 @@ def test_a_batch_that_one_replica_has_prepared_survives_many_failed_views() -> N
     cluster.passes = lambda source, dest, message: True
     cluster.tick(50)
     assert all(core.executed for core in cluster.cores.values())
+
+
+@pytest.mark.parametrize("missed", [NewView, Prepare])
+def test_an_executed_batch_is_prepared_again_although_its_prepares_were_early_or_lost(missed: type) -> None:
+    cluster = Cluster()
+    cluster.passes = lambda source, dest, message: (source, dest) != ("r1", "r4")
+    cluster.invoke("c1", b"x")
+    cluster.deliver()
+    del cluster.cores["r1"]
+    cluster.passes = lambda source, dest, message: (dest, content_type(message)) != ("r3", missed)
+    for core in cluster.cores.values():
+        core.abandon_view()
+    cluster.tick()
+    assert [core.executed for core in cluster.cores.values()] == [1, 1, 0]
+    cluster.passes = lambda source, dest, message: True
+    cluster.tick(3 * cluster.config.status_ticks)
+    assert [(core.view, core.executed) for core in cluster.cores.values()] == [(1, 1)] * 3
+
+
+def send_hastily(cluster: Cluster, clients: tuple[str, ...], dests: tuple[str, ...]) -> None:
+    """Let each client send a new request in each of 60 ticks, while a message takes one tick."""
+    for timestamp in range(1, 61):
+        due = [(client, dest, cluster.request(client, timestamp, b"y")) for client in clients for dest in dests]
+        due += cluster.queue
+        cluster.queue.clear()
+        for source, dest, message in due:
+            if dest in cluster.cores and cluster.passes(source, dest, message):
+                cluster.carry_out(dest, cluster.cores[dest].step(message))
+        for name, core in cluster.cores.items():
+            cluster.carry_out(name, core.tick())
+
+
+@pytest.mark.parametrize("dests", [("r1", "r2", "r3", "r4"), ("r1",), ("r3", "r4")])
+@pytest.mark.parametrize("clients", [("c1",), ("c1", "c2")])
+def test_clients_that_do_not_wait_for_answers_depose_no_correct_primary(clients: tuple, dests: tuple) -> None:
+    cluster = Cluster(make_config(max_batch=1))
+    send_hastily(cluster, clients, dests)
+    assert {core.view for core in cluster.cores.values()} == {0}
+    assert all(cluster.cores["r2"].clients.last(client).timestamp > 40 for client in clients)
+
+
+def test_a_primary_cannot_ignore_a_client_that_does_not_wait_for_answers() -> None:
+    cluster = Cluster()
+    cluster.passes = lambda source, dest, message: (dest, getattr(message, "sender", None)) != ("r1", "c1")
+    send_hastily(cluster, ("c2", "c1"), cluster.config.replicas)
+    assert cluster.cores["r2"].view == 1 and cluster.cores["r2"].clients.last("c1")
+
+
+def test_a_client_keeps_its_place_in_the_queue_until_it_is_served() -> None:
+    """The services of Tendermint and HotStuff fill their batches from this queue too."""
+    request, queue = Cluster().request, Clients()
+    for client, timestamp in [("c1", 1), ("c2", 1), ("c1", 2)]:
+        queue.wait_for(request(client, timestamp, b"x"))
+    assert list(queue.pending) == ["c1", "c2"]
+    queue.executed(Request(1, "c1", b"x"), b"")
+    assert list(queue.pending.values()) == [request("c2", 1, b"x"), request("c1", 2, b"x")]
