@@ -221,7 +221,7 @@ class Replica(Receiver):
         deadline = time.monotonic() + timeout
         while self._is_serving:
             peers = [name for name, link in self._transport.links.items() if link.connection is not None]
-            if self._member.hand_over(peers, self._transport.reporting):
+            if self._seal.is_final or self._member.hand_over(peers, self._transport.reporting):
                 return True
             if time.monotonic() >= deadline:
                 self.log.warning("no other member has taken over in time")
@@ -423,7 +423,7 @@ class Replica(Receiver):
                     f"the request was executed, but a result has at most {MAX_RESULT_BYTES} bytes, not {len(result)}"
                 )
                 status, result = Status.REFUSED, reason.encode()
-            if self._seal.is_set and self._seal.withholds(connection.sender, kind, status):
+            if self._seal.is_set and self._seal.withholds(connection.sender, kind, status, connection):
                 if kind is Kind.MESSAGE:
                     return
                 status, result = Status.UNDECIDED, b""

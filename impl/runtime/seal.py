@@ -5,7 +5,9 @@ a quorum. A sealed member acknowledges nothing to any other client, and exchange
 that quorum, which therefore cannot decide or learn anything new. The administrator's export passes through the log
 after all that was acknowledged, so it has the final state.
 
-The seal is a note in the member's folder, and lasts until it is cancelled.
+The seal is a note in the member's folder. Any administrator may cancel it, until the client makes it final after the
+export. A member with a final seal talks to no other member. The successor may exist by then, so only a request that
+names it as abandoned removes that seal. specs/replacement has the specification.
 
 With a Byzantine protocol, no client or other member may be able to stop a member. So a request needs the certificate of
 a named administrator, or a signature by the member's own key. That covers a challenge, which prevents a replay.
@@ -19,27 +21,50 @@ from typing import NamedTuple
 import msgspec  # pyright: ignore[reportMissingImports]
 
 from ..signing import Authentication
-from .errors import StorageDamaged
+from .errors import StorageDamaged, StorageRefused
 from .network.requests import Answer, Kind, Status
 from .network.transport import Incoming
 from .storage.interface import SEALED, Notebook
 
 _HARMLESS = frozenset({Kind.STATUS, Kind.SEAL})
+FORMAT = 2
+"""The format of the note. Format 1 is a bare list of members."""
+_CHALLENGE_PREFIX = b"final seals:"
+"""Marks the challenges of members that know final seals. Release 47da3c2 takes only three fields of a request."""
 
 
 class SealRequest(NamedTuple):
     """A request to seal a member together with `members`, or to remove the seal if there are none.
 
-    Only the client that has set a seal can remove it, unless the request `is_forced`.
+    Only a request with the seal's `successor` can change it, or without one, the client that has set it. A request that
+    `is_forced` can too, unless the seal is final and its successor is not among the `abandoned`.
     """
 
     members: tuple[str, ...]
     is_forced: bool = False
     signature: bytes = b""
+    successor: str = ""
+    is_final: bool = False
+    abandoned: tuple[str, ...] = ()
 
     def signed_part(self, challenge: bytes) -> bytes:
         """Return the content to sign, with a prefix that no signed message of a protocol begins with."""
-        return b"seal:" + msgspec.msgpack.encode((challenge, self.members, self.is_forced))
+        return b"seal:" + msgspec.msgpack.encode((challenge, self.members, self.is_forced, *self._extension(challenge)))
+
+    def encode(self, challenge: bytes) -> bytes:
+        """Return the body for the member that has sent `challenge`."""
+        return msgspec.msgpack.encode((self.members, self.is_forced, self.signature, *self._extension(challenge)))
+
+    def _extension(self, challenge: bytes) -> tuple[object, ...]:
+        fields = self.successor, self.is_final, self.abandoned
+        return fields if any(fields) and challenge.startswith(_CHALLENGE_PREFIX) else ()
+
+
+class _Note(msgspec.Struct, frozen=True):
+    members: tuple[str, ...] = ()
+    successor: str = ""
+    is_final: bool = False
+    format: int = FORMAT
 
 
 class Seal:
@@ -47,34 +72,46 @@ class Seal:
 
     def __init__(self) -> None:
         self.is_set = False
-        self._members: tuple[str, ...] = ()
-        self._sealer: str | None = None
+        self._note = _Note()
+        self._sealer: Incoming | None = None
         self._notebook: Notebook | None = None
         self._signer: Authentication | None = None
+
+    @property
+    def is_final(self) -> bool:
+        return self._note.is_final
 
     def restore(self, notebook: Notebook | None, signer: Authentication | None) -> None:
         """Read the stored seal of the member with the keys `signer`. Raises ServiceError."""
         self._notebook, self._signer = notebook, signer
-        if notebook is not None and (note := notebook.read_note(SEALED)) is not None:
+        if notebook is not None and (content := notebook.read_note(SEALED)) is not None:
+            path = notebook.path_of_note(SEALED)
             try:
-                self._members = msgspec.json.decode(note, type=tuple[str, ...])
+                note = msgspec.json.decode(content, type=_Note | tuple[str, ...])
             except ValueError as error:
-                raise StorageDamaged(notebook.path_of_note(SEALED), 0, str(error)) from error
-            self.is_set = bool(self._members)
+                raise StorageDamaged(path, 0, str(error)) from error
+            self._note = note if isinstance(note, _Note) else _Note(note)
+            if self._note.format != FORMAT:
+                raise StorageRefused(f"{path}: format {self._note.format} is unknown; this version reads {FORMAT}")
+            self.is_set = bool(self._note.members)
 
     def excludes(self, member: str) -> bool:
         """Return True if no message may pass to or from `member`."""
-        return self.is_set and member not in self._members
+        return self.is_set and (self.is_final or member not in self._note.members)
 
-    def withholds(self, client: str, kind: Kind, status: Status) -> bool:
-        """Return True if `client` must not get an answer with `status` to a request of `kind`."""
-        is_result = status in (Status.DONE, Status.FAILED)
-        return self.is_set and is_result and client != self._sealer and kind not in _HARMLESS
+    def withholds(self, client: str, kind: Kind, status: Status, connection: Incoming | None = None) -> bool:
+        """Return True if `client` must not get an answer with `status` to a request of `kind`.
+
+        A faulty member could connect under the sealer's name, so with a Byzantine protocol the `connection` counts.
+        """
+        if not self.is_set or status not in (Status.DONE, Status.FAILED) or kind in _HARMLESS:
+            return False
+        return not self._is_sealer(client) or (self._signer is not None and connection not in (None, self._sealer))
 
     def request_received(self, connection: Incoming, body: bytes, answer: Answer, is_administrator: bool) -> None:
         """Handle a request of the kind SEAL. Raises ValueError if it is malformed, and StorageFailed."""
         if not body:
-            connection.challenge = secrets.token_bytes(16)
+            connection.challenge = _CHALLENGE_PREFIX + secrets.token_bytes(16)
             answer(Status.DONE, connection.challenge)
             return
         request = msgspec.msgpack.decode(body, type=SealRequest)
@@ -83,12 +120,33 @@ class Seal:
             answer(Status.REFUSED, b"this needs the member's private key in keys/, or an administrator's certificate")
         elif self._notebook is None:
             answer(Status.REFUSED, b"its storage cannot keep a seal")
-        elif self.is_set and connection.sender != self._sealer and not request.is_forced:
-            answer(Status.REFUSED, b"another replacement has sealed it; finish that, or run `comitia replace --cancel`")
+        elif objection := self._objection(request, connection.sender):
+            answer(Status.REFUSED, objection.encode())
         else:
-            self._notebook.write_note(SEALED, msgspec.json.encode(request.members) + b"\n")
-            self._members, self._sealer, self.is_set = request.members, connection.sender, bool(request.members)
+            note = _Note(request.members, request.successor, request.is_final) if request.members else _Note()
+            self._notebook.write_note(SEALED, msgspec.json.encode(note) + b"\n")
+            self._note, self.is_set = note, bool(note.members)
+            self._sealer = connection if self.is_set else None
             answer(Status.DONE, b"")
+
+    def _objection(self, request: SealRequest, client: str) -> str:
+        """Return the reason to refuse an authentic request, if any."""
+        successor = self._note.successor
+        if request.successor == successor and (successor or self._is_sealer(client)):
+            return ""
+        if request.is_final:
+            return "its seal has been cancelled"
+        if self.is_final and successor not in request.abandoned:
+            return (
+                f"another replacement has sealed it for the successor {successor}. Use the new cluster file, or if"
+                " there is none, run `comitia replace --cancel` where `comitia replace` ran"
+            )
+        if self.is_set and not request.is_forced:
+            return "another replacement has sealed it; finish that, or run `comitia replace --cancel`"
+        return ""
+
+    def _is_sealer(self, client: str) -> bool:
+        return self._sealer is not None and client == self._sealer.sender
 
     def _is_authentic(self, request: SealRequest, challenge: bytes) -> bool:
         if self._signer is None:

@@ -2,18 +2,20 @@
 
 Raft removes the member and adds it again, and keeps serving. The other protocols have fixed members, and an empty one
 must not vote in place of its predecessor. So their cluster is sealed (see `seal`), and a successor takes its state.
+
+The successor's cluster file is written as a draft before the seals become final. Finishing and cancelling both rename
+that draft, so only one of them can succeed.
 """
 
 from __future__ import annotations
 
 import asyncio
 import time
-from collections.abc import Iterable
+from collections.abc import Iterable, Iterator
+from contextlib import contextmanager
 from dataclasses import replace
 from pathlib import Path
 from typing import Any
-
-import msgspec  # pyright: ignore[reportMissingImports]
 
 from ...protocols import BYZANTINE
 from ...quorum import majority, tolerated_byzantine_faults
@@ -28,11 +30,13 @@ from ..network.tls import Tls
 from ..protocol import ServiceClient
 from ..seal import SealRequest
 from ..storage.disk import file_name
+from ..storage.files import use_draft
 from .restoring import TIMEOUT_SECONDS
-from .succession import install, keep, make_backup, successor_of
+from .succession import keep, make_backup, prepare, successor_of
 
 ANSWER_SECONDS = 5.0
 RETRY_SECONDS = 0.1
+PENDING, CANCELLED = ".pending", ".cancelled"
 
 
 async def replace_member(
@@ -66,14 +70,15 @@ async def replace_member(
 async def cancel_replacement(file: str | Path, *, tls: Tls | None = None, timeout: float = ANSWER_SECONDS) -> list[str]:
     """Remove the seals of an interrupted `replace_member`, and return the members that did not answer.
 
-    Call it only if no successor has been written. Raises ServiceError if no member is reached, or one refuses.
+    Raises ServiceError if no member is reached, or one refuses because the replacement may have finished.
     """
     file = Path(file)
     cluster = read_cluster(file)
     client = open_client(file, tls=tls, timeout=timeout)
     try:
         running, problems = await ask_each(client.ask, cluster.nodes, Kind.SEAL, b"", time.monotonic() + timeout, 1)
-        refusals = await _send(file, cluster, client, running, SealRequest((), is_forced=True), timeout)
+        request = SealRequest((), is_forced=True, abandoned=_abandon_drafts(file))
+        refusals = await _send(file, cluster, client, running, request, timeout)
         if refusals or not running:
             raise ServiceError("; ".join(refusals or problems.values()))
         return list(problems)
@@ -121,7 +126,7 @@ async def _first_status(client: Client, name: str, deadline: float) -> dict[str,
 
 
 async def _succeed(file: Path, client: ServiceClient, cluster: Cluster, name: str, patience: float) -> Cluster:
-    size = len(cluster.nodes)
+    size, successor = len(cluster.nodes), successor_of(cluster)
     quorum = size - tolerated_byzantine_faults(size) if cluster.protocol in BYZANTINE else majority(size)
     others = [other for other in cluster.nodes if other != name]
     running, problems = await ask_each(client.ask, others, Kind.SEAL, b"", time.monotonic() + patience, quorum)
@@ -130,24 +135,62 @@ async def _succeed(file: Path, client: ServiceClient, cluster: Cluster, name: st
         raise ServiceError(
             f"a quorum of {quorum} must run without {name} ({reasons}). If it is lost, see `comitia recover`"
         )
-    members, successor = tuple(sorted(running)), successor_of(cluster)
-    try:
-        refusals = await _send(file, cluster, client, members, SealRequest(members), patience)
-        if refusals:
+    members, label = tuple(sorted(running)), Path(successor.backup).stem
+    draft, key = file.with_name(f"{file.name}.{label}{PENDING}"), file.parent / KEYS_FOLDER / f"{name}.{label}"
+
+    async def seal(*, is_final: bool) -> None:
+        request = SealRequest(members, successor=label, is_final=is_final)
+        if refusals := await _send(file, cluster, client, members, request, patience):
             raise ServiceError("; ".join(refusals))
+
+    try:
+        await seal(is_final=False)
         backup = make_backup(cluster, await client.export())
-        if cluster.protocol in BYZANTINE:
-            successor = _with_new_key(file, successor, name)
-        install(file, successor, backup)
+        with _reporting_files(file):
+            if cluster.protocol in BYZANTINE:
+                successor = _with_new_key(key, successor, name)
+            prepare(file, successor, backup)
+            write_cluster(draft, successor)
+            await seal(is_final=True)
+            if draft.with_suffix(CANCELLED).exists():
+                raise ServiceError("the replacement has been cancelled")
+            use_draft(file, draft)
     except BaseException as error:
         if read_cluster(file).cluster != cluster.cluster:
             raise
-        left = await _send(file, cluster, client, members, SealRequest(()), patience)
+        left = await _send(file, cluster, client, members, SealRequest((), successor=label), patience)
         if not isinstance(error, ServiceError):
             raise
         outcome = "If `comitia client status` shows a member as sealed, run `comitia replace --cancel`"
         raise ServiceError(f"{name} is not replaced: {error}. {outcome if left else 'The cluster goes on'}") from error
+    if cluster.protocol in BYZANTINE:
+        try:
+            use_draft(key.with_name(name), key)
+        except OSError as error:
+            raise ServiceError(
+                f"{name} is replaced, but you must rename {key} to {name}: {reason_of(error)}"
+            ) from error
     return successor
+
+
+def _abandon_drafts(file: Path) -> tuple[str, ...]:
+    """Keep all drafts of `file` from being installed, and return their successors. Raises ServiceError."""
+    prefix = f"{file.name}."
+    with _reporting_files(file):
+        drafts = [path for path in sorted(file.parent.iterdir()) if path.name.startswith(prefix)]
+        for path in drafts:
+            if path.suffix == PENDING:
+                use_draft(path.with_suffix(CANCELLED), path)
+    return tuple(path.stem.removeprefix(prefix) for path in drafts if path.suffix in (PENDING, CANCELLED))
+
+
+@contextmanager
+def _reporting_files(file: Path) -> Iterator[None]:
+    """Turn an OSError into a ServiceError that names its file, or else `file`."""
+    try:
+        yield
+    except OSError as error:
+        raise ServiceError(f"{error.filename or file}: {reason_of(error)}") from error
 
 
 async def _send(
@@ -164,7 +207,7 @@ async def _send(
 
                 signer = read_credentials(keys, name, public_keys_of(cluster)).authentication(cluster.cluster)
                 signed = request._replace(signature=signer.keyring.sign(request.signed_part(challenge)))
-            await ask_one(client.ask, name, Kind.SEAL, msgspec.msgpack.encode(signed), deadline)
+            await ask_one(client.ask, name, Kind.SEAL, signed.encode(challenge), deadline)
         except ServiceError as error:
             return str(error)
         return ""
@@ -172,15 +215,11 @@ async def _send(
     return [error for error in await asyncio.gather(*map(send, names)) if error]
 
 
-def _with_new_key(file: Path, successor: Cluster, name: str) -> Cluster:
-    """Give the member `name` a new key, because the old one may be lost or stolen. A copy of the old one is kept."""
+def _with_new_key(key: Path, successor: Cluster, name: str) -> Cluster:
+    """Write a new key for `name` to `key`, because the old one may be lost or stolen. A copy of the old one is kept."""
     from ..keys import make_keys
 
-    keys = file.parent / KEYS_FOLDER
-    try:
-        if (keys / name).exists():
-            keep(keys / name, keys / f"{name}.{file_name(successor.replaces[-1])}")
-        public = make_keys(keys, [name])[name]
-    except OSError as error:
-        raise ServiceError(f"{keys / name}: {reason_of(error)}") from error
+    if (old := key.with_name(name)).exists():
+        keep(old, key.with_name(f"{name}.{file_name(successor.replaces[-1])}"))
+    public = make_keys(key.parent, [key.name])[key.name]
     return replace(successor, public_keys={**successor.public_keys, name: public.hex()})

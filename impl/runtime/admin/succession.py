@@ -54,14 +54,19 @@ def install(file: Path, successor: Cluster, backup: Backup, folders: Iterable[Pa
 
     The old file is kept as `<old name>.json`. The new one is written last, so an interrupted call can be repeated.
     """
-    write_backup(file.parent / successor.backup, backup)
     try:
-        keep(file, file.with_name(f"{file_name(successor.replaces[-1])}.json"))
+        prepare(file, successor, backup)
         for folder in folders:
             fence(folder, successor.cluster)
         write_cluster(file, successor)
     except OSError as error:
         raise ServiceError(f"{error.filename or file}: {reason_of(error)}") from error
+
+
+def prepare(file: Path, successor: Cluster, backup: Backup) -> None:
+    """Write the first state of `successor`, and keep a copy of `file`. Raises ServiceError and OSError."""
+    write_backup(file.parent / successor.backup, backup)
+    keep(file, file.with_name(f"{file_name(successor.replaces[-1])}.json"))
 
 
 def keep(path: Path, copy: Path) -> None:

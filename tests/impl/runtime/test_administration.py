@@ -238,16 +238,38 @@ def test_a_seal_needs_the_members_key_lasts_over_a_restart_and_can_be_cancelled(
             old = cluster.file.read_bytes(), (tmp_path / "keys" / "n2").read_bytes()
             await replace_member(cluster.file, "n2")
             assert (tmp_path / "keys" / "n2").read_bytes() != old[1]
+            successor = read_cluster(cluster.file).cluster
             cluster.file.write_bytes(old[0])
             await cluster.stop("n1", "n2")
             await cluster.start("n1")
             assert cluster.replicas["n1"].status()["sealed"]
             with pytest.raises(ServiceError, match="another replacement has sealed it"):
                 await replace_member(cluster.file, "n2")
+            with pytest.raises(ServiceError, match=f"sealed it for the successor {successor}"):
+                await cancel_replacement(cluster.file)
+            # A command that is killed before it installs the successor leaves its draft.
+            cluster.file.with_name(f"{cluster.file.name}.{successor}.pending").touch()
             assert await cancel_replacement(cluster.file) == ["n2"]
             await cluster.client.submit(b"again")
             assert await words_of(cluster.file) == {b"served", b"again"}
 
+    run(main)
+
+
+def test_the_seals_and_requests_of_release_47da3c2_still_work(tmp_path):
+    async def main():
+        async with deployed(tmp_path, "zab", size=1) as cluster:
+            await cluster.stop()
+            (tmp_path / "n1" / "sealed").write_bytes(b'["n1","n3"]\n')
+            await cluster.start()
+            assert cluster.replicas["n1"].is_sealed
+            await cluster.client.ask("n1", Kind.SEAL, cancel, time.monotonic() + PATIENCE_SECONDS)
+            assert not cluster.replicas["n1"].is_sealed
+
+    cancel, challenge = msgspec.msgpack.encode(((), True, b"")), bytes(16)
+    request = SealRequest((), is_forced=True, abandoned=("next",))
+    assert request.encode(challenge) == cancel
+    assert request.signed_part(challenge) == b"seal:" + msgspec.msgpack.encode((challenge, (), True))
     run(main)
 
 

@@ -32,6 +32,7 @@ def _parse() -> argparse.Namespace:
     parser.add_argument("--workers", type=int, default=1, metavar="N", help="number of processes (1)")
     parser.add_argument("--revert", choices=REVERTS, default="", help="take this fix out; use a FILE of its own")
     parser.add_argument("--no-upgrade", action="store_true", help=f"do not load the release {PREVIOUS_COMMIT}")
+    parser.add_argument("--replacements", action="store_true", help="run the cases of replacements.py; not for Raft")
     parser.add_argument("--until-failure", action="store_true", help="stop at the first seed that fails")
     output = parser.add_mutually_exclusive_group()
     output.add_argument("--out", type=Path, metavar="FILE", help="append the results to FILE, and resume from it")
@@ -39,6 +40,11 @@ def _parse() -> argparse.Namespace:
     arguments = parser.parse_args()
     if unknown := set(arguments.protocols) - set(PROTOCOLS):
         parser.error(f"unknown protocol {min(unknown)!r}")
+    if arguments.replacements:
+        if "raft" in arguments.protocols:
+            parser.error("--replacements is for the protocols with fixed members")
+        arguments.protocols = arguments.protocols or [name for name in PROTOCOLS if name != "raft"]
+        arguments.no_upgrade = True
     return arguments
 
 
@@ -85,7 +91,7 @@ def main() -> int:
         previous = None if arguments.no_upgrade else load_previous(Path(folder))
         if previous is None and not arguments.no_upgrade:
             sys.exit(f"the history of this repository lacks the commit {PREVIOUS_COMMIT}; pass --no-upgrade")
-        _settings = Settings(load(), previous, arguments.revert)
+        _settings = Settings(load(), previous, arguments.revert, arguments.replacements)
         gc.freeze()
         workers = ProcessPoolExecutor(arguments.workers, multiprocessing.get_context("fork"))
         with workers, open(arguments.out or os.devnull, "ab", buffering=0) as file:

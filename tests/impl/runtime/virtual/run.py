@@ -18,6 +18,7 @@ from .deployment import Deployment
 from .hosts import Failure
 from .operator import Operator
 from .releases import Release
+from .replacements import disturb_replacement
 from .reverted import REVERTS
 from .thresholds import lower_thresholds
 from .world import World, use_cheap_signatures
@@ -34,6 +35,7 @@ class Settings:
     current: Release
     previous: Release | None
     revert: str = ""
+    disturbs_replacement: bool = False
 
 
 @dataclass
@@ -83,7 +85,7 @@ def _simulate(protocol: str, seed: int, settings: Settings, folder: Path, is_ver
         REVERTS[settings.revert]()
     failure = ""
     try:
-        world.loop.run(world.operator, _scenario(Deployment(world, protocol, first, settings.current)))
+        world.loop.run(world.operator, _scenario(Deployment(world, protocol, first, settings.current), seed, settings))
     except Failure as error:
         failure = str(error)
     except Exception as error:
@@ -101,7 +103,7 @@ def _give_up(_signal: int, _frame: object) -> None:
     raise Failure(f"the run takes more than {MAX_CPU_SECONDS} s of CPU time")
 
 
-async def _scenario(cluster: Deployment) -> None:
+async def _scenario(cluster: Deployment, seed: int, settings: Settings) -> None:
     await cluster.create()
-    await Operator(cluster).work()
+    await (disturb_replacement(cluster, seed) if settings.disturbs_replacement else Operator(cluster).work())
     await cluster.check()

@@ -10,6 +10,8 @@ from pathlib import Path
 import pytest
 from comitia.impl.runtime.cluster import PROTOCOLS
 
+from .replacements import CASES
+
 ROOT = Path(__file__).parents[4]
 
 
@@ -28,6 +30,14 @@ def test_all_protocols_keep_their_promises(tmp_path):
     outcomes = simulate(tmp_path / "out", "--runs", "2")
     assert [outcome["failure"] for outcome in outcomes] == [""] * 2 * len(PROTOCOLS)
     assert {"partition", "power loss", "operation"} <= {event for one in outcomes for event in one["counts"]}
+
+
+@pytest.mark.slow
+@pytest.mark.sampled(3)
+@pytest.mark.parametrize("protocol", [name for name in PROTOCOLS if name != "raft"])
+def test_a_disturbed_replacement_loses_no_write(tmp_path, protocol):
+    outcomes = simulate(tmp_path / "out", protocol, "--replacements", "--runs", str(len(CASES)))
+    assert [outcome["failure"] for outcome in outcomes] == [""] * len(CASES)
 
 
 @pytest.mark.slow

@@ -7,9 +7,11 @@ import itertools
 import random
 from collections import defaultdict
 from collections.abc import Awaitable, Callable, Sequence
+from contextlib import suppress
 from pathlib import Path
 
 from comitia.impl.linearizability import Operation, is_linearizable
+from comitia.impl.runtime import ClusterReplaced
 
 from ..crashes import step
 from .coordination import Counting
@@ -48,7 +50,8 @@ class Workload:
         counting = Counting(self._world)
 
         async def use(connect: Callable[[], object], draw: random.Random | None) -> None:
-            await (counting.watch(connect()) if draw is None else counting.increment(connect(), draw))
+            with suppress(ClusterReplaced):  # The program ends with its cluster.
+                await (counting.watch(connect()) if draw is None else counting.increment(connect(), draw))
 
         for host, connect in zip(hosts, clients, strict=True):
             self._processes.append(Process(host))

@@ -1,0 +1,5 @@
+--------------------------- MODULE MCReplacement ---------------------------
+EXTENDS Replacement, TLC
+
+Symmetry == Permutations(Member \ Faulty) \cup Permutations(Command)
+=============================================================================
