@@ -349,8 +349,10 @@ class PbftCore(NormalCase):
         status = self._status_to_answer(sender, received)
         if status is None:
             return Refusal.TOO_OFTEN
-        if status.stable < self.low:
-            self._send(StableCheckpoint(self._checkpoints.stable), sender)
+        # The voters of a wanted checkpoint may not know that it is stable, and hand out its state only once they do.
+        stable = self._checkpoints.wanted or self._checkpoints.stable
+        if status.stable < stable.sequence:
+            self._send(StableCheckpoint(stable), sender)
         for checkpoint in self._checkpoints.own():
             if status.stable < checkpoint.sequence <= status.stable + self.config.window:
                 self._seal_and_send(checkpoint, sender)

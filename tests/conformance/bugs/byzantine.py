@@ -275,10 +275,10 @@ def _bug(protocol: str, make_core: type, seed: int, failure: str, suits: Callabl
 
 
 _VARIANTS = (
-    _bug("pbft", CountsOnlyThisView, 15, "progress"),
+    _bug("pbft", CountsOnlyThisView, 41, "progress"),
     _bug("pbft", SendsStateEveryTime, 115, "transfer", lambda one: one.state_bytes > 200 * one.link.bytes_per_ms > 0),
     _bug("pbft", AnyExecutionRestartsTimer, 71, "progress", under("censorship")),
-    _bug("pbft", AnswersReplayedStatus, 358, "progress", under("nagging")),
+    _bug("pbft", AnswersReplayedStatus, 171, "progress", under("nagging")),
     _bug("pbft", LosesCheckpoint, 8, "durability"),
     _bug("pbft", RebuildsViewChange, 168, "trace"),
     _bug("pbft", RefusesOvertakenState, 302, "transfer", lambda one: one.state_bytes > 0 < one.link.bytes_per_ms),

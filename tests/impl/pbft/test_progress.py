@@ -267,3 +267,17 @@ def test_a_client_keeps_its_place_in_the_queue_until_it_is_served() -> None:
     assert list(queue.pending) == ["c1", "c2"]
     queue.executed(Request(1, "c1", b"x"), b"")
     assert list(queue.pending.values()) == [request("c2", 1, b"x"), request("c1", 2, b"x")]
+
+
+def test_a_lagging_replica_gets_a_state_that_only_it_knows_to_be_stable() -> None:
+    cluster = Cluster(make_config(checkpoint_interval=1, window=2))
+    cluster.passes = lambda source, dest, message: dest != "r4"
+    cluster.invoke("c1", b"x")
+    cluster.deliver()
+    cluster.passes = lambda source, dest, message: (dest == "r4") == (content_type(message) is Checkpoint)
+    cluster.invoke("c1", b"y")
+    cluster.deliver()
+    del cluster.cores["r3"]
+    cluster.passes = lambda source, dest, message: True
+    cluster.tick(3 * cluster.config.status_ticks)
+    assert [(core.low, core.executed) for core in cluster.cores.values()] == [(2, 2)] * 3
