@@ -11,7 +11,7 @@ import traceback
 from collections.abc import Callable, Iterator, Mapping
 from contextlib import redirect_stderr
 from multiprocessing import Pipe
-from multiprocessing.connection import Connection, wait
+from multiprocessing.connection import wait
 from typing import Any, NamedTuple, NoReturn
 
 from ..report.summary import Summary
@@ -32,14 +32,14 @@ def run_one(check: Check, cpu_seconds: float | None = None) -> Finished:
 
 def run_each(checks: Mapping[int, Check], workers: int, cpu_seconds: float | None) -> Iterator[tuple[int, Finished]]:
     """Run at most `workers` checks at a time, and yield each one's key and result when it ends."""
-    waiting = list(reversed(checks.items()))
+    waiting = list(checks.items())[::-1]
     running: dict[Any, tuple[int, int]] = {}
     try:
         while waiting or running:
             while waiting and len(running) < workers:
                 (key, check), (reader, writer) = waiting.pop(), Pipe(duplex=False)
                 if (process := os.fork()) == 0:
-                    _serve(check, writer, cpu_seconds)
+                    _serve(check, writer.send, cpu_seconds)
                 running[reader] = key, process
                 writer.close()
             ready: Any = wait(list(running))[0]
@@ -60,7 +60,7 @@ def run_each(checks: Mapping[int, Check], workers: int, cpu_seconds: float | Non
             reader.close()
 
 
-def _serve(check: Check, writer: Connection, cpu_seconds: float | None) -> NoReturn:
+def _serve(check: Check, send: Callable[[object], None], cpu_seconds: float | None) -> NoReturn:
     try:
         gc.freeze()  # a collection would copy the pages that are shared with the parent
         signal.signal(signal.SIGINT, signal.SIG_IGN)
@@ -70,10 +70,10 @@ def _serve(check: Check, writer: Connection, cpu_seconds: float | None) -> NoRet
             resource.setrlimit(resource.RLIMIT_CORE, (0, 0))
             resource.setrlimit(resource.RLIMIT_CPU, (math.ceil(cpu_seconds), math.ceil(cpu_seconds)))
         with open(os.devnull, "w", encoding="utf-8") as null, redirect_stderr(null):  # the output of Print
-            writer.send(check())
+            send(check())
     except MemoryError:
-        writer.send(None)
+        send(None)
     except Exception:
-        writer.send(traceback.format_exc())
+        send(traceback.format_exc())
     finally:
         os._exit(0)

@@ -24,14 +24,14 @@ Site = tuple[object, ...]
 
 
 class Mutant(NamedTuple):
-    """One change to the expression at `site`. `span` is the changed text, and `index` that of a dropped conjunct."""
+    """One change to the expression at `site`. `span` is the changed text, and `conjunct` the index of a dropped one."""
 
     id: str
     kind: str
     site: Site
     span: Span
     change: str
-    index: int = 0
+    conjunct: int = 0
 
 
 def site_of(node: ir.Node) -> Site:

@@ -125,8 +125,8 @@ class Schema:
         test = ir.Builtin(span, OPERATORS["#" if mutant.kind == DROP else "="], operands)
         self._tests[test] = number
         if mutant.kind == DROP:
-            items = list(node.items)
-            items[mutant.index] = ir.Builtin(items[mutant.index].span, OPERATORS["=>"], (test, items[mutant.index]))
+            items, index = list(node.items), mutant.conjunct
+            items[index] = ir.Builtin(items[index].span, OPERATORS["=>"], (test, items[index]))
             return replace(node, items=tuple(items))
         if mutant.kind == UNCHANGED:
             primed, value = node.args

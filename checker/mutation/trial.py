@@ -5,6 +5,7 @@ from __future__ import annotations
 import os
 from collections.abc import Iterator
 from functools import partial
+from importlib import import_module
 from pathlib import Path
 from tempfile import TemporaryDirectory
 from typing import NamedTuple
@@ -73,6 +74,8 @@ class Trial:
         engine, problem = self._resources.engine, self._schema.problem
         assert problem.next is not None
         self._run.program.compile_next(problem.next)
+        if problem.temporal_properties:
+            import_module("..compiled.driver.behaviours", __package__)  # or else each forked process would load numpy
         if engine == "interpreted" or (self._simulation is not None and problem.temporal_properties):
             return run_one(self._check)
         most = max(1, INTERPRETED_STATES // len(self._schema.used))

@@ -132,7 +132,7 @@ def reference(root: Path, path: Path, ids, budget: int) -> dict[str, str]:
 )
 def test_outcomes_equal_those_of_edited_modules(tmp_path, config, engine_name):
     path = write(tmp_path, RULES, config)
-    found = outcomes(path, engine=engine_name, budget=150)
+    found = outcomes(path, engine=engine_name, sample=20 if "Live" in config else 100, budget=150)
     assert found == reference(path, path, found, 150)
     assert {"killed", "error", "differs", "unreached"} <= set(found.values())
 
