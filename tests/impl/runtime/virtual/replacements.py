@@ -11,11 +11,11 @@ from collections.abc import Awaitable, Callable, Iterable
 from dataclasses import replace
 from pathlib import Path
 
-from comitia.impl.runtime import ServiceError, cancel_replacement, open_client, replace_member
+from comitia.impl.runtime import ServiceError, cancel_replacement, open_client, recover, replace_member, survey
 from comitia.impl.runtime.byzantine_client import ByzantineClient
 from comitia.impl.runtime.client import Client
 from comitia.impl.runtime.cluster import read_cluster
-from comitia.impl.runtime.keyvalue import KeyValueClient
+from comitia.impl.runtime.keyvalue import KeyValueClient, KeyValueStore
 
 from .deployment import Deployment
 from .hosts import Failure, Host, until
@@ -148,6 +148,12 @@ class Replacement:
         self._after_export(write)
         await replace_member(self._cluster.file, self._old.name)
 
+    async def successor_is_lost(self) -> None:
+        """Lose the files that the command has written, and recover from the sealed members' folders."""
+        await replace_member(self._copy, self._old.name)
+        await asyncio.gather(*[host.stop() for host in self._cluster.hosts.values()])
+        await recover(await survey(self._cluster.file, KeyValueStore, [host.folder for host in self._others]))
+
     # Steps -----------------------------------------------------------------------------------------------------------
 
     def _has_successor(self, file: Path) -> bool:
@@ -206,6 +212,7 @@ CASES = (
     Replacement.two_commands_race,
     Replacement.member_misses_a_successor,
     Replacement.client_poses_as_command,
+    Replacement.successor_is_lost,
 )
 
 
