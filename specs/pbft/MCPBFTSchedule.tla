@@ -63,17 +63,22 @@ Gap ==
      Leaves({r2, r3}, 2) >>
 
 (*****************************************************************************)
-(* The replicas in S commit a batch at 1 and take a checkpoint. They commit  *)
-(* another at 2. Then those in T change the view, before or after they learn *)
-(* of the checkpoint. The replica that has missed everything is the next     *)
-(* primary, or a backup of the faulty primary r1.                            *)
+(* r1 misses a checkpoint at 1, and a batch at 2 that only r3 prepares. As   *)
+(* the next primary, it assigns 2 to that batch or to a new one.             *)
 (*****************************************************************************)
-Lagging(S, T) ==
-  << Votes(S, 0, {1}), Commits(S, 0, 1), Saves(S, 1),
-     Votes(S, 0, {2}), Commits(S, 0, 2), Leaves(T, 1), Votes(T, 1, {2}) >>
+LaggingPrimary ==
+  << Votes({r2, r3}, 0, {1}), Commits({r2, r3}, 0, 1), Saves({r2, r3}, 1),
+     Votes({r2, r3}, 0, {2}), Commits({r3}, 0, 2),
+     Leaves({r1, r2}, 1), Votes({r1}, 1, {2}) >>
 
-LaggingPrimary == Lagging({r2, r3}, {r1, r2})
-LaggingBackup  == Lagging({r0, r2}, {r2, r3})
+(*****************************************************************************)
+(* r3 misses a checkpoint at 1, and a batch that is committed at 2. The      *)
+(* faulty primary r1 starts view 1 with or without that checkpoint.          *)
+(*****************************************************************************)
+LaggingBackup ==
+  << Votes({r0, r2}, 0, {1}), Commits({r0, r2}, 0, 1), Saves({r0, r2}, 1),
+     Votes({r0, r2}, 0, {2}), Commits({r0, r2}, 0, 2),
+     Leaves({r2, r3}, 1), Votes({r2, r3}, 1, {2}) >>
 
 (*****************************************************************************)
 (* The faulty primary r0 fills the window with batches that repeat and       *)

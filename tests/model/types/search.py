@@ -90,7 +90,7 @@ def _of_definitions(problem: Problem, program: Program, types: Types, states: li
         t = types.type_of_state_function(node)
         try:
             evaluate = program.compile_value(node)
-            for state in some:
+            for state in some if definition.level is ir.Level.STATE else some[:1]:
                 value = evaluate(state)
                 if not belongs(value, t):
                     yield f"{name} is {brief(value)}, not of type {show(t)}"
