@@ -81,6 +81,24 @@ LaggingBackup ==
      Leaves({r2, r3}, 1), Votes({r2, r3}, 1, {2}) >>
 
 (*****************************************************************************)
+(* The checkpoint at 1 is not stable, and only the faulty primary r1 holds   *)
+(* the certificate for 2. It may show that to a backup, or propose another   *)
+(* batch.                                                                    *)
+(*****************************************************************************)
+Equivocation ==
+  << Votes({r0, r2}, 0, {1}), Commits({r0, r2}, 0, 1), Saves({r2}, 1),
+     Votes({r0, r2}, 0, {2}), Leaves({r2, r3}, 1), Votes({r2, r3}, 1, {1, 2}) >>
+
+(*****************************************************************************)
+(* No replica is faulty. r3 misses two checkpoints, and may learn of the     *)
+(* second from a NEW-VIEW before it fetches either.                          *)
+(*****************************************************************************)
+TwoCheckpoints ==
+  LET S == {r0, r1, r2}
+  IN  << Votes(S, 0, {1}), Commits(S, 0, 1), Saves(S, 1),
+         Votes(S, 0, {2}), Commits(S, 0, 2), Saves(S, 2), Leaves(S, 1) >>
+
+(*****************************************************************************)
 (* The faulty primary r0 fills the window with batches that repeat and       *)
 (* reorder the requests of two clients. A checkpoint follows.                *)
 (*****************************************************************************)

@@ -69,15 +69,6 @@ RepliesAreChosen ==
      /\ m = Reply(m.sender, ServerState(n)[m.result], m.result)
 
 (*****************************************************************************)
-(* Only signed requests are prepared, which with StatesAreChosen implies     *)
-(* Validity.                                                                 *)
-(*****************************************************************************)
-PreparedIsSigned ==
-  \A m \in Sent({"PRE-PREPARE", "PREPARE"}) :
-     Certified({"PRE-PREPARE", "PREPARE"}, m.view, m.seqno, m.batch)
-       => \A k \in DOMAIN m.batch : m.batch[k] \in requests
-
-(*****************************************************************************)
 (* A VIEW-CHANGE accounts for each COMMIT that its sender ever sends in an   *)
 (* earlier view: by its checkpoint, or by a report that is at least as       *)
 (* recent. So every quorum of VIEW-CHANGEs accounts for each committed       *)
