@@ -90,13 +90,15 @@ Equivocation ==
      Votes({r0, r2}, 0, {2}), Leaves({r2, r3}, 1), Votes({r2, r3}, 1, {1, 2}) >>
 
 (*****************************************************************************)
-(* No replica is faulty. r3 misses two checkpoints, and may learn of the     *)
-(* second from a NEW-VIEW before it fetches either.                          *)
+(* No replica is faulty. r2 misses the first checkpoint. r3 misses the       *)
+(* second, and may learn of it from a NEW-VIEW after a restart has undone    *)
+(* the first.                                                                *)
 (*****************************************************************************)
 TwoCheckpoints ==
-  LET S == {r0, r1, r2}
+  LET S == {r0, r1, r3}
+      T == {r0, r1, r2}
   IN  << Votes(S, 0, {1}), Commits(S, 0, 1), Saves(S, 1),
-         Votes(S, 0, {2}), Commits(S, 0, 2), Saves(S, 2), Leaves(S, 1) >>
+         Votes(T, 0, {2}), Commits(T, 0, 2), Saves(T, 2), Leaves(T, 1) >>
 
 (*****************************************************************************)
 (* The faulty primary r0 fills the window with batches that repeat and       *)

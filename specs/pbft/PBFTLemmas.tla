@@ -1,12 +1,10 @@
 ----------------------------- MODULE PBFTLemmas -----------------------------
 (*****************************************************************************)
-(* The steps from the agreement of PBFTCore to the properties of PBFT, as    *)
-(* invariants. A wrong rule violates one of them many steps before two       *)
-(* replicas disagree.                                                        *)
+(* The steps from the agreement of PBFTCore to the properties of PBFT. A     *)
+(* wrong rule violates one of them many steps before two replicas disagree.  *)
 (*                                                                           *)
-(* The lemmas use no definition that the actions use, except the             *)
-(* constructors of messages. Otherwise a mistake in it would be on both      *)
-(* sides.                                                                    *)
+(* The lemmas define certificates and execution independently of the         *)
+(* actions. A mistake in a shared definition would go unnoticed.             *)
 (*****************************************************************************)
 EXTENDS PBFT
 -----------------------------------------------------------------------------
@@ -89,4 +87,11 @@ ViewChangesAreTrue ==
      /\ ChosenUpTo(m.stable)
      /\ \A b \in m.prepared :
            Certified({"PRE-PREPARE", "PREPARE"}, b[1], b[2], b[3])
+
+(*****************************************************************************)
+(* A replica has discarded its log up to its low water mark. Once it has the *)
+(* state at that mark, it never loses these writes.                          *)
+(*****************************************************************************)
+StableStateIsDurable ==
+  [][\A i \in Correct : executed[i] >= low[i] => executed'[i] >= low[i]]_vars
 =============================================================================
