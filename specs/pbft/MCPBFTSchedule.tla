@@ -90,15 +90,24 @@ Equivocation ==
      Votes({r0, r2}, 0, {2}), Leaves({r2, r3}, 1), Votes({r2, r3}, 1, {1, 2}) >>
 
 (*****************************************************************************)
-(* No replica is faulty. r2 misses the first checkpoint. r3 misses the       *)
-(* second, and may learn of it from a NEW-VIEW after a restart has undone    *)
+(* No replica is faulty. r3 takes the first checkpoint and misses the        *)
+(* second. It may learn of that from a NEW-VIEW after a restart has undone   *)
 (* the first.                                                                *)
 (*****************************************************************************)
 TwoCheckpoints ==
   LET S == {r0, r1, r3}
       T == {r0, r1, r2}
-  IN  << Votes(S, 0, {1}), Commits(S, 0, 1), Saves(S, 1),
-         Votes(T, 0, {2}), Commits(T, 0, 2), Saves(T, 2), Leaves(T, 1) >>
+  IN  << Votes(Replica, 0, {1}), Commits(Replica, 0, 1), Saves(S, 1),
+         Votes(T, 0, {2}), Commits(T, 0, 2), Saves(T, 2),
+         Leaves({r0}, 1), Leaves({r2}, 1), Leaves({r1}, 1) >>
+
+(*****************************************************************************)
+(* r1 and r2 take a checkpoint. They may restart before they learn that it   *)
+(* is stable, from its votes or in a view change.                            *)
+(*****************************************************************************)
+Recovery ==
+  << Votes({r1, r2}, 0, {1}), Commits({r1, r2}, 0, 1), Saves({r1, r2}, 1),
+     Leaves({r1, r3}, 1) >>
 
 (*****************************************************************************)
 (* The faulty primary r0 fills the window with batches that repeat and       *)

@@ -51,7 +51,8 @@ Guards ==
     "DistinctSenders",    \* A NEW-VIEW counts senders, not VIEW-CHANGEs.
     "PersistVotes",       \* A replica's votes survive a restart,
     "PersistPrepared",    \*   as do its prepared certificates
-    "PersistView" }       \*   and its view.
+    "PersistView",        \*   and its view.
+    "RecoverFirst" }      \* It recovers a checkpoint before it discards the log.
 
 (*****************************************************************************)
 (* A request is identified by its client and timestamp, but a faulty client  *)
@@ -338,12 +339,22 @@ StatesAt(n) ==
     \cup IF Dropped("CheckpointQuorum") THEN {<<>>} ELSE {}
 
 (*****************************************************************************)
+(* Replica i may discard its log up to n. Its CHECKPOINT promises the others *)
+(* a state. If a restart has undone that state, it must first execute the    *)
+(* log again: otherwise every copy of both could be lost.                    *)
+(*****************************************************************************)
+MayDiscard(i, n) ==
+  Kept("RecoverFirst") =>
+    \A m \in Entries(i, {"CHECKPOINT"}) : m.seqno >= n => executed[i] >= n
+
+(*****************************************************************************)
 (* Replica i learns that its checkpoint at n is stable.                      *)
 (*****************************************************************************)
 CollectGarbage(i, n) ==
   /\ n > low[i]
   /\ \E state \in StatesAt(n) : /\ CheckpointOf(i, n, state) \in messages
                                 /\ Stable(n, state)
+  /\ MayDiscard(i, n)
   /\ low' = [low EXCEPT ![i] = n]
   /\ UNCHANGED <<clientVars, view, active, stateVars, messages>>
 
@@ -443,6 +454,7 @@ SendNewView(i, V, order) ==
   /\ i = Primary(view[i])
   /\ ~ active[i]
   /\ \E m \in V : m.sender = i
+  /\ MayDiscard(i, Mark(i, V))
   /\ active' = [active EXCEPT ![i] = TRUE]
   /\ low' = [low EXCEPT ![i] = Mark(i, V)]
   /\ messages' = messages \cup {NewView(view[i], V, order)}
@@ -458,6 +470,7 @@ AcceptNewView(i, v, V, order) ==
   /\ i # Primary(v)
   /\ v > view[i] \/ (v = view[i] /\ ~ active[i])
   /\ Exists(NewView(v, V, order))
+  /\ MayDiscard(i, Mark(i, V))
   /\ view' = [view EXCEPT ![i] = v]
   /\ active' = [active EXCEPT ![i] = TRUE]
   /\ low' = [low EXCEPT ![i] = Mark(i, V)]
@@ -595,6 +608,15 @@ WaterMarks ==
      /\ low[i] > 0 => Cardinality({j \in Correct : HasReached(j, low[i])})
                         >= WeakQuorum
      /\ \A n \in VotedAt(i) : n <= low[i] + LogSize
+
+(*****************************************************************************)
+(* F + 1 correct replicas can supply what a replica has discarded. Each has  *)
+(* reached that checkpoint, and has the state from which its own log starts. *)
+(*****************************************************************************)
+NothingLost ==
+  \A i \in Correct :
+     Cardinality({j \in Correct : HasReached(j, low[i]) /\ executed[j] >= low[j]})
+       >= WeakQuorum
 -----------------------------------------------------------------------------
 (*****************************************************************************)
 (* Witnesses. Each states that a desired event never happens, and must be    *)
