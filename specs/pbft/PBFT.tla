@@ -52,7 +52,7 @@ Guards ==
     "PersistVotes",       \* A replica's votes survive a restart,
     "PersistPrepared",    \*   as do its prepared certificates
     "PersistView",        \*   and its view.
-    "RecoverFirst" }      \* It recovers a checkpoint before it discards the log.
+    "RecoverFirst" }      \* It recovers before it discards its log.
 
 (*****************************************************************************)
 (* A request is identified by its client and timestamp, but a faulty client  *)
