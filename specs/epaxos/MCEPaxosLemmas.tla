@@ -114,7 +114,7 @@ Never(id) == FALSE
 (*****************************************************************************)
 FirstRounds ==
   \E id \in Id : \/ \E c \in Command : Submit(id, c)
-                 \/ \E r \in Replica : PreAccept(r, id)
+                 \/ IsOffered(id) /\ \E r \in Replica : PreAccept(r, id)
                  \/ CommitFast(id)
                  \/ ProposeSlow(id)
 
@@ -168,4 +168,15 @@ StagedNext ==
          \/ ~ IsRecovering /\ FirstRound(id)
          \/ id.owner \in Recovered /\ ~ IsRecovered(id) /\ Recovery(id)
          \/ promises = {} /\ IsAwaited(id) /\ Decision(id)
+
+(*****************************************************************************)
+(* Also lets replicas commit and learn one command before the other is       *)
+(* recovered.                                                                *)
+(*****************************************************************************)
+LearningNext ==
+  \/ StagedNext
+  \/ /\ promises = {} /\ checks = {}
+     /\ {id \in Id : ~ IsRecovered(id)} # {}
+     /\ \E r \in Joiner : \/ \E p \in proposals : Accept(r, p)
+                          \/ \E id \in Id : Learn(r, id)
 =============================================================================

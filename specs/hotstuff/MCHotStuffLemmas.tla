@@ -10,6 +10,11 @@ EXTENDS MCHotStuff
 AlwaysFaulty(v) == r4
 
 (*****************************************************************************)
+(* A leader may also try a name that is taken, that of the parent.           *)
+(*****************************************************************************)
+ChainOrTaken(v, p) == Chain(v, p) \cup {p}
+
+(*****************************************************************************)
 (* In a trace, a vote may name any block and any parent. Next has only the   *)
 (* pairs that fit, once Names is finite.                                     *)
 (*****************************************************************************)

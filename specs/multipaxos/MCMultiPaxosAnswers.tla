@@ -1,10 +1,17 @@
 ------------------------- MODULE MCMultiPaxosAnswers ------------------------
 (*****************************************************************************)
-(* A property of the steps of MultiPaxosReads that answer reads.             *)
+(* Properties of the steps of MultiPaxosReads that commit writes and answer  *)
+(* reads.                                                                    *)
 (*****************************************************************************)
 EXTENDS MCMultiPaxosReads
 
 TwoReads == Cardinality(reads) <= 2
+
+(*****************************************************************************)
+(* An acknowledged write stays acknowledged. Otherwise the floor of a read   *)
+(* could miss it.                                                            *)
+(*****************************************************************************)
+CommitsAreKept == [][LastCommitted <= LastCommitted']_allVars
 
 (*****************************************************************************)
 (* A read is answered from a prefix of the log that ends between its index   *)

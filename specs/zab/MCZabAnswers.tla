@@ -1,10 +1,16 @@
 ---------------------------- MODULE MCZabAnswers ----------------------------
 (*****************************************************************************)
-(* A property of the steps of ZabReads that answer reads.                    *)
+(* Properties of the steps of ZabReads that commit writes and answer reads.  *)
 (*****************************************************************************)
 EXTENDS MCZabReads
 
 TwoReads == Cardinality(reads) <= 2
+
+(*****************************************************************************)
+(* An acknowledged write stays acknowledged. Otherwise the floor of a read   *)
+(* could miss it.                                                            *)
+(*****************************************************************************)
+CommitsAreKept == [][LastCommitted <= LastCommitted']_allVars
 
 (*****************************************************************************)
 (* A read is answered from a prefix of the log that ends between its index   *)
