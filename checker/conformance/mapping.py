@@ -113,6 +113,19 @@ class Budget:
 
 
 @dataclass(frozen=True, slots=True)
+class Legacy:
+    """Other values of `constants` for old traces, whose header lists exactly the variables `observed`."""
+
+    observed: frozenset[str]
+    constants: dict[str, Any]
+    reason: str
+
+    @property
+    def warning(self) -> str:
+        return f"the mapping's [legacy] switch sets {', '.join(self.constants)}: {self.reason}"
+
+
+@dataclass(frozen=True, slots=True)
 class Mapping:
     """A parsed mapping, which relates the names in a trace to a specification.
 
@@ -140,6 +153,11 @@ class Mapping:
 
     history: dict[str, Any] = field(default_factory=dict)
     """The `[history]` table, which only `comitia linearize` reads."""
+    legacy: Legacy | None = None
+
+    def legacy_for(self, observed: Iterable[str] | None) -> Legacy | None:
+        """Return the legacy switch if it applies to a trace whose header lists the variables `observed`."""
+        return self.legacy if self.legacy is not None and self.legacy.observed == frozenset(observed or ()) else None
 
     @property
     def begins_anywhere(self) -> bool:
@@ -238,7 +256,16 @@ class _Reader:
             log=self.log,
             history=self._table(data, "history"),
             constants_from=self._text(data["constants_from"], "constants_from") if "constants_from" in data else None,
+            legacy=self._legacy(self._table(data, "legacy")) if "legacy" in data else None,
         )
+
+    def _legacy(self, table: dict[str, Any]) -> Legacy:
+        keys = list(Legacy.__dataclass_fields__)
+        self._only(table, keys, "[legacy]")
+        if not all(table.get(key) for key in keys):
+            raise self._error("legacy", "[legacy] is incomplete", ", ".join(keys))
+        observed = frozenset(self._texts(table["observed"], "observed"))
+        return Legacy(observed, self._table(table, "constants"), self._text(table["reason"], "reason"))
 
     def _check_placement(self, data: dict[str, Any]) -> None:
         """Raise MappingError for a setting that TOML made an entry of the table above it, where it has no effect.

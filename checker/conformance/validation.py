@@ -285,7 +285,8 @@ class Validator:
         Compiled values depend on the sort order of strings. That order is global to the process, and loading any model
         resets it. So the specification is compiled again if another model was loaded since the previous call.
         """
-        constants = json.dumps([trace.header.spec, trace.header.constants], sort_keys=True)
+        is_legacy = self.mapping.legacy_for(trace.header.observed) is not None
+        constants = json.dumps([trace.header.spec, trace.header.constants, is_legacy], sort_keys=True)
         if self._subject is None or constants != self._constants or self._token is not string_order_token():
             self._subject = Subject(self.module, self.mapping, trace)
             self._constants, self._token = constants, string_order_token()

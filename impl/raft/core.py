@@ -11,8 +11,8 @@ of each election comes from a callable that the driver hands in. Same state, sam
 The state is that of figure 2 of Ongaro and Ousterhout, "In Search of an Understandable Consensus Algorithm" (2014),
 which is what sections and figures refer to; "thesis" is Ongaro's "Consensus: Bridging Theory and Practice" (2014). Each
 rule is quoted beside the code that obeys it. Rules that a test must be able to take away, to prove that something
-notices, are methods of their own: `server.py`, with the state, which `replication.py` builds on, which `elections.py`
-builds on, which this file builds on.
+notices, are methods of their own: `server.py` has the state, and `replication.py`, `joining.py`, `elections.py` and
+this file each build on the one before.
 
 An input is processed in three steps:
 
@@ -49,10 +49,13 @@ from .messages import (
     Entry,
     HeartbeatRequest,
     HeartbeatResponse,
+    JoinRequest,
+    JoinResponse,
     Message,
     PreVoteRequest,
     PreVoteResponse,
     SnapshotRequest,
+    SnapshotResponse,
     TimeoutNow,
     VoteRequest,
     VoteResponse,
@@ -73,10 +76,14 @@ class RaftCore(Elections):
     randomly from a fixed interval"). `durable` is what was persisted before the last crash; the default is a server
     that has never run. The driver starts the state machine from `durable.snapshot`, if there is one.
 
+    Give a server that is to be added a `nonce`: 63 random bits, new at each start. It then waits until a leader admits
+    it, which takes a quorum of the others, so add it as a learner first. Without a nonce its name must never have been
+    used: it trusts the first server that it hears, whose membership may be outdated.
+
     Readable at any time: `node_id`, `peers` (whom this server talks to), `membership`, `current_term`, `voted_for`,
     `role`, `leader` (the leader of the current term, as far as known), `commit_index`, `last_applied`, `has_more`,
     `transferring_to`, `log`, `refusals` (how often each reason was given), `next_index` and `match_index` (a leader's,
-    by peer), `snapshot()`.
+    by peer), `is_joining`, `snapshot()`.
     """
 
     def __init__(
@@ -87,8 +94,9 @@ class RaftCore(Elections):
         draw_timeout_ticks: Callable[[], int],
         durable: DurableState | None = None,
         membership: Membership | None = None,
+        nonce: int | None = None,
     ) -> None:
-        super().__init__(node_id, peers, config, draw_timeout_ticks, durable, membership)
+        super().__init__(node_id, peers, config, draw_timeout_ticks, durable, membership, nonce)
 
     # Inputs ----------------------------------------------------------------------------------------------------------
 
@@ -129,8 +137,8 @@ class RaftCore(Elections):
     def compact(self, index: int, data: bytes) -> Effects:
         """Replace the entries up to `index` by `data`, the state machine's state after that entry.
 
-        Does nothing if a leader has already sent a later snapshot. Raises ValueError if the entry is not applied yet,
-        or if `data` is too large.
+        Does nothing if a leader has already sent a later snapshot, or if this server has joined and knows no membership
+        at `index`. Raises ValueError if the entry is not applied yet, or if `data` is too large.
         """
         return self.give(Compaction(index, data))
 
@@ -227,20 +235,35 @@ class RaftCore(Elections):
         if refusal is not None:
             return refusal
         assert isinstance(message, Message)
-        if isinstance(message, VoteRequest | PreVoteRequest) and not _is_transfer(message) and self._is_loyal():
-            return None
+        if self.awaits_admission:
+            self._await_admission(message)
+        elif isinstance(message, JoinRequest):
+            self._on_join_request(message)
+        elif not self._ignores(message):
+            self._hear(message)
+        return None
+
+    def _ignores(self, message: Message) -> bool:
+        """Return True for a repeated admission, and for a candidate that must not even raise this server's term."""
+        if not isinstance(message, VoteRequest | PreVoteRequest):
+            return isinstance(message, JoinResponse)
+        is_outdated = not self._is_admitted_by(message.last_log_index, message.last_log_term)
+        return is_outdated or (not _is_transfer(message) and self._is_loyal())
+
+    def _hear(self, message: Message) -> None:
         if message.term > self.current_term and not _is_hypothetical(message):
             self._adopt_term(message.term)
         if self.role is Role.LEADER and message.term == self.current_term:
             self._heard_from.add(message.source)
         self._dispatch(message)
-        return None
 
     def _dispatch(self, message: Message) -> None:
         match message:
             case AppendResponse():
                 self._on_append_response(message)
             case AppendRequest():
+                if self.nonce is None:
+                    self._infer_admission(message)
                 self._on_append_request(message)
             case HeartbeatRequest():
                 self._on_heartbeat_request(message)
@@ -259,6 +282,7 @@ class RaftCore(Elections):
             case SnapshotRequest():
                 self._on_snapshot_request(message)
             case _:
+                assert isinstance(message, SnapshotResponse)
                 self._on_snapshot_response(message)
 
     def _on_proposals(self, commands: Sequence[Command]) -> Position | Refusal:
@@ -327,8 +351,7 @@ class RaftCore(Elections):
             raise ValueError(f"no snapshot can be taken at {index}: applied is {self.last_applied}")
         if len(data) > self.config.max_snapshot_bytes:
             raise ValueError(f"a snapshot of {len(data)} bytes, where {self.config.max_snapshot_bytes} are allowed")
-        if index <= self.log.snapshot_index:
-            # A later snapshot from a leader has already been installed.
+        if index <= self.log.snapshot_index or not self.log.knows_membership_at(index):
             return
         snapshot = MachineSnapshot(index, self.log.term_at(index), self.log.membership_at(index), data)
         self.log.compact(index, self._entries_to_retain(index))
@@ -383,10 +406,10 @@ class RaftCore(Elections):
         ballot = (self.current_term, self.voted_for)
         persist = None
         is_same_ballot = ballot == self._persisted_ballot
-        if not is_same_ballot or truncate_from is not None or entries or self._snapshot_to_persist is not None:
-            persist = Persist(
-                self.current_term, self._vote_to_persist(), truncate_from, entries, self._snapshot_to_persist
-            )
+        snapshot = self._snapshot_to_persist
+        admission = None if self.admitted_at == self._persisted_admission else self.admitted_at
+        if not is_same_ballot or truncate_from is not None or entries or snapshot or admission:
+            persist = Persist(self.current_term, self._vote_to_persist(), truncate_from, entries, snapshot, admission)
         early: tuple[Message, ...] = ()
         send = tuple(self._outbox)
         last = min(self.commit_index, self.last_applied + self.config.max_entries_per_apply)
@@ -403,7 +426,7 @@ class RaftCore(Elections):
         self.last_applied = last
         reads, failed_reads = self._reads.take(last)
         restore = self._restore
-        self._persisted_ballot = ballot
+        self._persisted_ballot, self._persisted_admission = ballot, self.admitted_at
         self._snapshot_to_persist = self._restore = None
         self._outbox.clear()
         effects = Effects(persist, send, (), position, None, early, restore, reads, failed_reads, outcomes)

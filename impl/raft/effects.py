@@ -63,7 +63,8 @@ class Persist:
     """Changes to the durable state: the current term and vote, and changes to the log.
 
     First the log is truncated from `truncate_from` on, unless that is None. Then `snapshot`, if present, replaces the
-    previous snapshot and the entries up to its index. Then `entries` are appended.
+    previous snapshot and the entries up to its index. Then `entries` are appended. `admitted_at`, unless it is None,
+    replaces the stored one, and is written with the term and vote.
     """
 
     term: int
@@ -71,6 +72,7 @@ class Persist:
     truncate_from: int | None
     entries: tuple[Entry, ...]
     snapshot: MachineSnapshot | None = None
+    admitted_at: Position | None = None
 
 
 @dataclass(frozen=True, slots=True)

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from .joining import Joining
 from .messages import (
     NOOP,
     Entry,
@@ -11,11 +12,10 @@ from .messages import (
     VoteRequest,
     VoteResponse,
 )
-from .replication import Replication
 from .roles import Cause, Role
 
 
-class Elections(Replication):
+class Elections(Joining):
     """Requests, grants and counts votes."""
 
     def _time_out(self) -> None:
@@ -31,7 +31,8 @@ class Elections(Replication):
     def _may_campaign(self) -> bool:
         """Thesis, section 4.2.2: "a server that is not part of its own latest configuration should still start new
         elections, as it might still be needed until the C_new entry is committed". It does not count its own vote."""
-        return any(membership.may_vote(self.node_id) for membership in self.log.memberships_after(self.commit_index))
+        in_force = self.log.memberships_after(self.commit_index)
+        return not self.is_joining and any(membership.may_vote(self.node_id) for membership in in_force)
 
     def _ask_pre_votes(self) -> None:
         """Thesis, section 9.6: "a candidate only increments its term if it first learns from a majority of the cluster

@@ -31,6 +31,7 @@ class Flow:
         "commit_index_sent",
         "is_probing",
         "joined_at",
+        "nonce",
         "part_timer",
         "snapshot",
         "snapshot_offset",
@@ -39,7 +40,9 @@ class Flow:
     def __init__(self, config: Config, joined_at: int = 0) -> None:
         self._config = config
         self.joined_at = joined_at
-        """The index of the entry with which this leader added the follower, or 0 if it was a member before."""
+        """The index of the entry with which this leader added or admitted the follower, or else 0."""
+        self.nonce: int | None = None
+        """The follower's nonce, if that entry admits it."""
         self._omits_joined_at = False
         # The last index that each request covers, and its size.
         self._requests: deque[tuple[int, int]] = deque()

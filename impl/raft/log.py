@@ -80,6 +80,10 @@ class Log:
         """Return the membership in force at `index`, which must not be before `snapshot_index`."""
         return next(membership for at, membership in reversed(self._memberships) if at <= index)
 
+    def knows_membership_at(self, index: int) -> bool:
+        """Return False before the first membership entry of a server that has joined. No snapshot may end there."""
+        return bool(self.membership_at(index).voters)
+
     def entry(self, index: int) -> Entry:
         """Return the entry at `index`, which must be in memory."""
         assert self.first_index <= index <= self.last_index

@@ -72,7 +72,7 @@ class VoteResponse:
 class AppendRequest:
     """AppendEntries RPC, arguments (figure 2); `source` is leaderId; without entries it is a heartbeat.
 
-    `joined_at` is the index of the entry with which this leader added the receiver to the cluster, or 0. The response
+    `joined_at` is the index of the entry with which this leader added or admitted the receiver, or 0. The response
     repeats it, so that the leader can tell this member from an earlier one with the same name.
     """
 
@@ -193,6 +193,27 @@ class SnapshotResponse:
     offset: int
 
 
+@dataclass(frozen=True, slots=True)
+class JoinRequest:
+    """Asks the leader of `term` to admit the sender, which has an empty disk; see `joining.py`."""
+
+    source: str
+    dest: str
+    term: int
+    nonce: int
+
+
+@dataclass(frozen=True, slots=True)
+class JoinResponse:
+    """Admits the server that sent `nonce`. The entry at `index` was appended after that, and is committed."""
+
+    source: str
+    dest: str
+    term: int
+    nonce: int
+    index: int
+
+
 Message: TypeAlias = (
     VoteRequest
     | VoteResponse
@@ -205,6 +226,8 @@ Message: TypeAlias = (
     | HeartbeatResponse
     | SnapshotRequest
     | SnapshotResponse
+    | JoinRequest
+    | JoinResponse
 )
 
 MESSAGE_TYPES: tuple[type[Message], ...] = (
@@ -219,6 +242,8 @@ MESSAGE_TYPES: tuple[type[Message], ...] = (
     HeartbeatResponse,
     SnapshotRequest,
     SnapshotResponse,
+    JoinRequest,
+    JoinResponse,
 )
 """The message types in their order on the wire. Add new types at the end."""
 
@@ -232,6 +257,11 @@ def is_well_formed(message: object) -> bool:
 def is_command(value: object) -> bool:
     """Return True if a client may propose `value`. Only a leader creates no-ops."""
     return isinstance(value, bytes)
+
+
+def is_nonce(value: object) -> bool:
+    """Return True if a joining server may use `value` as its nonce."""
+    return _is_number(value, 0)
 
 
 def _is_number(value: object, least: int) -> bool:
@@ -329,6 +359,14 @@ def _is_snapshot_response(message: SnapshotResponse) -> bool:
     return _has_header(message) and _is_number(message.last_index, 1) and _is_number(message.offset, 0)
 
 
+def _has_nonce(message: JoinRequest | JoinResponse) -> bool:
+    return _has_header(message) and is_nonce(message.nonce)
+
+
+def _is_join_response(message: JoinResponse) -> bool:
+    return _has_nonce(message) and _is_number(message.index, 1)
+
+
 _FIELD_CHECKS: dict[type, Callable[..., bool]] = {
     VoteRequest: _is_vote_request,
     VoteResponse: _is_vote_response,
@@ -341,4 +379,6 @@ _FIELD_CHECKS: dict[type, Callable[..., bool]] = {
     HeartbeatResponse: _is_heartbeat,
     SnapshotRequest: _is_snapshot_request,
     SnapshotResponse: _is_snapshot_response,
+    JoinRequest: _has_nonce,
+    JoinResponse: _is_join_response,
 }

@@ -4,6 +4,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterable
+from dataclasses import replace
 
 from .effects import MachineSnapshot, Position
 from .flow import Flow
@@ -91,7 +92,7 @@ class Replication(Server):
     def _send_snapshot_part(self, peer: str, flow: Flow, latest: MachineSnapshot) -> None:
         """Section 7: "the leader must occasionally send snapshots to followers that lag behind", in parts."""
         if flow.snapshot is None:
-            flow.begin_snapshot(latest, self._ticks)
+            flow.begin_snapshot(self._with_members(latest), self._ticks)
         snapshot = flow.snapshot or latest
         if not flow.part_timer.is_due(self._ticks):
             return
@@ -116,6 +117,13 @@ class Replication(Server):
             )
         )
         self._act("SendSnapshot", j=peer, n=snapshot.index)
+
+    def _with_members(self, snapshot: MachineSnapshot) -> MachineSnapshot:
+        """Repair a snapshot that an earlier release took without a membership. The first change shows the voters."""
+        if snapshot.membership.voters:
+            return snapshot
+        first_change = self.log.memberships_after(snapshot.index)[1]
+        return replace(snapshot, membership=Membership(first_change.outgoing or first_change.voters))
 
     def _entries_to_retain(self, index: int) -> int:
         """Return how many entries before `index` to keep although a snapshot covers them.

@@ -15,10 +15,10 @@ from .effects import MachineSnapshot, Refusal
 from .flow import Flow
 from .log import Log
 from .membership import Membership
-from .messages import AppendRequest, AppendResponse, Command, Entry, HeartbeatResponse, Message, VoteResponse
+from .messages import AppendRequest, AppendResponse, Command, Entry, HeartbeatResponse, Message, VoteResponse, is_nonce
 from .parts import SnapshotParts
 from .roles import TRANSITIONS, Cause, Role
-from .state import DurableState
+from .state import DurableState, admission_in
 
 Argument: TypeAlias = int | str | Message | Command | Membership
 Observer: TypeAlias = Callable[[str, Mapping[str, Argument]], None]
@@ -36,7 +36,10 @@ class Server:
         draw_timeout_ticks: Callable[[], int],
         durable: DurableState | None,
         membership: Membership | None,
+        nonce: int | None,
     ) -> None:
+        if nonce is not None and not is_nonce(nonce):
+            raise ValueError(f"a nonce is an integer from 0 to 2**63 - 1, not {nonce!r}")
         if isinstance(peers, str):
             raise TypeError(f"the peers are a sequence of ids, not the text {peers!r}")
         if node_id in peers or len(set(peers)) != len(peers):
@@ -50,11 +53,13 @@ class Server:
         # Persistent state on all servers.
         self.current_term: int = durable.term
         self.voted_for = durable.voted_for
+        self.admitted_at = self._persisted_admission = admission_in(durable)
         self._snapshot = durable.snapshot
         self.log = self._restored_log(durable, membership)
         # Volatile state on all servers. Section 5.2: "When servers start up, they begin as followers."
         self.role = Role.FOLLOWER
         self.leader: str | None = None
+        self.nonce = nonce
         self.commit_index: int = self.log.snapshot_index
         self.last_applied: int = self.log.snapshot_index
         # Volatile state on candidates (empty in any other role) and on leaders (all 1 and all 0 in any other role).
@@ -109,6 +114,10 @@ class Server:
         """Section 5.4.1: "If the logs have last entries with different terms, then the log with the later term is more
         up-to-date. If the logs end with the same term, then whichever log is longer is more up-to-date"."""
         return (last_term, last_index) >= (self.log.last_term, self.log.last_index)
+
+    def _is_admitted_by(self, last_index: int, last_term: int) -> bool:
+        """Return True if a log that ends there reaches this server's admission, so that its membership may count it."""
+        return self.admitted_at is None or (last_term, last_index) >= (self.admitted_at.term, self.admitted_at.index)
 
     def _is_vote_of_this_term(self, response: VoteResponse) -> bool:
         """Section 5.2: a candidate needs "votes from a majority of the servers in the full cluster for the same

@@ -6,7 +6,7 @@ from collections.abc import Mapping
 from dataclasses import dataclass
 
 from .config import Config
-from .effects import MachineSnapshot, Persist
+from .effects import MachineSnapshot, Persist, Position
 from .messages import Entry
 from .roles import Role
 
@@ -25,13 +25,15 @@ class _SharedEntries:
 class DurableState(_SharedEntries):
     """Figure 2, "Persistent state on all servers": currentTerm, votedFor, log[]. The default is a new server's state.
 
-    `entries` follow the last entry that `snapshot` covers.
+    `entries` follow the last entry that `snapshot` covers. `admitted_at` is the entry that admitted a server that
+    started empty; see `joining.py`.
     """
 
     term: int = 0
     voted_for: str | None = None
     entries: tuple[Entry, ...] = ()
     snapshot: MachineSnapshot | None = None
+    admitted_at: Position | None = None
 
     def __post_init__(self) -> None:
         _check_terms(self.term, self.entries, self.snapshot)
@@ -64,6 +66,7 @@ class DurableState(_SharedEntries):
         following = object.__new__(DurableState)
         for name, value in (("term", persist.term), ("voted_for", persist.voted_for), ("snapshot", snapshot)):
             object.__setattr__(following, name, value)
+        object.__setattr__(following, "admitted_at", admission_in(persist) or admission_in(self))
         object.__setattr__(following, "_shared", (shared, len(shared)))
         return following
 
@@ -75,6 +78,11 @@ class DurableState(_SharedEntries):
             shared = list(self.entries), len(self.entries)
             object.__setattr__(self, "_shared", shared)
             return shared
+
+
+def admission_in(stored: DurableState | Persist) -> Position | None:
+    """Return `admitted_at`, which an object lacks if it was pickled with an earlier release."""
+    return getattr(stored, "admitted_at", None)
 
 
 def _check_terms(term: int, entries: tuple[Entry, ...], snapshot: MachineSnapshot | None) -> None:

@@ -102,7 +102,9 @@ _EXTENDED_FIELDS: dict[type, dict[str, str]] = {
     HeartbeatResponse: {"mterm": "term", "mround": "round"},
     SnapshotResponse: {"mterm": "term"},
 }
-_EXTENDED_VARIABLES = (*_VARIABLES, "lastIndex", "snapshot", "preVotes", "stable")
+LEGACY_VARIABLES = (*_VARIABLES, "lastIndex", "snapshot", "preVotes", "stable")
+"""The variables that earlier releases observed, by which RaftExtended.trace.toml recognises their traces."""
+_EXTENDED_VARIABLES = (*LEGACY_VARIABLES, "baseMembers", "admitted")
 
 
 class Tracer:
@@ -122,6 +124,10 @@ class Tracer:
         if is_restart:
             self._events.append(crash_event(core.node_id))
             self._add("Restart", {}, whole_log=True)
+        elif core.is_empty:
+            self._add("Wipe", {})
+        if core.is_empty and not core.awaits_admission:
+            self._add("SkipAdmission", {})
 
     def take(self) -> list[Event]:
         """Return the events since the last call."""
@@ -163,6 +169,11 @@ class Tracer:
             f"snapshot[{node}]": core.log.snapshot_index,
             f"lastIndex[{node}]": core.log.last_index,
         }
+        if action in ("Compact", "HandleSnapshotRequest") and core.log.snapshot_index:
+            base = core.log.membership_at(core.log.snapshot_index)
+            observations[f"baseMembers[{node}]"] = _members(base)
+        if action == "HandleJoinResponse" and core.admitted_at is not None:
+            observations[f"admitted[{node}].index"] = core.admitted_at.index
         if core.role is Role.LEADER:
             for peer in core.peers:
                 observations[f"nextIndex[{node}][{peer}]"] = core.next_index[peer]

@@ -27,6 +27,7 @@ from .errors import Diverged, ServiceError, StorageFailed, StorageRefused
 from .logs import Log
 from .members.member import Member
 from .members.results import Checksums, Mismatch
+from .network.handshake import WIRE_PROTOCOL
 from .seal import Seal
 from .storage.interface import REPLACED, STOPPED
 from .storage.lineage import Lineage, Sighting
@@ -45,6 +46,7 @@ class _Report(msgspec.Struct, frozen=True):
     is_upgraded: bool = False
     microseconds: int = 0
     successors: tuple[str, ...] = ()
+    wire_protocol: int = 3
 
 
 class _Sealed(NamedTuple):
@@ -112,6 +114,7 @@ class Peers:
     def refusal_of_old(self, name: str) -> str:
         """Note that the member `name` speaks wire protocol 2, and return the reason to refuse it, if any."""
         self._upgraded.discard(name)
+        self._member.older_peers |= {name}
         if self._roster.is_upgraded:
             return f"all members have been upgraded, so {name} must not run an older version; {MANUAL}"
         return ""
@@ -182,6 +185,10 @@ class Peers:
             self._stop(error)
             raise ValueError(str(error)) from error
         self._confirmers.add(sender)
+        if report.wire_protocol < WIRE_PROTOCOL:
+            self._member.older_peers |= {sender}
+        else:
+            self._member.older_peers -= {sender}
         if sender in self._member.voters:
             if self._signer is None and report.microseconds:
                 self._member.local_clock.hear(sender, report.microseconds, self._member.voters)
@@ -200,7 +207,7 @@ class Peers:
     def _report(self, results: Checksums) -> bytes:
         roster = self._roster
         known = roster.origin, roster.lineage, roster.sightings, self._member.members, results, roster.is_copy
-        report = _encode(_Report(*known, roster.is_upgraded, wall_clock(), self._member.successors))
+        report = _encode(_Report(*known, roster.is_upgraded, wall_clock(), self._member.successors, WIRE_PROTOCOL))
         signature = self._signer.keyring.sign(self._signed_part(report)) if self._signer else b""
         return _encode(_Sealed(report, signature))
 

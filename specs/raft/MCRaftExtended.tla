@@ -22,6 +22,8 @@ CONSTANTS
   Resignation,    \* TRUE if leaders step down within their term.
   SaveAtOnce      \* TRUE if each step is saved before the next.
 
+Nobody == {}
+
 Everyone == [voters |-> Server, outgoing |-> {}, learners |-> {}]
 
 (*****************************************************************************)
@@ -67,13 +69,8 @@ Bounds ==
 (* With SaveAtOnce, a server that has unsaved changes saves them, or         *)
 (* crashes, in the next step.                                                *)
 (*****************************************************************************)
-HasToSave(i) ==
-  \/ stable[i] # [term |-> currentTerm[i], vote |-> votedFor[i],
-                  log |-> log[i], snapshot |-> snapshot[i]]
-  \/ \E m \in unsent : m.msource = i
-
 Steps ==
-  /\ SaveAtOnce /\ (\E i \in Server : role[i] # "Down" /\ HasToSave(i))
+  /\ SaveAtOnce /\ (\E i \in Server : role[i] # "Down" /\ ~ IsSaved(i))
        => (stable' # stable \/ Cardinality(unsent') < Cardinality(unsent))
   /\ (\E i \in Server : role[i] = "Leader" /\ role'[i] = "Follower"
                           /\ currentTerm'[i] = currentTerm[i]) => Resignation
@@ -110,9 +107,6 @@ Led(leader, voter, rival) ==
                     IF rival = Nil THEN {}
                                    ELSE {[term |-> 2, leader |-> rival]}
       /\ committed = <<[entry |-> First[1], term |-> 1]>>
-      /\ stable = [i \in Server |-> [term |-> currentTerm[i],
-                                     vote |-> votedFor[i], log |-> log[i],
-                                     snapshot |-> 0]]
       /\ unsent = {}
       /\ lastIndex = [i \in Server |-> Len(log[i])]
       /\ snapshot = [i \in Server |-> 0]
@@ -120,7 +114,8 @@ Led(leader, voter, rival) ==
       /\ round = [i \in Server |-> 0]
       /\ answered = [i \in Server |-> NoAnswers]
       /\ reads = [i \in Server |-> {}]
-      /\ changes = {}
+      /\ MemberInit
+      /\ stable = [i \in Server |-> InMemory(i)]
 
 LedInit == \E leader \in Server : \E voter \in Server \ {leader} :
              Led(leader, voter, Nil)

@@ -14,6 +14,8 @@
 (*                so that its commit index is current.                       *)
 (*   membership   Voters change by joint consensus. Learners receive the log *)
 (*                and do not vote.                                           *)
+(*   joining      A server starts with an empty disk, under a new name or a  *)
+(*                used one, and waits until a leader admits it.              *)
 (*                                                                           *)
 (* Core!A is the action A of Raft.tla; read that module first.               *)
 (* RaftRefinement.tla relates the two.                                       *)
@@ -43,10 +45,17 @@ Rules ==
     "TermBeforeEntries",    \* A term is saved before its entries.
     "KeepSuffix",           \* A snapshot keeps the entries after it.
     "CompactCommitted",     \* A snapshot covers committed entries only.
+    "SnapshotMembers",      \* No snapshot is taken without a membership.
+    "Admission",            \* A wiped server waits until it is admitted.
+    "FreshAdmission",       \* An admission from before the wipe is ignored.
+    "CommitAdmission",      \* A leader admits only after a commit.
+    "CatchUpToLead",        \* A candidate's log has its own admission.
+    "CatchUpToVote",        \* A candidate's log has the voter's admission.
     "JointMembership",      \* Voters change through a joint membership.
     "OneChange",            \* A change waits until the last is committed.
     "ReadOwnTerm",          \* A new leader's read waits for its first entry.
     "CountRound",           \* Answers to earlier rounds do not count.
+    "IgnoreOldHeartbeat",   \* A round of an earlier term is not answered.
     "AskQuorum" }           \* A read waits for a quorum's answers.
 
 (*****************************************************************************)
@@ -55,6 +64,8 @@ Rules ==
 (*****************************************************************************)
 Membership ==
   [voters : SUBSET Server, outgoing : SUBSET Server, learners : SUBSET Server]
+
+NoMembers == [voters |-> {}, outgoing |-> {}, learners |-> {}]
 
 ASSUME ExtendedAssumption == /\ Initial \in Membership
                              /\ Initial.voters # {}
@@ -87,22 +98,49 @@ VARIABLES
   reads,         \* reads[i] is the set of the leader's waiting reads: the
                  \*   round and the index that each needs, and how much was
                  \*   committed anywhere when it arrived.
-  changes        \* The set of all memberships that leaders have put into
+  changes,       \* The set of all memberships that leaders have put into
                  \*   their logs, with index and term of the entry.
+  baseMembers,   \* baseMembers[i] is the membership in the snapshot of i or,
+                 \*   if it has none, the one that i started with.
+  admitted,      \* admitted[i] is the index and term of the entry that
+                 \*   admitted i, and says if i still waits for one.
+  wipes,         \* wipes[i] counts the used disks that i has lost.
+  admissions     \* The set of all entries that leaders have appended to admit
+                 \*   a server, with that server and its nonce.
 
 Core == INSTANCE Raft
 
 diskVars == <<stable, unsent, lastIndex>>
 readVars == <<round, answered, reads>>
+joinVars == <<admitted, wipes, admissions>>
+memberVars == <<changes, baseMembers, joinVars>>
 coreVars == <<currentTerm, votedFor, log, role, commitIndex, votesGranted,
               nextIndex, matchIndex, messages, elected, committed>>
-vars == <<coreVars, diskVars, snapshot, preVotes, readVars, changes>>
+vars == <<coreVars, diskVars, snapshot, preVotes, readVars, memberVars>>
 
 NoAnswers == [j \in Server |-> 0]
 
+AdmittedAt(term, index) == [waits |-> FALSE, term |-> term, index |-> index]
+Trusted == AdmittedAt(0, 0)
+Waiting == [Trusted EXCEPT !.waits = TRUE]
+
+EmptyDisk(members, admission) ==
+  [term |-> 0, vote |-> Nil, log |-> <<>>, snapshot |-> 0,
+   members |-> members, admitted |-> admission]
+
+InMemory(i) ==
+  [term |-> currentTerm[i], vote |-> votedFor[i], log |-> log[i],
+   snapshot |-> snapshot[i], members |-> baseMembers[i],
+   admitted |-> admitted[i]]
+
+MemberInit == /\ changes = {}
+              /\ baseMembers = [i \in Server |-> Initial]
+              /\ admitted = [i \in Server |-> Trusted]
+              /\ wipes = [i \in Server |-> 0]
+              /\ admissions = {}
+
 Init == /\ Core!Init
-        /\ stable = [i \in Server |-> [term |-> 0, vote |-> Nil, log |-> <<>>,
-                                       snapshot |-> 0]]
+        /\ stable = [i \in Server |-> EmptyDisk(Initial, Trusted)]
         /\ unsent = {}
         /\ lastIndex = [i \in Server |-> 0]
         /\ snapshot = [i \in Server |-> 0]
@@ -110,18 +148,23 @@ Init == /\ Core!Init
         /\ round = [i \in Server |-> 0]
         /\ answered = [i \in Server |-> NoAnswers]
         /\ reads = [i \in Server |-> {}]
-        /\ changes = {}
+        /\ MemberInit
 -----------------------------------------------------------------------------
 (*****************************************************************************)
 (* A server uses the latest membership in its log, committed or not ([T]     *)
-(* section 4.1).                                                             *)
+(* section 4.1). Of the discarded entries it knows only baseMembers[i].      *)
 (*****************************************************************************)
-Latest(i) ==
-  LET known == {c \in changes : /\ c.index <= Len(log[i])
-                                /\ log[i][c.index].term = c.term}
+LatestUpTo(i, n) ==
+  LET known == {c \in changes :
+                  /\ c.index > snapshot[i]
+                  /\ c.index <= n
+                  /\ log[i][c.index] = [term |-> c.term,
+                                        members |-> c.members]}
   IN  IF known = {}
-        THEN [index |-> 0, term |-> 0, members |-> Initial]
+        THEN [index |-> 0, term |-> 0, members |-> baseMembers[i]]
         ELSE CHOOSE c \in known : \A d \in known : d.index <= c.index
+
+Latest(i) == LatestUpTo(i, Len(log[i]))
 
 IsQuorum(i, Q) == IsQuorumOf(Latest(i).members, Q)
 
@@ -159,7 +202,30 @@ Continue(i) ==
        THEN StopReading(i)
        ELSE UNCHANGED readVars
 
-Receives(i, m, type) == Core!Receives(i, m, type) /\ m \notin unsent
+(*****************************************************************************)
+(* A server that stops loses its volatile state and its waiting messages.    *)
+(*****************************************************************************)
+LoseMemory(i) ==
+  /\ commitIndex' = [commitIndex EXCEPT ![i] = 0]
+  /\ Core!LeaveOffice(i)
+  /\ messages' = messages \ {m \in unsent : m.msource = i}
+  /\ unsent' = {m \in unsent : m.msource # i}
+
+(*****************************************************************************)
+(* A server that waits for its admission ignores all other messages. After   *)
+(* that it supports only logs that reach the entry that admitted it; see     *)
+(* "Joining" below.                                                          *)
+(*****************************************************************************)
+Hears(i, m) == m \notin unsent /\ ~ admitted[i].waits
+
+Receives(i, m, type) == Core!Receives(i, m, type) /\ Hears(i, m)
+
+Reaches(term, index, entry) ==
+  /\ ~ entry.waits
+  /\ \/ term > entry.term
+     \/ term = entry.term /\ index >= entry.index
+
+HasCaughtUp(i) == Reaches(Core!LastTerm(log[i]), Len(log[i]), admitted[i])
 -----------------------------------------------------------------------------
 (*****************************************************************************)
 (* Elections ([T] sections 3.4, 3.10 and 9.6).                               *)
@@ -179,7 +245,7 @@ AskPreVotes(i) ==
   /\ Wait
   /\ UNCHANGED <<currentTerm, votedFor, log, role, commitIndex, votesGranted,
                  nextIndex, matchIndex, elected, committed, lastIndex,
-                 snapshot, readVars, changes>>
+                 snapshot, readVars, memberVars>>
 
 (*****************************************************************************)
 (* The response changes neither the vote nor the term of i. A refusal        *)
@@ -200,7 +266,7 @@ HandlePreVoteRequest(i, m) ==
   /\ Wait
   /\ UNCHANGED <<currentTerm, votedFor, log, role, commitIndex, votesGranted,
                  nextIndex, matchIndex, elected, committed, lastIndex,
-                 snapshot, preVotes, readVars, changes>>
+                 snapshot, preVotes, readVars, memberVars>>
 
 HandlePreVoteResponse(i, m) ==
   /\ Receives(i, m, "PreVoteResponse")
@@ -216,7 +282,8 @@ HandlePreVoteResponse(i, m) ==
                    ELSE preVotes
             /\ UNCHANGED <<currentTerm, votedFor, log, role, votesGranted,
                            nextIndex, matchIndex, diskVars, readVars>>
-  /\ UNCHANGED <<commitIndex, messages, elected, committed, snapshot, changes>>
+  /\ UNCHANGED <<commitIndex, messages, elected, committed, snapshot,
+                 memberVars>>
 
 (*****************************************************************************)
 (* Receive a message of which only the term matters.                         *)
@@ -230,7 +297,7 @@ LearnTerm(i, m, type) ==
   /\ UNCHANGED log
   /\ Continue(i)
   /\ UNCHANGED <<commitIndex, messages, elected, committed, stable, unsent,
-                 snapshot, changes>>
+                 snapshot, memberVars>>
 
 (*****************************************************************************)
 (* The leader i asks j to take over, which lets j time out at once. Server i *)
@@ -246,7 +313,7 @@ SendTimeoutNow(i, j) ==
   /\ Wait
   /\ UNCHANGED <<currentTerm, votedFor, log, role, commitIndex, votesGranted,
                  nextIndex, matchIndex, elected, committed, lastIndex,
-                 snapshot, preVotes, readVars, changes>>
+                 snapshot, preVotes, readVars, memberVars>>
 
 HandleTimeoutNow(i, m) == LearnTerm(i, m, "TimeoutNow")
 
@@ -258,24 +325,27 @@ Timeout(i) ==
   /\ \/ ~ PreVote
      \/ IsQuorum(i, preVotes[i])
      \/ IsAskedToLead(i)
+  /\ HasCaughtUp(i) \/ Without("CatchUpToLead")
   /\ Core!Timeout(i)
   /\ Wait
   /\ Continue(i)
-  /\ UNCHANGED <<snapshot, changes>>
+  /\ UNCHANGED <<snapshot, memberVars>>
 
 HandleVoteRequest(i, m) ==
-  /\ m \notin unsent
+  /\ Receives(i, m, "VoteRequest")
+  /\ \/ Reaches(m.mlastLogTerm, m.mlastLogIndex, admitted[i])
+     \/ Without("CatchUpToVote")
   /\ Core!HandleVoteRequest(i, m)
   /\ Wait
   /\ Continue(i)
-  /\ UNCHANGED <<snapshot, changes>>
+  /\ UNCHANGED <<snapshot, memberVars>>
 
 HandleVoteResponse(i, m) ==
-  /\ m \notin unsent
+  /\ Hears(i, m)
   /\ Core!HandleVoteResponse(i, m)
   /\ UNCHANGED <<stable, unsent>>
   /\ Continue(i)
-  /\ UNCHANGED <<snapshot, changes>>
+  /\ UNCHANGED <<snapshot, memberVars>>
 
 (*****************************************************************************)
 (* As in Raft.tla, with the quorums of the membership.                       *)
@@ -292,7 +362,7 @@ BecomeLeader(i) ==
                Append(@, [term |-> currentTerm[i], value |-> NoOp])]
   /\ elected' = elected \cup {[term |-> currentTerm[i], leader |-> i]}
   /\ UNCHANGED <<currentTerm, votedFor, commitIndex, committed, messages,
-                 stable, unsent, snapshot, changes>>
+                 stable, unsent, snapshot, memberVars>>
   /\ Continue(i)
 
 (*****************************************************************************)
@@ -304,7 +374,7 @@ Resign(i) ==
   /\ role' = [role EXCEPT ![i] = "Follower"]
   /\ Core!LeaveOffice(i)
   /\ UNCHANGED <<currentTerm, votedFor, log, commitIndex, messages, elected,
-                 committed, stable, unsent, snapshot, changes>>
+                 committed, stable, unsent, snapshot, memberVars>>
   /\ Continue(i)
 -----------------------------------------------------------------------------
 (*****************************************************************************)
@@ -313,7 +383,7 @@ Resign(i) ==
 ClientRequest(i, v) ==
   /\ Core!ClientRequest(i, v)
   /\ Continue(i)
-  /\ UNCHANGED <<stable, unsent, snapshot, changes>>
+  /\ UNCHANGED <<stable, unsent, snapshot, memberVars>>
 
 (*****************************************************************************)
 (* Pipelining: the leader may advance nextIndex without waiting for the      *)
@@ -337,14 +407,14 @@ SendAppendEntries(i, j, n) ==
                /\ nextIndex' = [nextIndex EXCEPT ![i][j] = @ + n]
   /\ LeaveIfSaved(i)
   /\ UNCHANGED <<currentTerm, votedFor, log, role, commitIndex, votesGranted,
-                 matchIndex, elected, committed, lastIndex, snapshot,
-                 preVotes, readVars, changes>>
+                 matchIndex, elected, committed, lastIndex, snapshot, preVotes,
+                 readVars, memberVars>>
 
 (*****************************************************************************)
 (* A server that hears a leader discards its pre-votes.                      *)
 (*****************************************************************************)
 HandleAppendRequest(i, m) ==
-  /\ m \notin unsent
+  /\ Hears(i, m)
   /\ Core!HandleAppendRequest(i, m)
   /\ Wait
   /\ lastIndex' = [lastIndex EXCEPT ![i] = Len(log'[i])]
@@ -354,14 +424,14 @@ HandleAppendRequest(i, m) ==
   /\ IF role[i] = "Leader" /\ role'[i] # "Leader"
        THEN StopReading(i)
        ELSE UNCHANGED readVars
-  /\ UNCHANGED <<snapshot, changes>>
+  /\ UNCHANGED <<snapshot, memberVars>>
 
 (*****************************************************************************)
 (* After a rejection, the leader may go back to any entry that is not        *)
 (* acknowledged.                                                             *)
 (*****************************************************************************)
 HandleAppendResponse(i, m) ==
-  /\ m \notin unsent
+  /\ Hears(i, m)
   /\ Core!Receives(i, m, "AppendResponse")
   /\ IF role[i] = "Leader" /\ m.mterm = currentTerm[i] /\ ~ m.msuccess
        THEN /\ \E k \in (matchIndex[i][m.msource] + 1)
@@ -372,7 +442,7 @@ HandleAppendResponse(i, m) ==
                            committed>>
        ELSE Core!HandleAppendResponse(i, m)
   /\ Continue(i)
-  /\ UNCHANGED <<stable, unsent, snapshot, changes>>
+  /\ UNCHANGED <<stable, unsent, snapshot, memberVars>>
 
 AdvanceCommitIndex(i) ==
   /\ role[i] = "Leader"
@@ -381,7 +451,8 @@ AdvanceCommitIndex(i) ==
                                            /\ \/ k <= Len(stable[i].log)
                                               \/ Without("CountSaved")}
          committable == {k \in (commitIndex[i] + 1)..Len(log[i]) :
-                           /\ log[i][k].term = currentTerm[i]
+                           /\ \/ log[i][k].term = currentTerm[i]
+                              \/ Core!Dropped("CommitOwnTerm")
                            /\ IsQuorum(i, holders(k))}
      IN  /\ committable # {}
          /\ Core!Commit(i, currentTerm[i], log[i],
@@ -389,49 +460,61 @@ AdvanceCommitIndex(i) ==
                           \A l \in committable : l <= k)
   /\ UNCHANGED <<currentTerm, votedFor, log, role, votesGranted, nextIndex,
                  matchIndex, messages, elected, diskVars, snapshot, preVotes,
-                 readVars, changes>>
+                 readVars, memberVars>>
 -----------------------------------------------------------------------------
 (*****************************************************************************)
 (* Snapshots ([T] chapter 5).                                                *)
 (*                                                                           *)
-(* Server i replaces its first n entries by a snapshot.                      *)
+(* Server i replaces its first n entries by a snapshot, which records the    *)
+(* membership at n. A server that has joined does not know the initial       *)
+(* membership, so it must wait for a later one.                              *)
 (*****************************************************************************)
 Compact(i, n) ==
   /\ role[i] # "Down"
   /\ snapshot[i] < n
   /\ n <= IF Without("CompactCommitted") THEN Len(log[i]) ELSE commitIndex[i]
+  /\ LatestUpTo(i, n).members # NoMembers \/ Without("SnapshotMembers")
   /\ snapshot' = [snapshot EXCEPT ![i] = n]
-  /\ UNCHANGED <<coreVars, diskVars, preVotes, readVars, changes>>
+  /\ baseMembers' = [baseMembers EXCEPT ![i] = LatestUpTo(i, n).members]
+  /\ UNCHANGED <<coreVars, diskVars, preVotes, readVars, changes, joinVars>>
 
 (*****************************************************************************)
 (* The leader i sends j a snapshot of its first n entries. The entries in    *)
-(* the message stand for the state that they produce.                        *)
+(* the message stand for the state that they produce. Once it has begun, it  *)
+(* may go on although it has taken a later snapshot.                         *)
 (*****************************************************************************)
+MembersAt(l, n) ==
+  LET at == {k \in 1..n : "members" \in DOMAIN l[k]}
+  IN  IF at = {} THEN Initial
+                 ELSE l[CHOOSE k \in at : \A h \in at : h <= k].members
+
 SendSnapshot(i, j, n) ==
   /\ role[i] = "Leader"
   /\ i # j
   /\ n \in 1..snapshot[i]
-  /\ Core!Send({[mtype   |-> "SnapshotRequest",
-                 mterm   |-> currentTerm[i],
-                 mlog    |-> SubSeq(log[i], 1, n),
-                 msource |-> i,
-                 mdest   |-> j]})
+  /\ Core!Send({[mtype    |-> "SnapshotRequest",
+                 mterm    |-> currentTerm[i],
+                 mlog     |-> SubSeq(log[i], 1, n),
+                 mmembers |-> IF n = snapshot[i] THEN baseMembers[i]
+                                                 ELSE MembersAt(log[i], n),
+                 msource  |-> i,
+                 mdest    |-> j]})
   /\ Wait
   /\ UNCHANGED <<currentTerm, votedFor, log, role, commitIndex, votesGranted,
                  nextIndex, matchIndex, elected, committed, lastIndex,
-                 snapshot, preVotes, readVars, changes>>
+                 snapshot, preVotes, readVars, memberVars>>
 
 (*****************************************************************************)
 (* A snapshot may be sent in parts. Each part before the last only makes i   *)
 (* follow the sender, and only the term of the response matters.             *)
 (*****************************************************************************)
+ReceivesSnapshot(i, m, j, term, n) == /\ Receives(i, m, "SnapshotRequest")
+                                      /\ m.mterm = term
+                                      /\ Len(m.mlog) = n
+                                      /\ m.msource = j
+
 HandleSnapshotPart(i, j, term, n) ==
-  /\ role[i] # "Down"
-  /\ \E m \in messages \ unsent : /\ m.mtype = "SnapshotRequest"
-                                  /\ m.mterm = term
-                                  /\ Len(m.mlog) = n
-                                  /\ m.msource = j
-                                  /\ m.mdest = i
+  /\ \E m \in messages : ReceivesSnapshot(i, m, j, term, n)
   /\ role[i] # "Leader" \/ term # currentTerm[i]
   /\ IF term < currentTerm[i]
        THEN UNCHANGED <<currentTerm, votedFor, role, votesGranted, nextIndex,
@@ -445,7 +528,7 @@ HandleSnapshotPart(i, j, term, n) ==
                  msource |-> i,
                  mdest   |-> j]})
   /\ Wait
-  /\ UNCHANGED <<log, commitIndex, elected, committed, snapshot, changes>>
+  /\ UNCHANGED <<log, commitIndex, elected, committed, snapshot, memberVars>>
 
 HandleSnapshotResponse(i, m) == LearnTerm(i, m, "SnapshotResponse")
 
@@ -455,17 +538,13 @@ HandleSnapshotResponse(i, m) == LearnTerm(i, m, "SnapshotResponse")
 (* entries.                                                                  *)
 (*****************************************************************************)
 HandleSnapshotRequest(i, j, term, n) ==
-  /\ role[i] # "Down"
   /\ term >= currentTerm[i]
   /\ role[i] # "Leader" \/ term # currentTerm[i]
-  /\ \E m \in messages \ unsent :
-        /\ m.mtype = "SnapshotRequest"
-        /\ m.mterm = term
-        /\ Len(m.mlog) = n
-        /\ m.msource = j
-        /\ m.mdest = i
+  /\ \E m \in messages :
+        /\ ReceivesSnapshot(i, m, j, term, n)
         /\ IF n <= commitIndex[i]
-             THEN UNCHANGED <<log, commitIndex, committed, snapshot>>
+             THEN UNCHANGED <<log, commitIndex, committed, snapshot,
+                              baseMembers>>
              ELSE /\ log' = [log EXCEPT ![i] =
                                IF /\ Core!Contains(@, n, m.mlog[n])
                                   /\ ~ Without("KeepSuffix")
@@ -473,6 +552,7 @@ HandleSnapshotRequest(i, j, term, n) ==
                                  ELSE m.mlog]
                   /\ Core!Commit(i, term, m.mlog, n)
                   /\ snapshot' = [snapshot EXCEPT ![i] = n]
+                  /\ baseMembers' = [baseMembers EXCEPT ![i] = m.mmembers]
   /\ Core!Follow(i, [mterm |-> term])
   /\ Core!Send({Core!AppendAnswer(i, [mterm |-> term, msource |-> j], TRUE,
                                   n)})
@@ -480,7 +560,7 @@ HandleSnapshotRequest(i, j, term, n) ==
   /\ lastIndex' = [lastIndex EXCEPT ![i] = Len(log'[i])]
   /\ preVotes' = [preVotes EXCEPT ![i] = {}]
   /\ StopReading(i)
-  /\ UNCHANGED <<elected, changes>>
+  /\ UNCHANGED <<elected, changes, joinVars>>
 -----------------------------------------------------------------------------
 (*****************************************************************************)
 (* Reads without a log entry ([T] section 6.4).                              *)
@@ -504,7 +584,7 @@ AskRead(i, n) ==
                  {[round |-> round[i] + 1, index |-> n,
                    floor |-> Len(committed)]}]
   /\ UNCHANGED <<coreVars, diskVars, snapshot, preVotes, round, answered,
-                 changes>>
+                 memberVars>>
 
 (*****************************************************************************)
 (* The leader begins a round to confirm that it still leads.                 *)
@@ -520,10 +600,16 @@ BeginRound(i) ==
   /\ LeaveIfSaved(i)
   /\ UNCHANGED <<currentTerm, votedFor, log, role, commitIndex, votesGranted,
                  nextIndex, matchIndex, elected, committed, lastIndex,
-                 snapshot, preVotes, answered, reads, changes>>
+                 snapshot, preVotes, answered, reads, memberVars>>
 
+(*****************************************************************************)
+(* A round of an earlier term gets no answer. The answer would carry the     *)
+(* current term, and if the sender led that term too, it would count the     *)
+(* answer for a new round with the same number.                              *)
+(*****************************************************************************)
 HandleHeartbeatRequest(i, m) ==
   /\ Receives(i, m, "HeartbeatRequest")
+  /\ m.mterm >= currentTerm[i] \/ Without("IgnoreOldHeartbeat")
   /\ role[i] # "Leader" \/ m.mterm # currentTerm[i]
   /\ IF m.mterm < currentTerm[i]
        THEN UNCHANGED <<currentTerm, votedFor, role, votesGranted, nextIndex,
@@ -538,7 +624,7 @@ HandleHeartbeatRequest(i, m) ==
                  mdest   |-> m.msource]})
   /\ Wait
   /\ UNCHANGED <<log, commitIndex, elected, committed, lastIndex, snapshot,
-                 changes>>
+                 memberVars>>
 
 HandleHeartbeatResponse(i, m) ==
   /\ Receives(i, m, "HeartbeatResponse")
@@ -555,7 +641,7 @@ HandleHeartbeatResponse(i, m) ==
                            nextIndex, matchIndex, lastIndex, preVotes, round,
                            reads>>
   /\ UNCHANGED <<commitIndex, messages, elected, committed, stable, unsent,
-                 snapshot, changes>>
+                 snapshot, memberVars>>
 
 (*****************************************************************************)
 (* A read is confirmed when a quorum has answered a round that began after   *)
@@ -575,7 +661,7 @@ ConfirmReads(i, r) ==
                             /\ IsConfirmed(i, read)
   /\ reads' = [reads EXCEPT ![i] = {read \in @ : read.round > r}]
   /\ UNCHANGED <<coreVars, diskVars, snapshot, preVotes, round, answered,
-                 changes>>
+                 memberVars>>
 
 (*****************************************************************************)
 (* A leader that holds a lease may answer at once. Clocks guarantee that no  *)
@@ -606,7 +692,12 @@ IsLastStep(i, c) ==
   /\ Latest(i).members.outgoing # {}
   /\ c = [Latest(i).members EXCEPT !.outgoing = {}]
 
-ChangeMembership(i, c) ==
+Members(c) == c.voters \cup c.outgoing \cup c.learners
+
+(*****************************************************************************)
+(* The leader forgets what it knew of the logs of the servers in `new'.      *)
+(*****************************************************************************)
+AppendMembership(i, c, new) ==
   /\ role[i] = "Leader"
   /\ c.voters # {}
   /\ Latest(i).index <= commitIndex[i] \/ Without("OneChange")
@@ -616,18 +707,119 @@ ChangeMembership(i, c) ==
   /\ changes' = changes \cup {[index   |-> Len(log[i]) + 1,
                                term    |-> currentTerm[i],
                                members |-> c]}
-  /\ LET before == Latest(i).members
-         new    == (c.voters \cup c.outgoing \cup c.learners) \
-                   (before.voters \cup before.outgoing \cup before.learners)
-     IN  /\ nextIndex' = [nextIndex EXCEPT ![i] =
-                            [j \in Server |-> IF j \in new THEN Len(log[i]) + 2
-                                                           ELSE @[j]]]
-         /\ matchIndex' = [matchIndex EXCEPT ![i] =
-                             [j \in Server |-> IF j \in new THEN 0
-                                                            ELSE @[j]]]
+  /\ nextIndex' = [nextIndex EXCEPT ![i] =
+                     [j \in Server |-> IF j \in new THEN Len(log[i]) + 2
+                                                    ELSE @[j]]]
+  /\ matchIndex' = [matchIndex EXCEPT ![i] =
+                      [j \in Server |-> IF j \in new THEN 0 ELSE @[j]]]
   /\ UNCHANGED <<currentTerm, votedFor, role, commitIndex, votesGranted,
-                 messages, elected, committed, stable, unsent, snapshot>>
+                 messages, elected, committed, stable, unsent, snapshot,
+                 baseMembers>>
   /\ Continue(i)
+
+ChangeMembership(i, c) ==
+  /\ AppendMembership(i, c, Members(c) \ Members(Latest(i).members))
+  /\ UNCHANGED joinVars
+-----------------------------------------------------------------------------
+(*****************************************************************************)
+(* Joining.                                                                  *)
+(*                                                                           *)
+(* Memberships hold bare names, and a server with an empty disk cannot know  *)
+(* what was promised under its name. So it takes no part until a leader has  *)
+(* appended the membership again, after the wipe, and has committed that     *)
+(* entry without it. From then on it supports only logs that reach this      *)
+(* entry, its own included.                                                  *)
+(*                                                                           *)
+(* Such a log has everything that the lost disk helped to commit, and its    *)
+(* membership is from after the wipe. A candidate that got a vote before the *)
+(* wipe lacks the entry, so it cannot win any more.                          *)
+(*                                                                           *)
+(* Server i starts with an empty disk and no membership. This may happen to  *)
+(* any server at any time, whether it was removed or not.                    *)
+(*****************************************************************************)
+Wipe(i) ==
+  /\ role' = [role EXCEPT ![i] = "Follower"]
+  /\ currentTerm' = [currentTerm EXCEPT ![i] = 0]
+  /\ votedFor' = [votedFor EXCEPT ![i] = Nil]
+  /\ log' = [log EXCEPT ![i] = <<>>]
+  /\ lastIndex' = [lastIndex EXCEPT ![i] = 0]
+  /\ snapshot' = [snapshot EXCEPT ![i] = 0]
+  /\ baseMembers' = [baseMembers EXCEPT ![i] = NoMembers]
+  /\ admitted' = [admitted EXCEPT ![i] = Waiting]
+  /\ stable' = [stable EXCEPT ![i] = EmptyDisk(NoMembers, Waiting)]
+  /\ wipes' = [wipes EXCEPT ![i] = IF currentTerm[i] = 0 THEN @ ELSE @ + 1]
+  /\ preVotes' = [preVotes EXCEPT ![i] = {}]
+  /\ StopReading(i)
+  /\ LoseMemory(i)
+  /\ UNCHANGED <<elected, committed, changes, admissions>>
+
+(*****************************************************************************)
+(* Server i asks j for admission. A real server draws its nonce at random;   *)
+(* here the number of wipes stands for it.                                   *)
+(*****************************************************************************)
+AskToJoin(i, j) ==
+  /\ role[i] # "Down"
+  /\ admitted[i].waits
+  /\ Core!Send({[mtype |-> "JoinRequest", mnonce |-> wipes[i],
+                 msource |-> i, mdest |-> j]})
+  /\ Wait
+  /\ UNCHANGED <<currentTerm, votedFor, log, role, commitIndex, votesGranted,
+                 nextIndex, matchIndex, elected, committed, lastIndex,
+                 snapshot, preVotes, readVars, memberVars>>
+
+(*****************************************************************************)
+(* The leader i appends the entry that will admit j. Its term is saved, so   *)
+(* it cannot lead that term a second time.                                   *)
+(*****************************************************************************)
+HandleJoinRequest(i, j) ==
+  /\ \E m \in messages :
+        /\ Receives(i, m, "JoinRequest")
+        /\ m.msource = j
+        /\ admissions' = admissions \cup
+             {[index |-> Len(log[i]) + 1, term |-> currentTerm[i],
+               server |-> j, nonce |-> m.mnonce]}
+  /\ stable[i].term = currentTerm[i]
+  /\ j \in Members(Latest(i).members)
+  /\ AppendMembership(i, Latest(i).members, {j})
+  /\ UNCHANGED <<admitted, wipes>>
+
+(*****************************************************************************)
+(* The leader i admits j once that entry, at index n, is committed.          *)
+(*****************************************************************************)
+Admit(i, j, n) ==
+  /\ role[i] = "Leader"
+  /\ n <= commitIndex[i] \/ Without("CommitAdmission")
+  /\ \E a \in admissions :
+        /\ a.term = currentTerm[i] /\ a.index = n /\ a.server = j
+        /\ Core!Send({[mtype |-> "JoinResponse", mterm |-> a.term,
+                       mindex |-> n, mnonce |-> a.nonce,
+                       msource |-> i, mdest |-> j]})
+  /\ Wait
+  /\ UNCHANGED <<currentTerm, votedFor, log, role, commitIndex, votesGranted,
+                 nextIndex, matchIndex, elected, committed, lastIndex,
+                 snapshot, preVotes, readVars, memberVars>>
+
+HandleJoinResponse(i) ==
+  /\ admitted[i].waits
+  /\ \E m \in messages \ unsent :
+        /\ Core!Receives(i, m, "JoinResponse")
+        /\ m.mnonce = wipes[i] \/ Without("FreshAdmission")
+        /\ Core!EnterTerm(i, m.mterm)
+        /\ admitted' = [admitted EXCEPT ![i] = AdmittedAt(m.mterm, m.mindex)]
+  /\ UNCHANGED <<log, commitIndex, messages, elected, committed, diskVars,
+                 snapshot, preVotes, readVars, changes, baseMembers, wipes,
+                 admissions>>
+
+(*****************************************************************************)
+(* Under a name that has never been used, a server needs no admission.       *)
+(*****************************************************************************)
+SkipAdmission(i) ==
+  /\ role[i] # "Down"
+  /\ log[i] = <<>>
+  /\ wipes[i] = 0 \/ Without("Admission")
+  /\ admitted' = [admitted EXCEPT ![i] = Trusted]
+  /\ UNCHANGED <<coreVars, diskVars, snapshot, preVotes, readVars, changes,
+                 baseMembers, wipes, admissions>>
 -----------------------------------------------------------------------------
 (*****************************************************************************)
 (* The disk.                                                                 *)
@@ -636,11 +828,10 @@ ChangeMembership(i, c) ==
 (*****************************************************************************)
 Save(i) ==
   /\ role[i] # "Down"
-  /\ stable' = [stable EXCEPT ![i] =
-                  [term |-> currentTerm[i], vote |-> votedFor[i],
-                   log |-> log[i], snapshot |-> snapshot[i]]]
+  /\ stable' = [stable EXCEPT ![i] = InMemory(i)]
   /\ unsent' = {m \in unsent : m.msource # i}
-  /\ UNCHANGED <<coreVars, lastIndex, snapshot, preVotes, readVars, changes>>
+  /\ UNCHANGED <<coreVars, lastIndex, snapshot, preVotes, readVars,
+                 memberVars>>
 
 (*****************************************************************************)
 (* A server crashes, and its waiting messages are lost.                      *)
@@ -648,18 +839,15 @@ Save(i) ==
 Crash(i) ==
   /\ role[i] # "Down"
   /\ role' = [role EXCEPT ![i] = "Down"]
-  /\ commitIndex' = [commitIndex EXCEPT ![i] = 0]
-  /\ Core!LeaveOffice(i)
-  /\ messages' = messages \ {m \in unsent : m.msource = i}
-  /\ unsent' = {m \in unsent : m.msource # i}
+  /\ LoseMemory(i)
   /\ UNCHANGED <<currentTerm, votedFor, log, elected, committed, stable,
-                 snapshot, changes>>
+                 snapshot, memberVars>>
   /\ Continue(i)
 
 (*****************************************************************************)
 (* The possible contents of the disk after a crash during a write. A write   *)
-(* stores the term and vote, removes entries, stores the snapshot and        *)
-(* appends entries, in this order.                                           *)
+(* stores the term, vote and admission, removes entries, stores the snapshot *)
+(* and appends entries, in this order.                                       *)
 (*****************************************************************************)
 Written(i) ==
   LET old  == stable[i]
@@ -671,10 +859,9 @@ Written(i) ==
       logs == {old.log} \cup {SubSeq(new, 1, k) : k \in same..Len(new)}
       taken == {l \in logs : Core!HasPrefix(l, SubSeq(new, 1, snapshot[i]))}
   IN  {old} \cup
-      {[term |-> currentTerm[i], vote |-> votedFor[i], log |-> l,
-        snapshot |-> old.snapshot] : l \in logs} \cup
-      {[term |-> currentTerm[i], vote |-> votedFor[i], log |-> l,
-        snapshot |-> snapshot[i]] : l \in taken} \cup
+      {[InMemory(i) EXCEPT !.log = l, !.snapshot = old.snapshot,
+                           !.members = old.members] : l \in logs} \cup
+      {[InMemory(i) EXCEPT !.log = l] : l \in taken} \cup
       IF Without("TermBeforeEntries")
         THEN {[old EXCEPT !.log = l] : l \in logs}
         ELSE {}
@@ -690,16 +877,20 @@ Restart(i) ==
         /\ snapshot' = [snapshot EXCEPT ![i] = s.snapshot]
         /\ commitIndex' = [commitIndex EXCEPT ![i] = s.snapshot]
         /\ lastIndex' = [lastIndex EXCEPT ![i] = Len(s.log)]
+        /\ baseMembers' = [baseMembers EXCEPT ![i] = s.members]
+        /\ admitted' = [admitted EXCEPT ![i] = s.admitted]
   /\ UNCHANGED <<votesGranted, nextIndex, matchIndex, messages, elected,
-                 committed, unsent, preVotes, readVars, changes>>
+                 committed, unsent, preVotes, readVars, changes, wipes,
+                 admissions>>
 
 Lose(m) ==
   /\ m \notin unsent
   /\ Core!Lose(m)
-  /\ UNCHANGED <<diskVars, snapshot, preVotes, readVars, changes>>
+  /\ UNCHANGED <<diskVars, snapshot, preVotes, readVars, memberVars>>
 -----------------------------------------------------------------------------
 Offices == {office.term : office \in elected}
 Indexes == 1..Len(committed)
+Joiners == Server  \* Those that may be wiped. A model can name fewer.
 
 Next ==
   \/ \E i \in Server : AskPreVotes(i)
@@ -732,6 +923,12 @@ Next ==
   \/ \E i \in Server : \E n \in 0..Len(log[i]) : ReadByLease(i, n)
   \/ \E i \in {j \in Server : role[j] = "Leader"}, c \in Membership :
         ChangeMembership(i, c)
+  \/ \E i \in Joiners : Wipe(i)
+  \/ \E i \in Joiners, j \in Server : AskToJoin(i, j)
+  \/ \E i \in Server, j \in Joiners : HandleJoinRequest(i, j)
+  \/ \E i \in Server, j \in Joiners : \E n \in 1..Len(log[i]) : Admit(i, j, n)
+  \/ \E i \in Joiners : HandleJoinResponse(i)
+  \/ \E i \in Joiners : SkipAdmission(i)
   \/ \E i \in Server : Save(i)
   \/ \E i \in Server : Crash(i)
   \/ \E i \in Server : Restart(i)
@@ -747,7 +944,35 @@ LogMatching        == Core!LogMatching
 LeaderCompleteness == Core!LeaderCompleteness
 StateMachineSafety == Core!StateMachineSafety
 LogTermsOrdered    == Core!LogTermsOrdered
-MatchIndexIsTrue   == Core!MatchIndexIsTrue
+
+(*****************************************************************************)
+(* As in Raft.tla, but a wiped server lacks what it has acknowledged until   *)
+(* it has caught up.                                                         *)
+(*****************************************************************************)
+MatchIndexIsTrue ==
+  \A i, j \in Server :
+     role[i] = "Leader" =>
+       /\ matchIndex[i][j] < nextIndex[i][j]
+       /\ nextIndex[i][j] <= Len(log[i]) + 1
+       /\ currentTerm[i] = currentTerm[j] /\ HasCaughtUp(j) =>
+            \A k \in 1..matchIndex[i][j] : Core!Contains(log[j], k, log[i][k])
+
+(*****************************************************************************)
+(* The reason for LeaderCompleteness: a server that could win an election,   *)
+(* after the others have restarted, has all committed entries. A wrong rule  *)
+(* breaks this a whole election earlier.                                     *)
+(*****************************************************************************)
+WouldSupport(disk, l) ==
+  /\ Reaches(Core!LastTerm(l), Len(l), disk.admitted)
+  /\ Reaches(Core!LastTerm(l), Len(l),
+             AdmittedAt(Core!LastTerm(disk.log), Len(disk.log)))
+
+ElectableIsComplete ==
+  \A i \in Server :
+     \/ \A k \in 1..Len(committed) :
+           Core!Contains(log[i], k, committed[k].entry)
+     \/ ~ HasCaughtUp(i)
+     \/ ~ IsQuorum(i, {j \in Server : WouldSupport(stable[j], log[i])})
 
 (*****************************************************************************)
 (* A confirmed read sees everything that was committed when it arrived.      *)
@@ -765,6 +990,13 @@ SnapshotIsCommitted ==
      /\ \A k \in 1..snapshot[i] : log[i][k] = committed[k].entry
 
 (*****************************************************************************)
+(* A snapshot has the membership that its entries lead to.                   *)
+(*****************************************************************************)
+SnapshotHasMembers ==
+  \A i \in Server :
+     snapshot[i] > 0 => baseMembers[i] = MembersAt(log[i], snapshot[i])
+
+(*****************************************************************************)
 (* Witnesses. Each denies something that should be possible, and must be     *)
 (* violated. This shows that the properties above are not vacuous.           *)
 (*****************************************************************************)
@@ -773,4 +1005,5 @@ NoReadConfirmed     == \A i \in Server : \A read \in reads[i] :
                          ~ (read.round <= round[i] /\ IsConfirmed(i, read))
 NoSnapshotTaken == \A i \in Server : role[i] = "Leader" \/ snapshot[i] = 0
 NoChangeCommitted   == \A c \in changes : c.index > Len(committed)
+NoWipedLeader       == \A i \in Server : role[i] = "Leader" => wipes[i] = 0
 =============================================================================

@@ -8,7 +8,7 @@
 (* The refinement has two conditions, because Raft.tla has fixed quorums and *)
 (* stable storage that is always up to date:                                 *)
 (*                                                                           *)
-(*   - the membership does not change;                                       *)
+(*   - the membership does not change, and no server is wiped;               *)
 (*   - a server crashes only when it has saved everything.                   *)
 (*                                                                           *)
 (* Without them it does not hold. For example, a leader that loses unsaved   *)
@@ -19,12 +19,12 @@
 EXTENDS RaftExtended
 -----------------------------------------------------------------------------
 IsSaved(i) ==
-  /\ stable[i] = [term |-> currentTerm[i], vote |-> votedFor[i],
-                  log |-> log[i], snapshot |-> snapshot[i]]
+  /\ stable[i] = InMemory(i)
   /\ \A m \in unsent : m.msource # i
 
 MeetsConditions ==
   /\ changes' = {}
+  /\ \A i \in Server : admitted'[i] = Trusted
   /\ \A i \in Server : role'[i] = "Down" => IsSaved(i)
 
 AsAppendRequest(m) ==

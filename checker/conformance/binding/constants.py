@@ -1,6 +1,6 @@
 """Finds the values of a specification's constants for replaying a trace.
 
-The sources are, in order of priority: the trace's header line, the mapping, and a `.cfg` file.
+The sources are, in order of priority: the legacy switch, the trace's header line, the mapping, and a `.cfg` file.
 """
 
 from __future__ import annotations
@@ -56,14 +56,15 @@ def constants_of(module: ResolvedModule, mapping: Mapping, trace: Trace) -> Cons
                 expected=", ".join(module.constants) or "none",
                 hint=did_you_mean(name, module.constants),
             )
-    for name in mapping.constants:
+    for name in (*mapping.constants, *(mapping.legacy.constants if mapping.legacy else ())):
         if name not in module.constants:
             raise MappingError(
                 f"module {module.name} has no constant `{name}`",
                 mapping.place(name),
                 hint=did_you_mean(name, module.constants),
             )
-    found = Constants({**mapping.constants, **header.constants})
+    legacy = mapping.legacy_for(header.observed)
+    found = Constants({**mapping.constants, **header.constants, **(legacy.constants if legacy else {})})
     missing = [constant for constant in module.constants.values() if constant.name not in found.data]
     path = _config_path(module, mapping) if missing else None
     if path is not None:

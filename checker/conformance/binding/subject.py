@@ -158,6 +158,9 @@ class Subject:
         constants = constants_of(module, mapping, trace)
         config_name, config = model_config(module, mapping)
         self.warnings = unused_replacements(module, config_name, config)
+        self._legacy = mapping.legacy_for(trace.header.observed)
+        if self._legacy is not None:
+            self.warnings.append(self._legacy.warning)
         set_string_order([*constants.identifiers, *module.strings])
         self.reading = Reading(mapping, constants.model_values)
         self._names = frozenset(constants.identifiers)
@@ -210,16 +213,18 @@ class Subject:
             expression_names=config.expression_names,
             expression_strings=config.expression_strings,
         )
+        assignments: dict[str, Assignment] = {}
+        for name, constant in trace.header.constants.items():
+            place = trace.place(("constants", name), key=True)
+            value = self.reading.value(constant, lambda path, name=name: trace.place(("constants", name, *path)))
+            self._check_fixed(name, value, place)
+            assignments[name] = Assignment(name, value, place)
         for name, constant in constants.data.items():
-            if name in trace.header.constants:
-                place = trace.place(("constants", name), key=True)
-                value = self.reading.value(constant, lambda path, name=name: trace.place(("constants", name, *path)))
-                self._check_fixed(name, value, place)
-            else:
+            if name not in assignments or (self._legacy is not None and name in self._legacy.constants):
                 place = self.mapping.place(name)
                 assert place is not None
-                value = self.reading.value(constant, lambda path, place=place: place)
-            config.assignments.append(Assignment(name, value, place))
+                assignments[name] = Assignment(name, self.reading.value(constant, lambda _, at=place: at), place)
+            config.assignments.append(assignments[name])
         mapping = self.mapping
         if mapping.specification is not None:
             config.specification = self._named(mapping.specification, trace)

@@ -96,7 +96,8 @@ async def _rejoin(
             status = await _first_status(newcomer, name, time.monotonic() + timeout)
         except ServiceError as error:
             raise ServiceError(f"{error}; {advice}") from error
-    if name in status["voters"]:
+    # A member that is catching up may still have a membership that names its predecessor.
+    if name in status["voters"] and not status.get("joining"):
         raise ServiceError(f"{name} has the data of a voter; {advice}")
     leader = await client.status(await client.find_leader())
     classes = status.get("machine"), leader.get("machine")

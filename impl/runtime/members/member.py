@@ -51,6 +51,8 @@ class Member(ABC):
     """The member's keys, if other members may be faulty."""
     successors: tuple[str, ...] = ()
     """The members that this leader asks to take over, in order. Its reports carry them to `leader_resigned`."""
+    older_peers: frozenset[str] = frozenset()
+    """The members that speak a wire protocol before 4. As Raft's leader they cannot admit a new member."""
     states: StateFiles
     """All saving and loading of the state goes through this."""
     may_skip_ticks = True

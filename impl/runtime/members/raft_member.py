@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import random
+import secrets
 from collections import deque
 from collections.abc import Mapping, Sequence
 from dataclasses import replace
@@ -26,11 +27,12 @@ from ...raft import (
 )
 from ...raft.effects import MachineSnapshot
 from ...raft.inputs import Compaction, Input, Proposals, Read, Receipt, Tick, Transfer
-from ...raft.messages import MESSAGE_TYPES, SnapshotRequest
+from ...raft.messages import MESSAGE_TYPES, AppendRequest, JoinRequest, SnapshotRequest
 from ...raft.tracing import Tracer
 from ..clock import NOT_UPGRADED
 from ..machine import Readable, StateMachine, files_of, require_state_size
 from ..network.codec import Codec
+from ..network.handshake import WIRE_PROTOCOL
 from ..network.requests import Answer, ChangeRequest, Kind, Status
 from ..snapshots.files import is_reference
 from ..storage.interface import Recovered
@@ -51,6 +53,7 @@ class _Record(NamedTuple):
     voted_for: str | None
     truncate_from: int | None
     entries: tuple[Entry, ...]
+    admitted_at: Position | None = None
 
 
 class _Checkpoint(NamedTuple):
@@ -60,16 +63,18 @@ class _Checkpoint(NamedTuple):
     snapshot: MachineSnapshot | None
     records: int = 0
     """The number of records that were durable before it."""
+    admitted_at: Position | None = None
 
 
 class _Count(NamedTuple):
-    """A checkpoint, decoded only for its last field."""
+    """A checkpoint, decoded only for `records`."""
 
     term: msgspec.Raw
     voted_for: msgspec.Raw
     entries: msgspec.Raw
     snapshot: msgspec.Raw
     records: int = 0
+    admitted_at: Position | None = None
 
 
 _encode = msgspec.msgpack.Encoder().encode
@@ -89,10 +94,10 @@ def restore(recovered: Recovered) -> DurableState:
     durable = DurableState()
     if recovered.checkpoint is not None:
         saved = _decode_checkpoint(recovered.checkpoint)
-        durable = DurableState(saved.term, saved.voted_for, saved.entries, saved.snapshot)
+        durable = DurableState(saved.term, saved.voted_for, saved.entries, saved.snapshot, saved.admitted_at)
     for data in recovered.records:
-        record = _decode_record(data)
-        durable = durable.after(Persist(record.term, record.voted_for, record.truncate_from, record.entries))
+        term, voted_for, truncate_from, entries, admitted_at = _decode_record(data)
+        durable = durable.after(Persist(term, voted_for, truncate_from, entries, admitted_at=admitted_at))
     return durable
 
 
@@ -135,11 +140,12 @@ class RaftMember(Member):
             lambda: random.randint(config.election_ticks, 2 * config.election_ticks),
             durable,
             None if founders else Membership(frozenset()),
+            None if founders else secrets.randbits(63),
         )
         self._trace: TraceFile | None = None
         self._records = count_records(recovered)
         if trace is not None:
-            head = {"protocol": "raft", "node": name, "voters": sorted(founders)}
+            head = {"protocol": "raft", "node": name, "voters": sorted(founders), "wire": WIRE_PROTOCOL}
             self._trace = TraceFile(trace, head, records=self._records, may_begin=recovered == Recovered())
             self._tracer = Tracer(self.core, is_restart=not self._trace.is_new)
         self._nodes = {**founders, **nodes}
@@ -168,7 +174,9 @@ class RaftMember(Member):
         if message.source != sender:
             raise ValueError(f"{sender} sends a message of {message.source}")
         self._inputs.append((Receipt(message), None))
-        if self._changes.waiting:
+        if sender in self.older_peers and isinstance(message, AppendRequest | SnapshotRequest):
+            self.core.skip_admission()
+        if self._changes.waiting and not isinstance(message, JoinRequest):
             self._changes.heard(sender)
 
     def reference_in(self, frame: bytes) -> bytes | None:
@@ -300,7 +308,9 @@ class RaftMember(Member):
             done.checkpoint = self._encoded_state(effects.restore)
             self._checkpoint = None
         elif persist is not None:
-            done.record = _encode(_Record(persist.term, persist.voted_for, persist.truncate_from, persist.entries))
+            done.record = _encode(
+                _Record(persist.term, persist.voted_for, persist.truncate_from, persist.entries, persist.admitted_at)
+            )
             done.is_compacted = persist.snapshot is not None
         self._follow_membership()
         return done
@@ -384,7 +394,9 @@ class RaftMember(Member):
         # A checkpoint during the replay after a start would keep most of the log.
         backlog = self.core.commit_index - index
         self._is_replayed |= index > log.snapshot_index and backlog <= self.core.config.max_entries_per_apply
-        if index <= log.snapshot_index or not self._is_replayed or (data := self._saver.poll()) is None:
+        if index <= log.snapshot_index or not self._is_replayed or not log.knows_membership_at(index):
+            return None
+        if (data := self._saver.poll()) is None:
             return None
         require_state_size(data, self.core.config.max_snapshot_bytes)
         self._checkpoint = MachineSnapshot(index, log.term_at(index), log.membership_at(index), data)
@@ -399,7 +411,9 @@ class RaftMember(Member):
         """Encode the durable state after the last effects, with `snapshot` in place of the entries that it covers."""
         core = self.core
         entries = core.log.slice(snapshot.index + 1, core.log.last_index)
-        return _encode(_Checkpoint(core.current_term, core.voted_for, entries, snapshot, self._records))
+        return _encode(
+            _Checkpoint(core.current_term, core.voted_for, entries, snapshot, self._records, core.admitted_at)
+        )
 
     # Operations ------------------------------------------------------------------------------------------------------
 
@@ -435,6 +449,7 @@ class RaftMember(Member):
             "learners": sorted(members.learners),
             "matched": dict(core.match_index) if core.role is Role.LEADER else {},
             "sessions": len(self.sessions),
+            **({"joining": True} if core.is_joining else {}),
         }
 
     def close(self, reason: str) -> None:

@@ -36,10 +36,10 @@ from .segments import (
     read_segment,
 )
 
-FORMAT = 2
-"""Format 2 has the files of format 1, but their content may be unreadable to the release that wrote format 1.
+FORMAT = 3
+"""All formats have the same files, but an earlier release may misread their content. Format 3 adds Raft's admission.
 
-That release accepts only an identical identity, and prints any other. So a folder gets format 2 before its first write.
+Every release refuses a later format. So a folder gets this one before its first write.
 """
 _FORMAT_FIELDS = {"format": FORMAT, "note": "a later version of Comitia has used this folder and cannot be downgraded"}
 SEGMENT_BYTES = 16 * 2**20

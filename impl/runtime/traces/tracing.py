@@ -4,12 +4,13 @@ from __future__ import annotations
 
 import json
 from collections.abc import Iterable, Sequence
+from dataclasses import replace
 from pathlib import Path
 from typing import Any
 
 from ...protocols import find_protocol
 from ...raft import Membership
-from ...raft.tracing import make_extended_header
+from ...raft.tracing import LEGACY_VARIABLES, make_extended_header
 from ...trace import Header
 from ..errors import ServiceError, reason_of
 from ..members.core_member import PROPOSED
@@ -46,7 +47,10 @@ def _complete_raft(
     voters = frozenset(voter for head in heads for voter in head["voters"])
     nodes = _require_all(heads, voters)
     commands = {event["args"]["v"].encode("latin-1") for event in events if event["action"] == "ClientRequest"}
-    return make_extended_header(sorted(nodes), sorted(commands), Membership(voters)), events
+    header = make_extended_header(sorted(nodes), sorted(commands), Membership(voters))
+    if not all("wire" in head for head in heads):
+        header = replace(header, observed=LEGACY_VARIABLES)
+    return header, events
 
 
 def _complete(heads: Sequence[dict[str, Any]], events: Iterable[dict[str, Any]]) -> tuple[Header, list[dict[str, Any]]]:

@@ -30,8 +30,8 @@ class ServiceScenario(RaftScenario):
     """The parameters of a run with the features of a service: pre-votes, pipelining, snapshots and reads.
 
     `nodes` servers begin as voters, and `spares` may join. After each `churn_interval_ms` the leader is asked to hand
-    over or to change the membership. With `rejoins` it removes a member instead, which is wiped and added again; the
-    trace ends at the first wipe, which the specification lacks. Servers pause for `pause_ms` at random intervals, and a
+    over or to change the membership. With `rejoins` the spares are added instead, and then one member after another
+    is replaced by an empty server of the same name. Servers pause for `pause_ms` at random intervals, and a
     tick takes between `tick_ms` and `slowest_tick_ms`. A snapshot is taken after every `compaction_entries` entries. At
     the end of the load, no collection in a core may have more than `max_items` items. With `has_bad_inputs`, the
     cores also get malformed messages and wrong calls. `quiet` adds a quiet phase.
@@ -157,6 +157,8 @@ def draw_scenario(seed: int) -> RaftScenario:
     elif kind == "rejoins":
         scenario = replace(scenario, nodes=max(3, nodes), rejoins=True, churn_interval_ms=(20, 60))
         scenario = replace(scenario, link=replace(scenario.link, late_share=0.25, late_delay_ms=(100, 400)))
+        if random.random() < 0.6:
+            scenario = _grown_from_one(scenario)
     scenario, workload = vary_load(scenario, random, scenario.election_timeout_ticks[1] * scenario.slowest_tick_ms)
     if scenario.lease_ticks:
         # Leases assume that clocks keep running.
@@ -166,6 +168,19 @@ def draw_scenario(seed: int) -> RaftScenario:
     elif kind in ("service", "leases") and random.random() < 0.8:
         scenario = _with_quiet_phase(scenario)
     return replace(scenario, workload=workload, max_items=None if workload.snapshot_bytes else 150)
+
+
+def _grown_from_one(scenario: ServiceScenario) -> ServiceScenario:
+    """Return `scenario` with a single founder, whose old memberships a new server replays entry by entry."""
+    return replace(
+        scenario,
+        nodes=1,
+        spares=2,
+        link=_FAULTY_LINK,
+        safety_phase_ms=3000,
+        max_entries_per_message=1,
+        retained_entries=100,
+    )
 
 
 def _with_quiet_phase(scenario: ServiceScenario) -> ServiceScenario:

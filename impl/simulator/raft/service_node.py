@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import random
 from collections.abc import Callable, Iterable
+from dataclasses import replace
 from typing import Protocol
 
 from ...raft import (
@@ -63,6 +64,7 @@ class ServiceObserver(Observer[Input, Effects, Snapshot], Protocol):
     def object(self, finding: Finding | None) -> None: ...
     def traced(self, events: Iterable[Event]) -> None: ...
     def handled(self, node: ServiceNode, core: RaftCore) -> None: ...
+    def compacted(self, node: ServiceNode, snapshot: MachineSnapshot) -> None: ...
     def restored(self, node: ServiceNode, snapshot: MachineSnapshot) -> None: ...
     def applied_entry(self, node: ServiceNode, committed: CommittedEntry) -> None: ...
     def read(self, node: ServiceNode, context: object) -> None: ...
@@ -86,16 +88,20 @@ class ServiceNode(BatchingServer[RaftCore, Input, Effects, Message, DurableState
         self._service = scenario
         self._listener = observer
         self._tick_ms = stream(f"{node_id}/clock").randint(scenario.tick_ms, scenario.slowest_tick_ms)
-        self._voters = scenario.node_ids if node_id in scenario.node_ids else ()
+        self._founders = scenario.node_ids if node_id in scenario.node_ids else ()
+        self._has_run = False
+        self.has_joined = bool(self._founders)
+        """False from an empty start until the disk has the entry that admitted this server."""
+        self._nonces = stream(f"{node_id}/nonces")
         self.machine = Machine()
         self._garbler = Garbler(stream(f"{node_id}/garbling"))
 
     def make_core(self, durable: DurableState) -> RaftCore:
         scenario = self._service
         least, most = scenario.election_timeout_ticks
-        return self._make_core(
+        core = self._make_core(
             self.node_id,
-            (),
+            tuple(name for name in self._founders if name != self.node_id),
             Config(
                 heartbeat_ticks=scenario.heartbeat_ticks,
                 max_entries_per_message=scenario.max_entries_per_message,
@@ -115,12 +121,15 @@ class ServiceNode(BatchingServer[RaftCore, Input, Effects, Message, DurableState
             ),
             lambda: self._timeouts.randint(least, most),
             durable,
-            Membership(frozenset(self._voters)),
+            None if self._founders else Membership(frozenset()),
         )
+        core.nonce = None if self._founders else self._nonces.getrandbits(63)
+        return core
 
     def _started(self, core: RaftCore) -> None:
         self.machine = Machine(self._disk.durable.snapshot)
-        self._tracer = Tracer(core, is_restart=self._lives > 1)
+        self._tracer = Tracer(core, is_restart=self._has_run)
+        self._has_run = True
         self._listener.traced(self._tracer.take())
 
     def receive(self, envelope: Envelope[Message]) -> None:
@@ -135,8 +144,10 @@ class ServiceNode(BatchingServer[RaftCore, Input, Effects, Message, DurableState
 
     def wipe(self) -> None:
         """Crash and lose the disk. The server restarts as a spare."""
-        self.crash()
-        self._disk.durable, self._voters = DurableState(), ()
+        if self.core is not None:
+            self.crash()
+        self._disk.durable, self._founders = DurableState(), ()
+        self._has_run = self.has_joined = False
 
     def _handle(self, core: RaftCore, ticks: int, tasks: list[Task[Input, Effects]]) -> None:
         inputs: list[Input] = [Tick()] * ticks + [task.cause for task in tasks]
@@ -152,6 +163,8 @@ class ServiceNode(BatchingServer[RaftCore, Input, Effects, Message, DurableState
         for message in effects.early:
             self.post(message.dest, message)
         self._apply(effects)
+        if effects.persist is not None and effects.persist.snapshot is not None:
+            self._listener.compacted(self, effects.persist.snapshot)
 
         def durable() -> None:
             self._finish(effects, tasks, outcomes)
@@ -178,6 +191,8 @@ class ServiceNode(BatchingServer[RaftCore, Input, Effects, Message, DurableState
         self, effects: Effects, tasks: list[Task[Input, Effects]], outcomes: tuple[Position | Refusal | None, ...]
     ) -> None:
         """Carry out the effects that had to wait for the disk."""
+        assert self.core is not None
+        self.has_joined = not self.core.is_joining
         if effects.persist is not None or effects.send:
             self._listener.traced(self._tracer.saved())
         for task, outcome in zip(tasks, outcomes, strict=False):
@@ -199,12 +214,10 @@ class ServiceNode(BatchingServer[RaftCore, Input, Effects, Message, DurableState
             case 0:
                 return durable
             case 1:
-                return durable.after(Persist(persist.term, persist.voted_for, None, ()))
+                return durable.after(replace(persist, truncate_from=None, entries=(), snapshot=None))
             case 2:
                 some = persist.entries[: self._crashes.randint(0, len(persist.entries))]
-                return durable.after(
-                    Persist(persist.term, persist.voted_for, persist.truncate_from, some, persist.snapshot)
-                )
+                return durable.after(replace(persist, entries=some))
             case _:
                 return durable.after(persist)
 

@@ -2,7 +2,7 @@
 
 election safety        there is at most one leader in a term
 log matching           a leader counts no entry for a follower that the follower lacks
-membership             a server's membership is one that its log holds
+membership             a server's membership is one that its log holds, and a snapshot's is that of its entries
 lease                  a server supports no candidate while a lease that it has confirmed may last
 state-machine safety   no two servers apply different entries at the same index, and snapshots match the entries
 linearizability        the log orders the writes, and a read sees every write and read that was answered before it
@@ -35,6 +35,7 @@ from ..simulation import Simulation
 from ..violations import Finding
 from .client import Client
 from .node import CoreFactory
+from .operator import Operator
 from .outcome import LAST_COMMANDS, Run
 from .scenarios import ServiceScenario
 from .service_node import ServiceNode
@@ -82,7 +83,7 @@ class ServiceSimulation(Simulation[Message]):
         self._first = first
         self._settled = 0, first
         self._appended: set[tuple[int, Membership]] = set()
-        self._is_traced = True
+        self._operator = Operator(self._nodes, self._is_quorum)
         self._is_quiet = False
 
     def run(self) -> Run:
@@ -134,6 +135,7 @@ class ServiceSimulation(Simulation[Message]):
     def _is_quorum(self, members: Collection[str]) -> bool:
         """Return True if `members` are a quorum of the committed membership, and of each one that may still follow."""
         index, settled = self._settled
+        members = [name for name in members if self._nodes[name].has_joined]
         return settled.is_quorum(members) and all(one.is_quorum(members) for at, one in self._appended if at > index)
 
     def _run_under_load(self) -> None:
@@ -193,42 +195,23 @@ class ServiceSimulation(Simulation[Message]):
             return
         leader = random.choice(leaders)
         others = [node_id for node_id in self._nodes if node_id != leader.node_id]
+        core = leader.core
+        assert core is not None
         if self._scenario.rejoins:
-            self._rejoin(leader, random.choice(others))
-            return
-        if random.random() < 0.3 or not self._scenario.spares:
+            index, settled = self._settled
+            is_settled = core.membership == settled and core.commit_index >= max(index, core.log.membership_index)
+            if is_settled and not settled.is_joint and (membership := self._operator.replace(core, random)):
+                leader.take(Change(membership))
+        elif random.random() < 0.3 or not self._scenario.spares:
             leader.take(Transfer(random.choice(others)))
-            return
-        voters = random.sample(sorted(self._nodes), random.randint(1, len(self._nodes)))
-        learners = [node_id for node_id in self._nodes if node_id not in voters and random.random() < 0.5]
-        self._faults.isolate_by_chance(leader)
-        leader.take(Change(Membership(frozenset(voters), frozenset(learners))))
-
-    def _rejoin(self, leader: ServiceNode, other: str) -> None:
-        """Remove `other`. If a server is already removed, wipe it and add it again as soon as that is safe.
-
-        It is safe when all other servers have committed the removal, so that no election can need the lost votes.
-        """
-        index, settled = self._settled
-        everybody = frozenset(self._nodes)
-        if any(at > index for at, _ in self._appended) or settled.is_joint:
-            return
-        if settled.members == everybody:
-            leader.take(Change(Membership(everybody - {other})))
-            return
-        (removed,) = (self._nodes[node_id] for node_id in everybody - settled.members)
-        cores = [self._nodes[node_id].core for node_id in settled.members]
-        if removed.core is not None and all(core is not None and core.commit_index >= index for core in cores):
-            self._is_traced = False
-            removed.wipe()
-            self._leased_until_ms[removed.node_id] = 0
-            leader.take(Change(Membership(everybody)))
+        else:
+            self._faults.isolate_by_chance(leader)
+            leader.take(Change(self._operator.reshuffle(core, random)))
 
     # Callbacks from the servers --------------------------------------------------------------------------------------
 
     def traced(self, events: Iterable[Event]) -> None:
-        if self._is_traced:
-            self.recorder.record(events)
+        self.recorder.record(events)
 
     def crashed(self, node: str) -> None:
         self._client.server_crashed(node)
@@ -261,10 +244,17 @@ class ServiceSimulation(Simulation[Message]):
         if core.log.membership_index > core.commit_index:
             self._appended.add((core.log.membership_index, core.membership))
         for peer, index in core.match_index.items():
-            follower = self._nodes[peer].core
+            # A leader does not notice at once that a voter has been wiped.
+            is_wiped_voter = not self._nodes[peer].has_joined and peer not in core.membership.learners
+            follower = None if is_wiped_voter else self._nodes[peer].core
             if follower is not None and follower.current_term == core.current_term and follower.log.last_index < index:
                 detail = f"{node.node_id} counts {index} entries for {peer}, which has {follower.log.last_index}"
                 self.object(Finding("log matching", detail))
+
+    def compacted(self, node: ServiceNode, snapshot: MachineSnapshot) -> None:
+        values = (self._committed[index].value for index in range(snapshot.index, 0, -1))
+        if snapshot.membership != next((one for one in values if isinstance(one, Membership)), self._first):
+            self.object(Finding("membership", f"{node.node_id} has a wrong one in its snapshot at {snapshot.index}"))
 
     def restored(self, node: ServiceNode, snapshot: MachineSnapshot) -> None:
         entries = [self._committed[index] for index in range(1, snapshot.index + 1)]
@@ -283,6 +273,8 @@ class ServiceSimulation(Simulation[Message]):
             self._answered = max(self._answered, committed.index)
         if isinstance(known.value, Membership) and committed.index > self._settled[0]:
             self._settled = committed.index, known.value
+        elif isinstance(known.value, Membership) and committed.index < self._settled[0]:
+            self._faults.isolate_by_chance(node)
         if committed.index in self._writes[node.node_id]:
             term, ticket = self._writes[node.node_id].pop(committed.index)
             self._load.settle(ticket, Fate.SERVED if term == known.term else Fate.FAILED)
