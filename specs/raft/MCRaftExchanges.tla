@@ -13,6 +13,7 @@ EXTENDS RaftRefinement, TLC
 CONSTANTS
   s1, s2, s3,
   Candidates,     \* Candidates[t] is the set of servers that may start term t.
+  Writers,        \* The servers that take commands and replicate their log.
   Plan,           \* The sequence of memberships that leaders may go through.
   MaxLogLength,   \* The number of entries in a log.
   MaxWipes,       \* The number of wipes of used disks.
@@ -34,6 +35,7 @@ Fixed   == <<Group(Server, {})>>
 Grow    == <<Group({s1}, {}), Group({s1}, {s2}), Group({s1, s2}, {})>>
 Swap    == <<Group({s1, s2}, {s3}), Group({s2, s3}, {})>>
 Shrink  == <<Group(Server, {}), Group({s1}, {})>>
+Demote  == <<Group(Server, {}), Group({s1}, {s2})>>
 Return  == <<Group({s1}, {}), Group({s1}, {s2}), Group({s2}, {}),
              Group({s2}, {s1})>>
 Learner == <<Group({s1}, {s2}), Group({s1, s2}, {})>>
@@ -68,10 +70,11 @@ Begin(i) ==
      /\ i \in Candidates[currentTerm[i] + 1]
      /\ Timeout(i)
   \/ HasRoom(i) /\ BecomeLeader(i)
-  \/ HasRoom(i) /\ \E v \in Value : ClientRequest(i, v)
+  \/ HasRoom(i) /\ i \in Writers /\ \E v \in Value : ClientRequest(i, v)
   \/ HasRoom(i) /\ \E c \in Targets(Latest(i).members) : ChangeMembership(i, c)
   \/ AdvanceCommitIndex(i)
-  \/ role[i] = "Leader" /\ \E j \in Members(Latest(i).members) : Lead(i, j)
+  \/ /\ role[i] = "Leader" /\ i \in Writers
+     /\ \E j \in Members(Latest(i).members) : Lead(i, j)
   \/ "Resignation" \in Features /\ Resign(i)
   \/ "Snapshots" \in Features /\ \E n \in 1..Len(log[i]) : Compact(i, n)
   \/ "Crashes" \in Features /\ Crash(i)

@@ -15,6 +15,7 @@ class Operator:
     def __init__(self, nodes: Mapping[str, ServiceNode], is_quorum: Callable[[Collection[str]], bool]) -> None:
         self._nodes = nodes
         self._is_quorum = is_quorum
+        self._replaced = 0
         # The member that is being replaced, until it has been both removed and wiped.
         self._to_remove: str | None = None
         self._to_wipe: str | None = None
@@ -27,16 +28,17 @@ class Operator:
         return Membership(voters, chosen.union(others) - voters)
 
     def replace(self, leader: RaftCore, random: random.Random) -> Membership | None:
-        """Take one step to make every server a voter, or else to replace one. Return the change to ask for, if any.
+        """Take one step to make every server a voter, or else to replace the next. Return the change, if any.
 
         `leader` has committed its latest membership. A member is wiped before its removal or after it.
         """
         now = leader.membership
         if self._to_remove is None and now.voters == self._nodes.keys():
-            name = random.choice(sorted(self._nodes))
+            name = sorted(self._nodes)[self._replaced % len(self._nodes)]
             if not self._is_quorum(now.voters - {name}):
                 return None
             self._to_remove = self._to_wipe = name
+            self._replaced += 1
         if self._to_remove not in now.members:
             self._to_remove = None
         if self._to_wipe is not None and (self._to_remove is None or random.random() < 0.5):

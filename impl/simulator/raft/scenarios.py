@@ -3,10 +3,11 @@
 from __future__ import annotations
 
 from dataclasses import dataclass, replace
+from random import Random
 
 from ..load import NO_LOAD, PART_BYTES, Workload, draw_backlog, vary_load
 from ..quiet import QuietBounds
-from ..scenarios import LinkConditions, Range, Scenario, parameters_of, vary_faults
+from ..scenarios import LinkConditions, Range, Scenario, TimedFaults, parameters_of, vary_faults
 
 
 @dataclass(frozen=True, slots=True)
@@ -110,8 +111,32 @@ _SERVICE = ServiceScenario(
     command_interval_ms=(10, 50),
 )
 
+# A replacement takes many round trips, so other faults are rare. A new server replays the log entry by entry, with the
+# memberships in which the founder was the only voter.
+_REPLACEMENT = replace(
+    _SERVICE,
+    name="replacement",
+    nodes=1,
+    spares=2,
+    rejoins=True,
+    safety_phase_ms=3000,
+    churn_interval_ms=(10, 30),
+    heartbeat_ticks=2,
+    link=LinkConditions(lost_share=0.02, duplicated_share=0.05, late_share=0.02),
+    crash_interval_ms=(600, 1500),
+    partition_interval_ms=(600, 1500),
+    pause_interval_ms=None,
+    timed_faults=TimedFaults(isolation_share=0.5),
+    commands=15,
+    command_interval_ms=(100, 300),
+    read_interval_ms=(100, 300),
+    max_entries_per_message=1,
+    retained_entries=100,
+)
+
 _SERVICES = (
     _SERVICE,
+    _REPLACEMENT,
     replace(_SERVICE, name="membership", spares=2, churn_interval_ms=(80, 250), crash_interval_ms=(400, 900)),
     # A lease of 7 ticks of 11 ms is over before 9 ticks of 9 ms are.
     replace(_SERVICE, name="leases", lease_ticks=7, tick_ms=9, slowest_tick_ms=11, churn_interval_ms=(150, 400)),
@@ -132,6 +157,8 @@ def draw_scenario(seed: int) -> RaftScenario:
         # Without pre-votes, a server that cannot hear the leader deposes it again and again.
         paper = replace(vary_faults(random.choice(_ALL), random), nodes=nodes, safety_phase_ms=1000)
         return replace(paper, has_lasting_faults=False)
+    if kind == "rejoins":
+        return _vary_replacement(random)
     scenario = ServiceScenario(
         name="random",
         safety_phase_ms=random.choice((400, 800, 1400)),
@@ -154,11 +181,6 @@ def draw_scenario(seed: int) -> RaftScenario:
         scenario = replace(scenario, spares=2, churn_interval_ms=random.choice(((20, 80), (80, 250))))
     elif kind == "leases":
         scenario = replace(scenario, lease_ticks=7, tick_ms=9, slowest_tick_ms=11, down_ms=(1, 20))
-    elif kind == "rejoins":
-        scenario = replace(scenario, nodes=max(3, nodes), rejoins=True, churn_interval_ms=(20, 60))
-        scenario = replace(scenario, link=replace(scenario.link, late_share=0.25, late_delay_ms=(100, 400)))
-        if random.random() < 0.6:
-            scenario = _grown_from_one(scenario)
     scenario, workload = vary_load(scenario, random, scenario.election_timeout_ticks[1] * scenario.slowest_tick_ms)
     if scenario.lease_ticks:
         # Leases assume that clocks keep running.
@@ -170,16 +192,19 @@ def draw_scenario(seed: int) -> RaftScenario:
     return replace(scenario, workload=workload, max_items=None if workload.snapshot_bytes else 150)
 
 
-def _grown_from_one(scenario: ServiceScenario) -> ServiceScenario:
-    """Return `scenario` with a single founder, whose old memberships a new server replays entry by entry."""
+def _vary_replacement(random: Random) -> ServiceScenario:
+    founders = random.choice((1, 1, 3))
     return replace(
-        scenario,
-        nodes=1,
-        spares=2,
-        link=_FAULTY_LINK,
-        safety_phase_ms=3000,
-        max_entries_per_message=1,
-        retained_entries=100,
+        _REPLACEMENT,
+        name="random",
+        nodes=founders,
+        spares=3 - founders,
+        link=replace(_REPLACEMENT.link, late_share=random.choice((0.02, 0.2)), late_delay_ms=(100, 400)),
+        max_entries_per_message=random.choice((1, 1, 64)),
+        compaction_entries=random.choice((1, 8)),
+        retained_entries=random.choice((0, 100, 100)),
+        timed_faults=TimedFaults(isolation_share=0.5, echoes=random.random() < 0.5),
+        has_lasting_faults=random.random() < 0.8,
     )
 
 

@@ -273,7 +273,8 @@ class ServiceSimulation(Simulation[Message]):
             self._answered = max(self._answered, committed.index)
         if isinstance(known.value, Membership) and committed.index > self._settled[0]:
             self._settled = committed.index, known.value
-        elif isinstance(known.value, Membership) and committed.index < self._settled[0]:
+        elif isinstance(known.value, Membership) and known.value.is_quorum({node.node_id}):
+            # A lagging server passes a membership in which it needs nobody else.
             self._faults.isolate_by_chance(node)
         if committed.index in self._writes[node.node_id]:
             term, ticket = self._writes[node.node_id].pop(committed.index)

@@ -9,6 +9,8 @@ from comitia.impl.epaxos import EPaxosCore as EPaxos
 from comitia.impl.epaxos.timers import Timers
 from comitia.impl.multipaxos import MultiPaxosCore as MultiPaxos
 from comitia.impl.paxos import PaxosCore, PaxosLog
+from comitia.impl.raft import RaftCore
+from comitia.impl.raft.elections import Elections
 from comitia.impl.raft.flow import Flow
 from comitia.impl.raft.log import Log as RaftLog
 from comitia.impl.raft.replication import Replication
@@ -80,6 +82,15 @@ BUGS = {
     ),
     "raft-counts-a-wiped-member": _bug(
         2, "log matching", (Flow.admits, "return response", "return True or response"), suits=_has("rejoins")
+    ),
+    "raft-wiped-member-leads-alone": _bug(
+        0, "state-machine safety", (Elections._may_campaign, "not self.is_joining and ", ""), suits=_has("rejoins")
+    ),
+    "raft-wiped-member-needs-no-admission": _bug(
+        0, "log matching", (RaftCore._on_message, "self.awaits_admission", "False"), suits=_has("rejoins")
+    ),
+    "raft-snapshot-without-members": _bug(
+        0, "membership", (RaftLog.knows_membership_at, "return ", "return True or "), suits=_has("spares")
     ),
     "raft-answers-old-rounds": _bug(
         244, "refusals", (Replication._on_heartbeat_request, _IGNORE, _ANSWER), suits=_has("lease_ticks")
