@@ -5,12 +5,16 @@ from __future__ import annotations
 import json
 import re
 from collections import Counter
+from dataclasses import replace
 
 import pytest
 from comitia.checker.conformance.reports.text import text_report
 from comitia.checker.conformance.validation import Validator, Verdict
+from comitia.impl.raft import Membership, RaftCore
+from comitia.impl.raft.tracing import LEGACY_VARIABLES, make_extended_header
 from comitia.impl.simulator.raft import SCENARIOS, ServiceScenario, simulate
 from comitia.impl.simulator.registry import SIMULATORS
+from comitia.impl.trace import Event, TraceRecorder
 from comitia.model.diagnostics import TraceError
 from comitia.model.modules.loader import load_module
 
@@ -61,7 +65,7 @@ def test_runs_of_services_conform_and_take_every_action() -> None:
             actions += result.actions
     next_action = validator.module.definitions["Next"].span
     assert next_action is not None
-    assert set(actions) == set(re.findall(r"([A-Z]\w+)\(", next_action.text)) - {"Len", "Lose"}
+    assert set(actions) == set(re.findall(r"([A-Z]\w+)\(", next_action.text)) - {"Len", "Lose", "SkipAdmission"}
 
 
 @pytest.mark.slow
@@ -136,3 +140,35 @@ def test_a_trace_cannot_choose_the_guards_it_is_checked_against() -> None:
     data["constants"]["DroppedGuards"] = {"#set": ["PersistVote"]}
     with pytest.raises(TraceError, match="the mapping fixes the constant `DroppedGuards`"):
         replay(raft_validator(), [json.dumps(data), *events])
+
+
+def test_only_a_trace_of_an_earlier_release_may_answer_a_heartbeat_of_an_earlier_term() -> None:
+    header = make_extended_header("ab", [], Membership(frozenset("a"), frozenset("b")), has_pre_vote=False)
+    steps = [("a", "Timeout"), ("a", "BecomeLeader"), ("a", "Save"), ("a", "BeginRound"), *[("b", "Timeout")] * 2]
+    request = {"mtype": "HeartbeatRequest", "mterm": 1, "mround": 1, "msource": "a", "mdest": "b"}
+    events = [Event(node, action, {"i": node}, {}) for node, action in steps]
+    events.append(Event("b", "HandleHeartbeatRequest", {"i": "b", "m": request}, {}))
+    validator = extended_raft_validator()
+    old = replay(validator, TraceRecorder(replace(header, observed=LEGACY_VARIABLES), events).lines(), "old")
+    assert old.verdict is Verdict.CONFORMS
+    assert "[legacy] switch sets DroppedRules" in old.warnings[0]
+    new = replay(validator, TraceRecorder(header, events).lines(), "new")
+    assert new.verdict is not Verdict.CONFORMS
+    assert "HandleHeartbeatRequest" in text_report(new).splitlines()[0]
+    asking = {**header.constants, "DroppedRules": frozenset({"IgnoreOldHeartbeat"})}
+    with pytest.raises(TraceError, match="the mapping fixes the constant"):
+        replay(validator, TraceRecorder(replace(header, constants=asking), events).lines(), "asking")
+
+
+class WithoutNonce(RaftCore):
+    nonce = property(lambda _self: None, lambda _self, _value: None)
+
+
+@pytest.mark.slow
+def test_a_server_without_a_nonce_may_join_only_under_an_unused_name() -> None:
+    run = simulate(0, "replacement", make_core=WithoutNonce, judge=False)
+    result = replay(extended_raft_validator(), run.trace_lines, "trusting")
+    assert result.verdict is not Verdict.CONFORMS
+    report = text_report(result)
+    assert "SkipAdmission" in report.splitlines()[0]
+    assert "n1" in report.splitlines()[0]  # The spares n2 and n3 have joined before n1 is replaced.

@@ -81,16 +81,16 @@ BUGS = {
         82, "progress", (Flow.overlooks_rejection, "MAX_REORDERED", "0"), suits=_has_backlog
     ),
     "raft-counts-a-wiped-member": _bug(
-        2, "log matching", (Flow.admits, "return response", "return True or response"), suits=_has("rejoins")
+        32, "log matching", (Flow.admits, "return response", "return True or response"), suits=_has("rejoins")
     ),
     "raft-wiped-member-leads-alone": _bug(
-        0, "state-machine safety", (Elections._may_campaign, "not self.is_joining and ", ""), suits=_has("rejoins")
+        32, "state-machine safety", (Elections._may_campaign, "not self.is_joining and ", ""), suits=_has("rejoins")
     ),
     "raft-wiped-member-needs-no-admission": _bug(
-        0, "log matching", (RaftCore._on_message, "self.awaits_admission", "False"), suits=_has("rejoins")
+        32, "state-machine safety", (RaftCore._on_message, "self.awaits_admission", "False"), suits=_has("rejoins")
     ),
     "raft-snapshot-without-members": _bug(
-        0, "membership", (RaftLog.knows_membership_at, "return ", "return True or "), suits=_has("spares")
+        2, "membership", (RaftLog.knows_membership_at, "return ", "return True or "), suits=_has("spares")
     ),
     "raft-answers-old-rounds": _bug(
         244, "refusals", (Replication._on_heartbeat_request, _IGNORE, _ANSWER), suits=_has("lease_ticks")
@@ -125,7 +125,7 @@ BUGS = {
         67, "lease", (RaftServer.__init__, "0 if config.lease_ticks else ", ""), suits=_has("lease_ticks")
     ),
     "raft-keeps-a-cut-membership": _bug(
-        89, "membership", (RaftLog._forget_memberships_from, ">= index", "> index"), suits=_has("spares")
+        123, "membership", (RaftLog._forget_memberships_from, ">= index", "> index"), suits=_has("spares")
     ),
     "epaxos-counts-old-votes": _bug(
         271, "trace", (EPaxos._on_accepted, "attempt.ballot == vote.ballot", "True"), suits=_is_contended

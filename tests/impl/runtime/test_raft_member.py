@@ -1,14 +1,44 @@
-"""What a Raft member tells clients when it loses the lead."""
+"""Tests a Raft member without a network: its answers to clients, its admission and its stored data."""
 
 from __future__ import annotations
 
-from comitia.impl.raft import Config, Entry, Role
-from comitia.impl.raft.messages import AppendRequest, VoteResponse
+from pathlib import Path
+
+import msgspec
+from comitia.impl.raft import Config, Entry, Membership, Position, Role
+from comitia.impl.raft.messages import (
+    AppendRequest,
+    AppendResponse,
+    JoinResponse,
+    TimeoutNow,
+    VoteResponse,
+    is_well_formed,
+)
 from comitia.impl.runtime.keyvalue import KeyValueStore
-from comitia.impl.runtime.members.raft_member import RaftMember, encode_message
+from comitia.impl.runtime.members.raft_member import RaftMember, decode_message, encode_message
 from comitia.impl.runtime.members.sessions import NEW_SESSION
 from comitia.impl.runtime.network.requests import Kind, Status
 from comitia.impl.runtime.storage.interface import Recovered
+
+FORMAT_2 = Path(__file__).parents[2] / "testdata" / "members" / "raft-format-2.msgpack"
+"""Written by release 47da3c2: d joins a, b and c, and takes a snapshot at index 1, before it knows a membership."""
+
+
+def run_round(member, *messages, ticks=0):
+    for message in messages:
+        member.message_received(message.source, b"".join(encode_message(message)))
+    done = member.handle(ticks)
+    member.apply()
+    return done
+
+
+def sent_in(done):
+    return [decode_message(b"".join(parts)) for _, parts in (*done.early, *done.send)]
+
+
+def joiner(**stored):
+    nodes = {name: f"127.0.0.1:{7000 + number}" for number, name in enumerate("abcd")}
+    return RaftMember("d", nodes, KeyValueStore(), Recovered(**stored), Config.service(), founders={})
 
 
 def test_the_outcome_of_an_overwritten_command_is_unknown():
@@ -16,17 +46,44 @@ def test_the_outcome_of_an_overwritten_command_is_unknown():
     nodes = {f"n{number}": f"127.0.0.1:{7000 + number}" for number in range(1, 6)}
     member = RaftMember("n1", nodes, KeyValueStore(), Recovered(), Config(election_ticks=10))
 
-    def run_round(*messages, ticks=0):
-        for message in messages:
-            member.message_received(message.source, b"".join(encode_message(message)))
-        member.handle(ticks)
-        member.apply()
-
     while member.core.role is not Role.CANDIDATE:
-        run_round(ticks=1)
-    run_round(VoteResponse("n2", "n1", 1, True), VoteResponse("n3", "n1", 1, True))
+        run_round(member, ticks=1)
+    run_round(member, VoteResponse("n2", "n1", 1, True), VoteResponse("n3", "n1", 1, True))
     told = []
     member.request_received("client", Kind.SUBMIT, NEW_SESSION, lambda status, _: told.append(status))
-    run_round()
-    run_round(AppendRequest("n5", "n1", 2, 0, 0, (Entry(2, None),), 0))
+    run_round(member)
+    run_round(member, AppendRequest("n5", "n1", 2, 0, 0, (Entry(2, None),), 0))
     assert told == [Status.UNDECIDED]
+
+
+def test_the_admission_is_kept_in_records_and_checkpoints():
+    member = joiner()
+    old_entries = AppendRequest("a", "d", 2, 0, 0, (Entry(1, Membership(frozenset("d"))),), 9, 9)
+    (request,) = sent_in(run_round(member, old_entries))
+    records = (
+        run_round(member, JoinResponse("a", "d", 2, request.nonce, 9)).record,
+        run_round(member, old_entries).record,
+    )
+    run_round(member)
+    for restarted in (joiner(records=records), joiner(checkpoint=member.make_checkpoint())):
+        for _ in range(30):
+            run_round(restarted, ticks=1)
+        assert restarted.core.admitted_at == Position(9, 2)
+        assert {"role": "follower", "voters": ["d"], "joining": True}.items() <= restarted.status().items()
+
+
+def test_a_leader_of_an_earlier_release_is_not_asked_for_admission():
+    member = joiner()
+    member.older_peers = frozenset("a")
+    (answer,) = sent_in(run_round(member, AppendRequest("a", "d", 2, 9, 2, (), 8, 9)))
+    assert isinstance(answer, AppendResponse)
+    assert member.core.admitted_at == Position(9, 2)
+
+
+def test_a_stored_snapshot_without_members_is_sent_with_the_founders():
+    member = joiner(**msgspec.msgpack.decode(FORMAT_2.read_bytes()))
+    assert not member.core.log.knows_membership_at(1)
+    run_round(member, TimeoutNow("a", "d", 1), VoteResponse("a", "d", 2, True), VoteResponse("b", "d", 2, True))
+    (request,) = sent_in(run_round(member, AppendResponse("c", "d", 2, False, 4, 1)))
+    assert is_well_formed(request)
+    assert request.membership == Membership(frozenset("abc"))
