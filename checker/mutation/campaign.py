@@ -10,13 +10,14 @@ from pathlib import Path
 from typing import NamedTuple
 
 from ...model.diagnostics import InputError, SpecError, did_you_mean
+from ...model.writing import protect
 from ..catalog import Target
 from ..loading import catalog_simulation, load_problem
 from ..report.summary import Summary, summary_of
 from ..runs.auto import AutoEngine
 from ..runs.interpreted import InterpretedEngine
 from .forks import run_one
-from .mutants import Mutant, mutants_of, sample_of
+from .mutants import Mutant, Usage, candidates_of, mutants_of, sample_of
 from .reasons import SURVIVORS, read_reasons
 from .results import MutantResult, MutationResult, Outcome
 from .schema import Schema
@@ -46,16 +47,21 @@ def run_campaign(
     """Check mutants. Raise SpecError if the input is invalid, or if no model can be used."""
     models = find_models(targets, library)
     module = find_module([one.target for one in models], selection.module)
-    every, path = mutants_of(module), module.sources[0].path
+    path = module.sources[0].path
     assert path is not None
+    usage = Usage(path)
+    usable = [one.target for one in models if _add_usage(one, usage)]
+    every = mutants_of(module, usage)
     if not every:
         raise InputError(f"module {module.name} has no action to mutate", hint="`--module NAME` chooses another module")
     file = path.with_name(SURVIVORS)
+    protect(file)
     reasons = read_reasons(file).get(module.name, {})
     campaign = _Campaign(_selected(every, selection), reasons, resources, progress)
-    campaign.run([one.target for one in models if _uses(one, path)])
+    campaign.run(usable)
     results = tuple(campaign.results.values())
-    stale = [f"{file}: there is no mutant {name}" for name in sorted(reasons.keys() - {one.id for one in every})]
+    known = {one.id for one in candidates_of(module)}
+    stale = [f"{file}: there is no mutant {name}" for name in sorted(reasons.keys() - known)]
     stale += [f"{file}: {one.id} is killed" for one in results if one.reason and one.outcome is Outcome.KILLED]
     warnings = (*campaign.warnings, *stale)
     return MutationResult(module.name, len(every), selection.seed, tuple(campaign.models), results, warnings)
@@ -73,12 +79,14 @@ def _selected(mutants: list[Mutant], selection: Selection) -> list[Mutant]:
     return [one for one in mutants if one.id in chosen]
 
 
-def _uses(model: Named, path: Path) -> bool:
-    """Test whether a model has behaviours and uses a module. Raise InputError if one that the user named does not."""
-    problem = load_problem(model.target)
+def _add_usage(model: Named, usage: Usage) -> bool:
+    """Add a model if it has behaviours and uses the module. Raise InputError if one that the user named does not."""
+    problem, path = load_problem(model.target), usage.path
     paths = {source.path.resolve() for source in problem.module.sources if source.path is not None}
     uses = problem.next is not None and path.resolve() in paths
-    if not (uses or model.is_matched):
+    if uses:
+        usage.add(problem)
+    elif not model.is_matched:
         raise InputError(f"{model.target.name} does not use the actions of {path}")
     return uses
 

@@ -7,9 +7,11 @@ import math
 import os
 import resource
 import signal
+import threading
+import time
 import traceback
 from collections.abc import Callable, Iterator, Mapping
-from contextlib import redirect_stderr
+from contextlib import redirect_stderr, suppress
 from multiprocessing import Pipe
 from multiprocessing.connection import wait
 from typing import Any, NamedTuple, NoReturn
@@ -33,38 +35,56 @@ def run_one(check: Check, cpu_seconds: float | None = None) -> Finished:
 def run_each(checks: Mapping[int, Check], workers: int, cpu_seconds: float | None) -> Iterator[tuple[int, Finished]]:
     """Run at most `workers` checks at a time, and yield each one's key and result when it ends."""
     waiting = list(checks.items())[::-1]
-    running: dict[Any, tuple[int, int]] = {}
+    running: dict[Any, tuple[int, int, float]] = {}
+    parent = os.getpid()
     try:
         while waiting or running:
             while waiting and len(running) < workers:
                 (key, check), (reader, writer) = waiting.pop(), Pipe(duplex=False)
                 if (process := os.fork()) == 0:
-                    _serve(check, writer.send, cpu_seconds)
-                running[reader] = key, process
+                    _serve(check, writer.send, cpu_seconds, parent)
+                running[reader] = key, process, time.monotonic()
                 writer.close()
             ready: Any = wait(list(running))[0]
             try:
                 answer = ready.recv()
             except EOFError:
                 answer = None
-            key, process = running.pop(ready)
+            key, process, start = running.pop(ready)
             ready.close()
-            usage = os.wait4(process, 0)[2]
+            seconds = _reap(process, start)
             if isinstance(answer, str):
                 raise AssertionError(f"the check of a mutant failed:\n{answer}")
-            yield key, Finished(answer, usage.ru_utime + usage.ru_stime)
+            yield key, Finished(answer, seconds)
     finally:
-        for reader, (_, process) in running.items():
-            os.kill(process, signal.SIGTERM)
-            os.waitpid(process, 0)
+        for reader, (_, process, start) in running.items():
+            with suppress(ProcessLookupError):
+                os.kill(process, signal.SIGTERM)
+            _reap(process, start)
             reader.close()
 
 
-def _serve(check: Check, send: Callable[[object], None], cpu_seconds: float | None) -> NoReturn:
+def _reap(process: int, start: float) -> float:
+    """Wait for a process. Return its CPU time, or its wall time if the application ignores SIGCHLD."""
+    try:
+        usage = os.wait4(process, 0)[2]
+    except ChildProcessError:
+        return time.monotonic() - start
+    return usage.ru_utime + usage.ru_stime
+
+
+def _end_with(parent: int) -> None:
+    while os.getppid() == parent:
+        time.sleep(0.5)
+    os.kill(os.getpid(), signal.SIGTERM)
+
+
+def _serve(check: Check, send: Callable[[object], None], cpu_seconds: float | None, parent: int) -> NoReturn:
     try:
         gc.freeze()  # a collection would copy the pages that are shared with the parent
         signal.signal(signal.SIGINT, signal.SIG_IGN)
         signal.signal(signal.SIGTERM, signal.default_int_handler)  # lets the check end its own child
+        threading.Thread(target=_end_with, args=(parent,), daemon=True).start()
         inherited = resource.getrlimit(resource.RLIMIT_CPU)[1]
         if cpu_seconds is not None and (inherited == resource.RLIM_INFINITY or cpu_seconds < inherited):
             resource.setrlimit(resource.RLIMIT_CORE, (0, 0))

@@ -5,13 +5,16 @@ from __future__ import annotations
 from collections import Counter
 from collections.abc import Callable, Iterable, Iterator, Sequence
 from hashlib import sha256
+from pathlib import Path
 from typing import NamedTuple
 
+from ...model.problem import Problem
 from ...model.semantics import ir
 from ...model.semantics.names import free_names, referent
 from ...model.semantics.resolved import ResolvedModule
 from ...model.source import Span, formula_at
 from ..operators import Effect, effect_of
+from .assertions import is_assertion, rule_children
 
 DROP, SHIFT, REVERSE, PLUS, MINUS, UNCHANGED = "drop", "shift", "reverse", "plus", "minus", "unchanged"
 COMPARISONS = {
@@ -20,6 +23,8 @@ COMPARISONS = {
 }
 SYMBOLS = {r"\leq": "<=", r"\geq": ">="}
 ASSIGNMENTS = ("=", r"\in", r"\subseteq")
+READS = ("TLCGet", "TLCGetOrDefault", "RandomElement", "RandomSubset", "RandomSetOfSubsets")
+"""The operators with an effect that a rule uses only for their value."""
 Site = tuple[object, ...]
 
 
@@ -41,14 +46,12 @@ def site_of(node: ir.Node) -> Site:
     return span.line, span.column, span.end_line, span.end_column, type(node), detail, formula_at(span)
 
 
-def is_assertion(node: object) -> bool:
-    return isinstance(node, ir.Builtin) and node.operator.name in ("Assert", "AssertEq")
-
-
 def reached(
-    roots: Iterable[ir.Node], resolve: Callable[[object], object] = lambda target: target
+    roots: Iterable[ir.Node],
+    resolve: Callable[[object], object] = lambda target: target,
+    children: Callable[[ir.Node], Iterable[ir.Node]] = rule_children,
 ) -> Iterator[ir.Node | ir.Definition]:
-    """Yield the nodes of `roots`, and the definitions that they use with their nodes. Do not enter assertions."""
+    """Yield the nodes of `roots`, and the definitions that they use with their nodes. By default, skip assertions."""
     seen: set[object] = set()
     pending: list[ir.Node | ir.Definition] = [*roots]
     while pending:
@@ -59,32 +62,64 @@ def reached(
         yield node
         if isinstance(node, ir.Definition):
             pending.append(node.body)
-        elif not is_assertion(node):
-            pending += ir.children(node)
+        else:
+            pending += children(node)
             if isinstance(target := resolve(referent(node)), ir.Definition):
                 pending.append(target)
 
 
-def mutants_of(module: ResolvedModule) -> list[Mutant]:
-    """List the mutants of the definitions in a module's own file, in source order."""
-    source = module.sources[0]
-    own = [module.definitions[name] for name in module.definitions if "!" not in name]
-    own = [one for one in own if one.body.span.source is source]
-    actions = _actions(own)
-    used = list(reached(one.body for one in actions))
+class Usage:
+    """The sites in one file that models evaluate: in Next or fairness (`rules`), and in properties or constraints."""
+
+    def __init__(self, path: Path) -> None:
+        self.path = path
+        self.rules: set[Site] = set()
+        self.checks: set[Site] = set()
+
+    def add(self, problem: Problem) -> None:
+        sources = problem.module.sources
+        paths = {one.path for one in sources if one.path is not None and one.path.resolve() == self.path.resolve()}
+
+        def sites(roots: Iterable[ir.Node]) -> Iterator[Site]:
+            nodes = reached(roots, problem.resolve)
+            return (site_of(one) for one in nodes if isinstance(one, ir.Node) and one.span.source.path in paths)
+
+        assert problem.next is not None
+        fairness = reached(problem.fairness if problem.temporal_properties else [], problem.resolve)
+        self.rules.update(sites([problem.next, *(one.action for one in fairness if isinstance(one, ir.Fairness))]))
+        checks = *problem.action_properties, *problem.temporal_properties, *problem.action_constraints
+        self.checks.update(sites(one.expr for one in checks))
+
+
+def mutants_of(module: ResolvedModule, usage: Usage | None = None) -> list[Mutant]:
+    """List the mutants of a module's own actions, and of its other expressions that `usage` has as rules."""
+    rules, checks = (usage.rules, usage.checks - usage.rules) if usage else ((), ())
+    actions = [one for one in _actions(_own(module)) if site_of(one.body) not in checks]
+    sites = {site_of(node) for node in reached(one.body for one in actions) if isinstance(node, ir.Node)}
+    return [one for one in candidates_of(module) if one.site in sites or one.site in rules]
+
+
+def candidates_of(module: ResolvedModule) -> list[Mutant]:
+    """List the changes to all definitions in a module's own file, in source order. No id depends on a model."""
+    source, own = module.sources[0], _own(module)
+    in_actions = set(reached(one.body for one in _actions(own)))
+    used = list(reached(one.body for one in own))
     inner = {one for node in used if isinstance(node, ir.Let) for one in node.definitions}
-    definitions = [one for one in (*actions, *used) if isinstance(one, ir.Definition) and one not in inner]
+    definitions = [one for one in dict.fromkeys((*own, *used)) if isinstance(one, ir.Definition) and one not in inner]
+    definitions.sort(key=lambda one: (one.body not in in_actions, one.body.span.line, one.body.span.column, one.name))
     conjuncts = {item for node in used if isinstance(node, ir.Junction) and node.is_and for item in node.items}
     found: dict[object, Mutant] = {}
     counts: Counter[str] = Counter()
-    for definition in sorted(definitions, key=lambda one: (one.body.span.line, one.body.span.column, one.name)):
+    for definition in definitions:
         is_constant = definition.level is ir.Level.CONSTANT and not definition.params
-        for node in _mutable(definition.body, is_constant) if definition.body.span.source is source else ():
-            for kind, span, change, index in _changes(node, node in conjuncts):
-                site, name = site_of(node), f"{definition.name}:{kind}"
-                if (site, kind, index) not in found:
-                    counts[name] += 1
-                    found[site, kind, index] = Mutant(f"{name}:{counts[name]}", kind, site, span, change, index)
+        nodes = _mutable(definition.body, is_constant) if definition.body.span.source is source else ()
+        changes = [(node, change) for node in nodes for change in _changes(node, node in conjuncts)]
+        changes.sort(key=lambda one: _drops_enabled(one[0], one[1][3]))  # recorded ids rely on this order
+        for node, (kind, span, change, index) in changes:
+            site, name = site_of(node), f"{definition.name}:{kind}"
+            if (site, kind, index) not in found:
+                counts[name] += 1
+                found[site, kind, index] = Mutant(f"{name}:{counts[name]}", kind, site, span, change, index)
     return sorted(found.values(), key=lambda one: (one.span.line, one.span.column))
 
 
@@ -92,6 +127,11 @@ def sample_of(mutants: Sequence[Mutant], size: int, seed: int) -> list[Mutant]:
     """Draw mutants by a hash of their ids, so that an edit of the module leaves most of a sample as it was."""
     chosen = set(sorted((one.id for one in mutants), key=lambda id_: sha256(f"{seed} {id_}".encode()).digest())[:size])
     return [one for one in mutants if one.id in chosen]
+
+
+def _own(module: ResolvedModule) -> list[ir.Definition]:
+    named = [module.definitions[name] for name in module.definitions if "!" not in name]
+    return [one for one in named if one.body.span.source is module.sources[0]]
 
 
 def _actions(definitions: Sequence[ir.Definition]) -> list[ir.Definition]:
@@ -104,13 +144,17 @@ def _actions(definitions: Sequence[ir.Definition]) -> list[ir.Definition]:
 
 def _mutable(node: ir.Node, is_constant: bool) -> Iterator[ir.Node]:
     """Yield the nodes that may hold a rule: not assertions, indices as in `pair[2]`, or the ranges of constants."""
+    if isinstance(node, ir.Builtin) and node.operator.name == "Print":
+        yield from _mutable(node.args[1], is_constant)
     if _has_effect(node) or (is_constant and isinstance(node, ir.Builtin) and node.operator.name == ".."):
         return
     yield node
     indices = node.path if isinstance(node, ir.Update) else ()
+    if isinstance(node, ir.Builtin) and node.operator.name.startswith("TLCGet"):
+        indices = node.args[:1]
     if isinstance(node, ir.FunctionApplication):
         indices = (node.arg,)
-    for child in ir.children(node):
+    for child in rule_children(node):
         if not (isinstance(child, ir.Literal) and child in indices):
             yield from _mutable(child, is_constant)
 
@@ -120,7 +164,7 @@ def _changes(node: ir.Node, is_conjunct: bool) -> Iterator[tuple[str, Span, str,
     match node:
         case ir.Junction(is_and=True):
             for index, item in enumerate(node.items):
-                if not _is_switch(item) and not any(_assigns(part) or _has_effect(part) for part in reached([item])):
+                if not _is_switch(item) and _is_guard(item):
                     yield DROP, item.span, f"drop `{item.span.brief()}`", index
         case ir.Literal(value=int(number)) if not isinstance(number, bool):
             yield PLUS, span, f"change {number} to {number + 1}", 0
@@ -139,8 +183,23 @@ def _changes(node: ir.Node, is_conjunct: bool) -> Iterator[tuple[str, Span, str,
             pass
 
 
+def _is_guard(node: ir.Node) -> bool:
+    parts = reached([node], children=lambda part: () if isinstance(part, ir.Enabled) else rule_children(part))
+    return not any(_assigns(part) or _has_effect(part) for part in parts)
+
+
+def _drops_enabled(node: ir.Node, index: int) -> bool:
+    return isinstance(node, ir.Junction) and any(isinstance(part, ir.Enabled) for part in reached([node.items[index]]))
+
+
+def _is_read(node: object) -> bool:
+    return isinstance(node, ir.Builtin) and node.operator.name in READS
+
+
 def _has_effect(node: object) -> bool:
-    return is_assertion(node) or (isinstance(node, ir.Builtin) and effect_of(node.operator) is not Effect.NONE)
+    if not isinstance(node, ir.Builtin) or _is_read(node):
+        return False
+    return is_assertion(node) or effect_of(node.operator) is not Effect.NONE
 
 
 def _assigns(node: object) -> bool:
@@ -152,7 +211,7 @@ def _assigns(node: object) -> bool:
 def _is_switch(node: ir.Node) -> bool:
     r"""Test whether a formula depends only on the configuration, like `"Quorum" \in DroppedGuards`."""
     parts = list(reached([node]))
-    if any(isinstance(part, ir.VariableRef) for part in parts):
+    if any(isinstance(part, ir.VariableRef) or _is_read(part) for part in parts):
         return False
     scopes = [(node, ()), *((part.body, part.params) for part in parts if isinstance(part, ir.Definition))]
     return all(name in own for body, own in scopes for name in free_names(body) if isinstance(name, ir.Local))

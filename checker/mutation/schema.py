@@ -20,7 +20,8 @@ from ...model.semantics.operators import LANGUAGE_OPERATORS, STANDARD
 from ...model.semantics.substitute import substitute
 from ...model.structs import replace
 from ..operators import native_of
-from .mutants import COMPARISONS, DROP, PLUS, UNCHANGED, Mutant, Site, is_assertion, reached, site_of
+from .assertions import asserted_children
+from .mutants import COMPARISONS, DROP, PLUS, UNCHANGED, Mutant, Site, reached, site_of
 
 OPERATORS = {**LANGUAGE_OPERATORS, **{one.name: one for one in STANDARD["Naturals"]}}
 
@@ -39,6 +40,7 @@ class Schema:
         for number, mutant in enumerate(mutants, 1):
             self._by_site.setdefault(mutant.site, []).append((number, mutant))
         self._mutants_at = cache(self._find_mutants)
+        self._asserted: set[ir.Node] = set()
         self._tests: dict[object, int] = {}
         self._copies: dict[ir.Definition, ir.Definition] = {}
         self._made: list[ir.Definition] = []
@@ -63,6 +65,17 @@ class Schema:
             possible=[],
             schema=self.selection,
         )
+
+    def properties_with_enabled(self) -> list[str]:
+        """Name the properties that ask whether a mutated action is enabled, and get the answer for the original."""
+        problem = self._original
+
+        def asks(expr: ir.Expr) -> bool:
+            tests = [one for one in reached([expr], problem.resolve) if isinstance(one, ir.Enabled | ir.Fairness)]
+            return any(map(self._mutants_at, reached(tests, problem.resolve)))
+
+        properties = *problem.invariants, *problem.action_properties, *problem.temporal_properties
+        return sorted({one.name for one in properties if asks(one.expr)})
 
     # --- copying ------------------------------------------------------------------------------------------------------
 
@@ -100,8 +113,9 @@ class Schema:
                 return value
 
     def _node(self, node: Any, renamed: dict[Any, Any]) -> ir.Node:
-        if is_assertion(node):
+        if node in self._asserted:
             return substitute(node, {}, renamed)
+        self._asserted.update(asserted_children(node))
         if names := bound_by(node):
             renamed = renamed | {name: replace(name) for name in names}
         for definition in node.definitions if isinstance(node, ir.Let) else ():
@@ -142,7 +156,7 @@ class Schema:
     # --- the mutants that can affect each disjunct --------------------------------------------------------------------
 
     def _find_numbers(self, node: ir.Node) -> frozenset[int]:
-        return frozenset(self._tests[part] for part in reached([node]) if part in self._tests)
+        return frozenset(self._tests[part] for part in reached([node], children=ir.children) if part in self._tests)
 
     def _numbers_of(self, nodes: Iterable[ir.Node]) -> frozenset[int]:
         return frozenset[int]().union(*map(self._numbers, nodes))
@@ -175,5 +189,5 @@ class Schema:
             visit(inner, around | self._numbers_of(others))
 
         visit(action, frozenset())
-        elsewhere = set(reached(opaque, resolve))
+        elsewhere = set(reached(opaque, resolve, ir.children))
         return {node: numbers for node, numbers in relevant.items() if node not in elsewhere}

@@ -27,6 +27,7 @@ from .forks import Finished, run_each, run_one
 from .probe import Flag, Probe
 from .results import EXCLUDED, ONLY_REMOVES, Outcome
 from .schema import Schema
+from .scratch import ScratchFiles
 
 MUTANT_VARIABLE = "COMITIA_MUTANT"
 GROWTH, LEAST_STATES = 3, 10_000
@@ -54,19 +55,26 @@ class Trial:
         self._run = Run(schema.problem, None, Options(vacuity=False), InterpretedSearch)
         self._run.program.registers.is_simulation = simulation is not None
         self._built: Built | None = None
-        self.warnings: list[str] = []
+        self.warnings = [
+            f"{name} may miss mutants, since its ENABLED, WF or SF refers to the original action"
+            for name in schema.properties_with_enabled()
+        ]
 
     def outcomes(self, generated: int | None) -> Iterator[tuple[int, Outcome, str]]:
         """Yield the number, the outcome and its detail for each used mutant. `generated` is the model's size, if known.
 
         Raise SpecError if the original does not pass.
         """
-        with prepared_interpreter(), self._run.program.registers.journal.restartable():
+        registers = self._run.program.registers
+        with prepared_interpreter(), registers.journal.restartable(), TemporaryDirectory(prefix="comitia-") as scratch:
+            registers.files = ScratchFiles(registers.files, Path(scratch))
             if self._run.check_assumptions() is not None:
                 raise InputError("an assumption is FALSE")
             original, seconds = self._check_original(generated)
             if original is None or not self._has_passed(original):
                 raise InputError(f"it does not pass without a mutation: {_failure(original)}")
+            if not original.stats.generated:
+                raise InputError("it has no initial state")
             yield from self._check_mutants(original, seconds)
 
     def _check_original(self, generated: int | None) -> Finished:
@@ -102,7 +110,8 @@ class Trial:
         run.options = replace(run.options, memory_bytes=min(memory, budget_of(None, None, workers).memory_bytes))
         flags = self._probe(LEAST_SECONDS + seconds * (SLOWDOWN + len(self._schema.used)))
         suspect = Flag.NEEDS_SEARCH | (Flag.DEADLOCKS if run.problem.check_deadlock else 0)
-        suspect |= Flag.DIFFERS if run.problem.temporal_properties else 0
+        # With a view, the removal of a step can make the search expand a state that it used to skip.
+        suspect |= Flag.DIFFERS if run.problem.temporal_properties or run.problem.view else 0
         searched = [number for number in sorted(flags) if flags[number] & suspect or number in self._schema.in_fairness]
         for number in flags.keys() - searched:
             yield number, *_survival(flags[number])

@@ -4,6 +4,9 @@ from __future__ import annotations
 
 import json
 import re
+import signal
+import subprocess
+import sys
 from dataclasses import replace
 from pathlib import Path
 
@@ -132,7 +135,7 @@ def reference(root: Path, path: Path, ids, budget: int) -> dict[str, str]:
 )
 def test_outcomes_equal_those_of_edited_modules(tmp_path, config, engine_name):
     path = write(tmp_path, RULES, config)
-    found = outcomes(path, engine=engine_name, sample=20 if "Live" in config else 100, budget=150)
+    found = outcomes(path, engine=engine_name, sample=21 if "Live" in config else 100, budget=150)
     assert found == reference(path, path, found, 150)
     assert {"killed", "error", "differs", "unreached"} <= set(found.values())
 
@@ -240,12 +243,104 @@ def test_bad_input(tmp_path, config, reasons, arguments, message):
     assert result.exit_code == 255 and message in result.stderr
 
 
+START = "VARIABLE x\nInit == x = 0\nSafe == x < 4\nUp == x' = x + 1\n"
+
+
+@pytest.mark.parametrize(
+    ("body", "mutant"),
+    [
+        (r"Spec == Init /\ [][x < 3 /\ Up]_x", "Spec:shift:1"),
+        (r"Next == x' = 0  Go == x < 3 /\ Up  Steps == [][Next \/ Go]_x  Spec == Init /\ Steps", "Go:drop:1"),
+        (r"Go == x < 3 /\ Up  Can == x < 3  Spec == Init /\ [][Go]_x /\ WF_x(Can /\ Go)", "Can:minus:1"),
+        (r"Go == ~ ENABLED (x = 3 /\ Up) /\ Up  Spec == Init /\ [][Go]_x", "Go:drop:2"),
+        (r'Go == TLCGet("level") < 4 /\ Up  Spec == Init /\ [][Go]_x', "Go:drop:1"),
+        (r"Go == x' = Print(0, RandomElement({3}))  Spec == Init /\ [][Go]_x", "Go:plus:1"),
+    ],
+)
+def test_rules_are_mutated_wherever_they_are(tmp_path, body, mutant):
+    config = "SPECIFICATION Spec INVARIANT Safe CHECK_DEADLOCK FALSE" + " PROPERTY Live" * ("WF" in body)
+    assert outcomes(write(tmp_path, f"{START}{body}\nLive == <>(x = 3)", config), only=[mutant]) == {mutant: "killed"}
+
+
+def test_guard_of_an_action_in_another_module(tmp_path):
+    write(tmp_path, "Can(n) == n < 3", name="Guards")
+    path = write(tmp_path, START + "G == INSTANCE Guards\nNext == G!Can(x) /\\ Up")
+    assert outcomes(path, module="Guards")["Can:shift:1"] == "killed"
+
+
+def test_properties_and_constraints_have_no_mutants(tmp_path):
+    body = START + r"Next == Up  Low == x' < 2  Grows(d) == x' >= x + d  P == \A d \in {1} : [][Grows(d)]_x"
+    found = outcomes(write(tmp_path, body, f"{NO_DEADLOCK} PROPERTY P ACTION_CONSTRAINT Low"))
+    assert {name.partition(":")[0] for name in found} == {"Up"}
+
+
+@pytest.mark.parametrize("check", ["Check(Low /\\ x < 1)", 'LET a == Low /\\ x < 1  b == a IN Assert(b, "")'])
+def test_indirect_conditions_of_assertions_are_not_mutated(tmp_path, check):
+    body = START + f'Low == x < 1  Check(c) == Assert(c, "")  Next == ({check}) /\\ Low /\\ UNCHANGED x'
+    assert set(outcomes(write(tmp_path, body)).values()) == {"unreached"}
+
+
+def test_assertion_about_a_value_of_another_disjunct(tmp_path, engine_name):
+    body = START + r"""Next == LET n == x + 1 IN (x > 5 /\ x' = n) \/ (Assert(n = 1, "") /\ x' = x)"""
+    assert outcomes(write(tmp_path, body), only=["Next:plus:1"], engine=engine_name) == {"Next:plus:1": "killed"}
+
+
+def test_removed_step_under_a_view(tmp_path):
+    body = START + r"Next == (x < 1 /\ x' = 2) \/ x' = 3 \/ (x = 3 /\ Up)  View == x \div 2"
+    path = write(tmp_path, body, f"{NO_DEADLOCK} VIEW View")
+    assert outcomes(path, only=["Next:reverse"]) == {"Next:reverse:1": "killed"}
+
+
+def test_enabled_in_a_property_gets_a_warning(tmp_path):
+    path = write(tmp_path, START + "Next == x' = 0  Busy == ENABLED Next", f"{SAFETY} Busy")
+    assert "Busy may miss mutants" in run(path).stderr
+
+
+def test_model_without_states_is_refused(tmp_path):
+    assert "no initial state" in run(write(tmp_path, COUNTER.replace("x = 0", r"x \in {}"))).stderr
+
+
+def test_mutants_write_to_private_copies(tmp_path, monkeypatch, engine_name):
+    monkeypatch.chdir(tmp_path)
+    Path("log").write_text("mine\n")
+    body = r"""INSTANCE CSV  Next == x < 0 /\ CSVWrite("%s", <<x>>, "log") /\ x' = x
+                                   /\ Assert(CSVRecords(IF x = 0 THEN "log" ELSE "") = 2, "")"""
+    found = outcomes(write(tmp_path, START + body), only=["Next"], engine=engine_name)
+    assert set(found.values()) == {"undecided"} and Path("log").read_text() == "mine\n"
+
+
+def test_report_does_not_replace_the_reasons(tmp_path):
+    (file := tmp_path / SURVIVORS).write_text("[M]")
+    assert run(write(tmp_path, COUNTER), "--json", file).exit_code == 255 and file.read_text() == "[M]"
+
+
+def test_application_may_ignore_its_children(tmp_path):
+    before = signal.signal(signal.SIGCHLD, signal.SIG_IGN)
+    try:
+        assert outcomes(write(tmp_path, COUNTER), only=["Next:drop"]) == {"Next:drop:1": "killed"}
+    finally:
+        signal.signal(signal.SIGCHLD, before)
+
+
+@pytest.mark.slow
+def test_check_ends_with_its_parent():
+    script = """
+import os, time
+from comitia.checker.mutation.forks import run_one
+parent = os.getpid()
+run_one(lambda: (os.kill(parent, 9), time.sleep(30), print("orphan", flush=True)))
+"""
+    done = subprocess.run([sys.executable, "-c", script], capture_output=True, check=False)
+    assert (done.returncode, done.stdout) == (-signal.SIGKILL, b"")
+
+
 def bundled_mutants(protocol: str, module: str) -> list[Mutant]:
     return mutants_of(find_module([find_target(one.name) for one in catalog() if one.protocol == protocol], module))
 
 
 def test_rules_inside_filters_are_mutated():
-    assert "drop `log[i][k].term = currentTerm[i]`" in {one.change for one in bundled_mutants("raft", "RaftExtended")}
+    rule = r"drop `\/ log[i][k].term = currentTerm[i]"
+    assert any(one.change.startswith(rule) for one in bundled_mutants("raft", "RaftExtended"))
     assert "use >= in `c[1] <= b[1]`" in {one.change for one in bundled_mutants("pbft", "PBFT")}
 
 
