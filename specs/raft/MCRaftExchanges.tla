@@ -13,7 +13,8 @@ EXTENDS RaftRefinement, TLC
 CONSTANTS
   s1, s2, s3,
   Candidates,     \* Candidates[t] is the set of servers that may start term t.
-  Writers,        \* The servers that take commands and replicate their log.
+  Writers,        \* The servers that replicate their log when they lead.
+  Proposers,      \* Those that take commands.
   Plan,           \* The sequence of memberships that leaders may go through.
   MaxLogLength,   \* The number of entries in a log.
   MaxWipes,       \* The number of wipes of used disks.
@@ -34,7 +35,7 @@ FirstOfPlan == Plan[1]
 Fixed   == <<Group(Server, {})>>
 Grow    == <<Group({s1}, {}), Group({s1}, {s2}), Group({s1, s2}, {})>>
 Swap    == <<Group({s1, s2}, {s3}), Group({s2, s3}, {})>>
-Shrink  == <<Group(Server, {}), Group({s1}, {})>>
+Shrink  == <<Group(Server, {}), Group({s2}, {})>>
 Demote  == <<Group(Server, {}), Group({s1}, {s2})>>
 Return  == <<Group({s1}, {}), Group({s1}, {s2}), Group({s2}, {}),
              Group({s2}, {s1})>>
@@ -50,10 +51,13 @@ Targets(c) ==
 HasRoom(i) == Len(log[i]) < MaxLogLength
 
 (*****************************************************************************)
-(* With "CarefulWipes", a used disk is wiped only when all other servers     *)
-(* have committed the removal of its server.                                 *)
+(* With "LateWipes", a server is wiped only when it no longer votes. With    *)
+(* "CarefulWipes", all other servers must have committed its removal.        *)
 (*****************************************************************************)
 MayWipe(i) ==
+  /\ "LateWipes" \in Features =>
+       \E c \in changes : /\ c.index <= Len(committed)
+                          /\ i \notin c.members.voters \cup c.members.outgoing
   /\ currentTerm[i] = 0 \/ wipes[i] < MaxWipes
   /\ "CarefulWipes" \in Features =>
        \A j \in Server \ {i} : /\ i \notin Members(Latest(j).members)
@@ -70,8 +74,9 @@ Begin(i) ==
      /\ i \in Candidates[currentTerm[i] + 1]
      /\ Timeout(i)
   \/ HasRoom(i) /\ BecomeLeader(i)
-  \/ HasRoom(i) /\ i \in Writers /\ \E v \in Value : ClientRequest(i, v)
-  \/ HasRoom(i) /\ \E c \in Targets(Latest(i).members) : ChangeMembership(i, c)
+  \/ HasRoom(i) /\ i \in Proposers /\ \E v \in Value : ClientRequest(i, v)
+  \/ /\ HasRoom(i) /\ i \in Writers
+     /\ \E c \in Targets(Latest(i).members) : ChangeMembership(i, c)
   \/ AdvanceCommitIndex(i)
   \/ /\ role[i] = "Leader" /\ i \in Writers
      /\ \E j \in Members(Latest(i).members) : Lead(i, j)
@@ -93,7 +98,8 @@ Handle(i, m) ==
   \/ HandleAppendRequest(i, m)
   \/ HandleAppendResponse(i, m)
   \/ /\ "Snapshots" \in Features /\ m.mtype = "SnapshotRequest"
-     /\ HandleSnapshotRequest(i, m.msource, m.mterm, Len(m.mlog))
+     /\ \E j \in Server, term \in Offices, n \in Indexes :
+           HandleSnapshotRequest(i, j, term, n)
   \/ MaxRounds > 0 /\ HandleHeartbeatRequest(i, m)
   \/ MaxRounds > 0 /\ HandleHeartbeatResponse(i, m)
   \/ m.msource \in Joiners /\ HasRoom(i) /\ HandleJoinRequest(i, m.msource)
@@ -113,7 +119,9 @@ Exchange ==
       unsaved == {i \in Server : ~ IsSaved(i)}
       served  == {m \in messages : \E r \in messages : Answers(r, m)}
   IN  IF down # {} THEN \E i \in down : Restart(i)
-      ELSE IF unsaved # {} THEN \E i \in unsaved : Save(i)
+      ELSE IF unsaved # {}
+        THEN \E i \in unsaved : \/ Save(i)
+                                \/ "TornWrites" \in Features /\ Crash(i)
       ELSE IF served # {} THEN \E m \in served : Lose(m)
       ELSE \/ \E m \in messages : Handle(m.mdest, m) \/ Lose(m)
            \/ IsQuiet = TRUE /\ \E i \in Server : Begin(i)

@@ -59,6 +59,7 @@ Bounds ==
                        /\ round[i] <= MaxRounds
                        /\ round[i] > 0 => currentTerm[i] <= MaxReadTerm
                        /\ Cardinality(reads[i]) <= MaxRounds
+                       /\ \A read \in reads[i] : read.round > 0
                        /\ snapshot[i] = 0 \/ Snapshots
   /\ \A m \in messages :
         /\ m.mtype = "AppendRequest" => m.mentries # <<>> \/ m.mcommitIndex > 0

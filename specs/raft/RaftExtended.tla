@@ -665,13 +665,17 @@ ConfirmReads(i, r) ==
 
 (*****************************************************************************)
 (* A leader that holds a lease may answer at once. Clocks guarantee that no  *)
-(* other leader is elected during the lease.                                 *)
+(* other leader is elected during the lease. The last such read is recorded  *)
+(* for ReadsAreCurrent, with round 0, which counts as confirmed.             *)
 (*****************************************************************************)
 ReadByLease(i, n) ==
   /\ role[i] = "Leader"
   /\ n = IndexToRead(i)
   /\ \A office \in elected : office.term <= currentTerm[i]
-  /\ UNCHANGED vars
+  /\ reads' = [reads EXCEPT ![i] = {read \in @ : read.round > 0} \cup
+                 {[round |-> 0, index |-> n, floor |-> Len(committed)]}]
+  /\ UNCHANGED <<coreVars, diskVars, snapshot, preVotes, round, answered,
+                 memberVars>>
 -----------------------------------------------------------------------------
 (*****************************************************************************)
 (* Membership ([T] chapter 4).                                               *)
@@ -975,11 +979,39 @@ ElectableIsComplete ==
      \/ ~ IsQuorum(i, {j \in Server : WouldSupport(stable[j], log[i])})
 
 (*****************************************************************************)
+(* When an entry is first committed, a quorum of the leader's membership has *)
+(* it on disk, or has been wiped since.                                      *)
+(*****************************************************************************)
+CommitsAreDurable ==
+  [][\A i \in Server :
+        commitIndex'[i] > Len(committed) =>
+          LET n == commitIndex'[i]
+          IN  IsQuorum(i, {j \in Server :
+                             \/ Core!Contains(stable[j].log, n, log'[i][n])
+                             \/ wipes[j] > 0 /\ ~ HasCaughtUp(j)})]_vars
+
+(*****************************************************************************)
 (* A confirmed read sees everything that was committed when it arrived.      *)
 (*****************************************************************************)
 ReadsAreCurrent ==
   \A i \in Server : \A read \in reads[i] :
      read.round <= round[i] /\ IsConfirmed(i, read) => read.floor <= read.index
+
+(*****************************************************************************)
+(* So does every read that a leader answers.                                 *)
+(*****************************************************************************)
+AnswersAreCurrent ==
+  [][\A i \in Server : role'[i] = "Leader" =>
+        \A read \in reads[i] \ reads'[i] : read.floor <= read.index]_vars
+
+(*****************************************************************************)
+(* The variables that summarise a log agree with it.                         *)
+(*****************************************************************************)
+SummariesAreTrue ==
+  \A i \in Server :
+     /\ lastIndex[i] = Len(log[i])
+     /\ role[i] = "Down" \/ snapshot[i] <= commitIndex[i]
+     /\ Latest(i).members \in {NoMembers, MembersAt(log[i], Len(log[i]))}
 
 (*****************************************************************************)
 (* A snapshot covers only committed entries.                                 *)
@@ -1002,7 +1034,7 @@ SnapshotHasMembers ==
 (*****************************************************************************)
 NoElectionByPreVote == ~ (PreVote /\ elected # {})
 NoReadConfirmed     == \A i \in Server : \A read \in reads[i] :
-                         ~ (read.round <= round[i] /\ IsConfirmed(i, read))
+                         ~ (read.round \in 1..round[i] /\ IsConfirmed(i, read))
 NoSnapshotTaken == \A i \in Server : role[i] = "Leader" \/ snapshot[i] = 0
 NoChangeCommitted   == \A c \in changes : c.index > Len(committed)
 NoWipedLeader       == \A i \in Server : role[i] = "Leader" => wipes[i] = 0
