@@ -20,7 +20,7 @@ CONSTANTS
   MaxWipes,       \* The number of wipes of used disks.
   MaxRounds,      \* The number of confirmation rounds of a leader.
   Late,           \* The types of the one message that may be delayed.
-  Features        \* The optional steps; see Begin.
+  Features        \* The optional steps; see Begin and Exchange.
 
 Group(voters, learners) ==
   [voters |-> voters, outgoing |-> {}, learners |-> learners]
@@ -65,7 +65,7 @@ MayWipe(i) ==
 
 Lead(i, j) ==
   \/ \E n \in 0..1 : SendAppendEntries(i, j, n) /\ nextIndex' = nextIndex
-  \/ "Snapshots" \in Features /\ SendSnapshot(i, j, snapshot[i])
+  \/ "Snapshots" \in Features /\ \E n \in Indexes : SendSnapshot(i, j, n)
   \/ j \in Joiners /\ AskToJoin(j, i)
   \/ j \in Joiners /\ \E n \in 1..Len(log[i]) : Admit(i, j, n)
 
@@ -112,18 +112,20 @@ Answers(r, m) ==
                                <<"SnapshotRequest", "AppendResponse">>,
                                <<"HeartbeatRequest", "HeartbeatResponse">>}
 
-IsQuiet == Cardinality(messages) <= 1 /\ \A m \in messages : m.mtype \in Late
+IsQuiet == /\ Cardinality(messages \ unsent) <= 1
+           /\ \A m \in messages \ unsent : m.mtype \in Late
 
 Exchange ==
   LET down    == {i \in Server : role[i] = "Down"}
       unsaved == {i \in Server : ~ IsSaved(i)}
       served  == {m \in messages : \E r \in messages : Answers(r, m)}
   IN  IF down # {} THEN \E i \in down : Restart(i)
-      ELSE IF unsaved # {}
+      ELSE IF unsaved # {} /\ "LazySaves" \notin Features
         THEN \E i \in unsaved : \/ Save(i)
                                 \/ "TornWrites" \in Features /\ Crash(i)
       ELSE IF served # {} THEN \E m \in served : Lose(m)
       ELSE \/ \E m \in messages : Handle(m.mdest, m) \/ Lose(m)
+           \/ \E i \in unsaved : Save(i)
            \/ IsQuiet = TRUE /\ \E i \in Server : Begin(i)
 
 ExchangeSpec == Init /\ [][Exchange]_vars

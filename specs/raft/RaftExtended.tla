@@ -1005,6 +1005,15 @@ AnswersAreCurrent ==
         \A read \in reads[i] \ reads'[i] : read.floor <= read.index]_vars
 
 (*****************************************************************************)
+(* A leader's next round has no answers yet, so they cannot predate a read.  *)
+(*****************************************************************************)
+RoundsAreFresh ==
+  \A m \in messages :
+     /\ m.mtype = "HeartbeatResponse"
+     /\ role[m.mdest] = "Leader" /\ currentTerm[m.mdest] = m.mterm
+     => m.mround <= round[m.mdest]
+
+(*****************************************************************************)
 (* The variables that summarise a log agree with it.                         *)
 (*****************************************************************************)
 SummariesAreTrue ==
