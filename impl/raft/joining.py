@@ -59,13 +59,17 @@ class Joining(Replication):
     def _infer_admission(self, request: AppendRequest) -> None:
         """Keep a server without a nonce from acting on the memberships from before it was added.
 
-        A leader begins to probe at the entry that added the server, or later. If it appended that entry itself, every
-        request names it.
+        The leader that added it names that entry in every request. Under a later leader the commit index stands in,
+        with the term 0 for "unknown". Any other entry could be lost, and then no candidate would ever reach it.
         """
-        if self.is_empty:
-            self.admitted_at = Position(request.prev_log_index, request.prev_log_term)
-        if request.joined_at and self.admitted_at is not None and self._is_admitted_by(request.joined_at, request.term):
-            self.admitted_at = Position(request.joined_at, request.term)
+        known = Position(0, 0) if self.is_empty else self.admitted_at
+        if known is None:
+            return
+        if request.joined_at and (request.term, request.joined_at) > (known.term, known.index):
+            known = Position(request.joined_at, request.term)
+        elif not known.term and request.commit_index > max(known.index, self.log.last_index):
+            known = Position(request.commit_index, 0)
+        self.admitted_at = known
 
     def _on_join_request(self, request: JoinRequest) -> None:
         """Take the next step of an admission. The new server repeats its request at each heartbeat."""

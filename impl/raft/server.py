@@ -117,7 +117,8 @@ class Server:
 
     def _is_admitted_by(self, last_index: int, last_term: int) -> bool:
         """Return True if a log that ends there reaches this server's admission, so that its membership may count it."""
-        return self.admitted_at is None or (last_term, last_index) >= (self.admitted_at.term, self.admitted_at.index)
+        entry = self.admitted_at
+        return entry is None or (last_term, last_index) >= (entry.term or last_term, entry.index)
 
     def _is_vote_of_this_term(self, response: VoteResponse) -> bool:
         """Section 5.2: a candidate needs "votes from a majority of the servers in the full cluster for the same

@@ -256,6 +256,8 @@ class Client:
         """Add the joining replica `name`, which votes once it has caught up. For a voter, only set its address."""
         deadline = self._deadline(timeout)
         if name in (await self._leader_status(deadline)).get("voters", ()):
+            if self.nodes.get(name) == address and await self._is_empty(name, deadline):
+                raise ServiceError(f"{name} is a voter, but has an empty folder: run `comitia replace {name}`")
             await self._change(ChangeRequest(name, address), deadline)
             return
         await self._change(ChangeRequest(name, address, is_voter=False), deadline)
@@ -357,6 +359,14 @@ class Client:
 
     async def _leader_status(self, deadline: float) -> dict[str, Any]:
         return msgspec.json.decode(await self._deliver(Kind.LEADER_STATUS, b"", deadline, changes=False))
+
+    async def _is_empty(self, name: str, deadline: float) -> bool:
+        """Return True if the member says that it waits for admission. One that is being moved may be down."""
+        try:
+            status = await self.status(name, min(ATTEMPT_SECONDS, (deadline - time.monotonic()) / 2))
+        except ServiceError:
+            return False
+        return "joining" in status and not status["term"]
 
     async def _has_caught_up(self, name: str, deadline: float) -> bool:
         status = await self._leader_status(deadline)

@@ -4,7 +4,17 @@ import itertools
 import random
 
 import pytest
-from comitia.impl.raft import Config, DurableState, JoinResponse, Membership, Persist, RaftCore, Role
+from comitia.impl.raft import (
+    AppendRequest,
+    Config,
+    DurableState,
+    JoinResponse,
+    Membership,
+    Persist,
+    RaftCore,
+    Role,
+    VoteRequest,
+)
 
 
 class Cluster:
@@ -98,6 +108,13 @@ def test_a_member_that_has_missed_the_removal_does_not_count_the_new_server(has_
     cluster.side = "bc"
     cluster.run(80)
     assert cluster.leaders == ["a"]
+
+
+@pytest.mark.parametrize(("last_index", "votes"), [(2, []), (3, [True])])
+def test_a_server_without_a_nonce_requires_only_committed_entries_of_a_candidate(last_index, votes):
+    core = RaftCore("d", [], Config(membership_changes=True), lambda: 10, None, Membership(frozenset()))
+    core.step(AppendRequest("a", "d", 2, prev_log_index=4, prev_log_term=1, entries=(), commit_index=3))
+    assert [one.vote_granted for one in core.step(VoteRequest("b", "d", 3, last_index, 1)).send] == votes
 
 
 def test_a_deposed_leader_admits_nobody():

@@ -100,6 +100,9 @@ def test_a_member_is_replaced_under_load_and_no_write_is_lost(tmp_path, protocol
                 await cluster.stop("n2")
                 cluster.wipe("n2")
                 await cluster.start("n2", is_joining=True)
+                async with open_client(cluster.file, timeout=PATIENCE_SECONDS) as client:
+                    with pytest.raises(ServiceError, match="run `comitia replace n2`"):
+                        await client.add_member("n2", client.nodes["n2"])
                 await replace_member(cluster.file, "n2")
             else:
                 await replace_member(cluster.file, "n2")

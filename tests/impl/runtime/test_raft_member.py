@@ -4,7 +4,9 @@ from __future__ import annotations
 
 from pathlib import Path
 
+import comitia
 import msgspec
+import pytest
 from comitia.impl.raft import Config, Entry, Membership, Position, Role
 from comitia.impl.raft.messages import (
     AppendRequest,
@@ -19,6 +21,7 @@ from comitia.impl.runtime.members.raft_member import RaftMember, decode_message,
 from comitia.impl.runtime.members.sessions import NEW_SESSION
 from comitia.impl.runtime.network.requests import Kind, Status
 from comitia.impl.runtime.storage.interface import Recovered
+from comitia.impl.runtime.traces.tracing import merge
 
 FORMAT_2 = Path(__file__).parents[2] / "testdata" / "members" / "raft-format-2.msgpack"
 """Written by release 47da3c2: d joins a, b and c, and takes a snapshot at index 1, before it knows a membership."""
@@ -87,3 +90,21 @@ def test_a_stored_snapshot_without_members_is_sent_with_the_founders():
     (request,) = sent_in(run_round(member, AppendResponse("c", "d", 2, False, 4, 1)))
     assert is_well_formed(request)
     assert request.membership == Membership(frozenset("abc"))
+
+
+@pytest.mark.parametrize("is_old", [False, True])
+def test_a_trace_that_an_earlier_release_began_conforms_with_the_legacy_switch(tmp_path, is_old):
+    part, whole = tmp_path / "part", tmp_path / "whole.ndjson"
+    member = RaftMember("a", {"a": "127.0.0.1:7000"}, KeyValueStore(), Recovered(), Config.service(), trace=part)
+    for _ in range(30):
+        run_round(member, ticks=1)
+    assert member.make_checkpoint()
+    member.checkpoint_written()
+    run_round(member)
+    member.close("done")
+    if is_old:
+        part.write_text(part.read_text().replace(', "wire": 4', ""))
+    whole.write_text("\n".join(merge([part])) + "\n")
+    result = comitia.validate(whole, spec="raft")
+    assert result, result.report
+    assert any("[legacy]" in warning for warning in result.warnings) == is_old
