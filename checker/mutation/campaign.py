@@ -13,16 +13,12 @@ from ...model.diagnostics import InputError, SpecError, did_you_mean
 from ...model.writing import protect
 from ..catalog import Target
 from ..loading import catalog_simulation, load_problem
-from ..report.summary import Summary, summary_of
-from ..runs.auto import AutoEngine
-from ..runs.interpreted import InterpretedEngine
-from .forks import run_one
 from .mutants import Mutant, Usage, candidates_of, mutants_of, sample_of
-from .reasons import SURVIVORS, read_reasons
-from .results import MutantResult, MutationResult, Outcome
+from .reasons import SURVIVORS, read_reasons, stale_reasons
+from .results import SKIPPED, UNUSED, MutantResult, MutationResult, Outcome
 from .schema import Schema
-from .targets import Named, find_models, find_module
-from .trial import Resources, Trial
+from .targets import Named, action_modules, find_models, find_module
+from .trial import Resources, Trial, generated_states
 
 Progress = Callable[[float, str, int], None]
 """Receives the finished share of the work, the name of the current model, and the number of killed mutants."""
@@ -46,7 +42,8 @@ def run_campaign(
 ) -> MutationResult:
     """Check mutants. Raise SpecError if the input is invalid, or if no model can be used."""
     models = find_models(targets, library)
-    module = find_module([one.target for one in models], selection.module)
+    names = action_modules(models[0].target) if selection.module is None else [selection.module]
+    module = find_module([one.target for one in models], names[0])
     path = module.sources[0].path
     assert path is not None
     usage = Usage(path)
@@ -60,10 +57,10 @@ def run_campaign(
     campaign = _Campaign(_selected(every, selection), reasons, resources, progress)
     campaign.run(usable)
     results = tuple(campaign.results.values())
-    known = {one.id for one in candidates_of(module)}
-    stale = [f"{file}: there is no mutant {name}" for name in sorted(reasons.keys() - known)]
+    stale = [f"{file}: {text}" for text in stale_reasons(reasons, candidates_of(module))]
     stale += [f"{file}: {one.id} is killed" for one in results if one.reason and one.outcome is Outcome.KILLED]
-    warnings = (*campaign.warnings, *stale)
+    others = [f"the actions of {name} are not mutated; `--module {name}` selects them" for name in names[1:]]
+    warnings = tuple(dict.fromkeys((*others, *campaign.warnings, *stale)))
     return MutationResult(module.name, len(every), selection.seed, tuple(campaign.models), results, warnings)
 
 
@@ -72,7 +69,7 @@ def _selected(mutants: list[Mutant], selection: Selection) -> list[Mutant]:
         return sample_of(mutants, selection.sample, selection.seed)
     chosen: set[str] = set()
     for name in selection.only:
-        found = {one.id for one in mutants if f"{one.id}:".startswith(f"{name}:")}
+        found = {one.id for one in mutants if name == one.key or f"{one.id}:".startswith(f"{name}:")}
         if not found:
             raise InputError(f"there is no mutant {name}", hint=did_you_mean(name, [one.id for one in mutants]))
         chosen |= found
@@ -96,7 +93,7 @@ class _Campaign:
         self._mutants, self._resources, self._progress = mutants, resources, progress
         self.results = {
             one.id: MutantResult(
-                one.id, one.span.source.name, one.span.line, one.span.column, one.change, reasons.get(one.id)
+                one.id, one.key, one.span.source.name, one.span.line, one.span.column, one.change, reasons.get(one.key)
             )
             for one in mutants
         }
@@ -121,16 +118,10 @@ class _Campaign:
 
     def _size(self, target: Target, *, measures: bool) -> int | None:
         """Return the number of states that a model generates. With `measures`, check it if the catalog has none."""
-
-        def check() -> Summary:
-            engine = InterpretedEngine() if self._resources.engine == "interpreted" else AutoEngine()
-            return summary_of(engine.check(load_problem(target)))
-
         if target.model is not None and (target.model.generated or target.model.simulate):
             return target.model.generated
         self._progress(0, target.name, 0)
-        found = run_one(check).summary if measures else None
-        return None if found is None else found.stats.generated
+        return generated_states(load_problem(target), self._resources.engine) if measures else None
 
     def _check(self, target: Target, size: int | None, index: int, count: int) -> None:
         alive = self._alive()
@@ -138,8 +129,12 @@ class _Campaign:
             return
         gc.collect()  # the previous model would count towards the memory of each search
         schema = Schema(load_problem(target), alive)
+        self.warnings += schema.problem.warnings
         if not schema.used:
             return
+        for name in (alive[number - 1].id for number in schema.used):
+            if self.results[name].detail == UNUSED:  # any outcome of the trial replaces this
+                self.results[name] = replace(self.results[name], detail=SKIPPED)
         killed = len(self._mutants) - len(alive)
         self._progress(index / count, target.name, killed)
         trial = Trial(schema, catalog_simulation(target, None), self._resources)

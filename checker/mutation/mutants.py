@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 from collections import Counter
 from collections.abc import Callable, Iterable, Iterator, Sequence
 from hashlib import sha256
@@ -25,6 +26,8 @@ SYMBOLS = {r"\leq": "<=", r"\geq": ">="}
 ASSIGNMENTS = ("=", r"\in", r"\subseteq")
 READS = ("TLCGet", "TLCGetOrDefault", "RandomElement", "RandomSubset", "RandomSetOfSubsets")
 """The operators with an effect that a rule uses only for their value."""
+LAYOUT = re.compile(r'("(?:\\.|[^"\\])*")|\\\*[^\n]*|\(\*.*?\*\)|\s+', re.DOTALL)
+"""Matches white space, a comment or, as group 1, a string."""
 Site = tuple[object, ...]
 
 
@@ -36,7 +39,13 @@ class Mutant(NamedTuple):
     site: Site
     span: Span
     change: str
-    conjunct: int = 0
+    conjunct: int
+    digest: str
+
+    @property
+    def key(self) -> str:
+        """The name in `survivors.toml`. Unlike the id, it does not pass to another mutant after an edit."""
+        return f"{self.id}@{self.digest}"
 
 
 def site_of(node: ir.Node) -> Site:
@@ -115,11 +124,12 @@ def candidates_of(module: ResolvedModule) -> list[Mutant]:
         nodes = _mutable(definition.body, is_constant) if definition.body.span.source is source else ()
         changes = [(node, change) for node in nodes for change in _changes(node, node in conjuncts)]
         changes.sort(key=lambda one: _drops_enabled(one[0], one[1][3]))  # recorded ids rely on this order
+        digest = _digest([definition.body.span, *(span for _, (_, span, _, _) in changes)])
         for node, (kind, span, change, index) in changes:
             site, name = site_of(node), f"{definition.name}:{kind}"
             if (site, kind, index) not in found:
                 counts[name] += 1
-                found[site, kind, index] = Mutant(f"{name}:{counts[name]}", kind, site, span, change, index)
+                found[site, kind, index] = Mutant(f"{name}:{counts[name]}", kind, site, span, change, index, digest)
     return sorted(found.values(), key=lambda one: (one.span.line, one.span.column))
 
 
@@ -127,6 +137,11 @@ def sample_of(mutants: Sequence[Mutant], size: int, seed: int) -> list[Mutant]:
     """Draw mutants by a hash of their ids, so that an edit of the module leaves most of a sample as it was."""
     chosen = set(sorted((one.id for one in mutants), key=lambda id_: sha256(f"{seed} {id_}".encode()).digest())[:size])
     return [one for one in mutants if one.id in chosen]
+
+
+def _digest(spans: Iterable[Span]) -> str:
+    """Hash formulas, apart from their white space and comments."""
+    return sha256("\n".join(LAYOUT.sub(r"\1", formula_at(span)) for span in spans).encode()).hexdigest()[:6]
 
 
 def _own(module: ResolvedModule) -> list[ir.Definition]:

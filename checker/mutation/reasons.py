@@ -1,19 +1,21 @@
-"""Reads `survivors.toml`: a table for each module, which says for the ids of mutants why they may survive."""
+"""Reads `survivors.toml`: a table for each module, which says for the keys of mutants why they may survive."""
 
 from __future__ import annotations
 
 import tomllib
+from collections.abc import Iterable, Iterator
 from pathlib import Path
 
 from ...model.diagnostics import InputError
 from ...model.files import is_file, read_source
+from .mutants import Mutant
 
 SURVIVORS = "survivors.toml"
-FORM = 'a line `[Module]`, then lines `"Action:drop:1" = "why it is safe"`'
+FORM = 'a line `[Module]`, then lines `"Action:drop:1@3fa9c1" = "why it is safe"`'
 
 
 def read_reasons(path: Path) -> dict[str, dict[str, str]]:
-    """Return the reasons by module and id; none if there is no such file. Raise InputError if it is malformed."""
+    """Return the reasons by module and key; none if there is no such file. Raise InputError if it is malformed."""
     if not is_file(path):
         return {}
     try:
@@ -28,3 +30,15 @@ def read_reasons(path: Path) -> dict[str, dict[str, str]]:
                 raise InputError(f"{path}: `{name}` has no reason", expected=FORM)
             table[name] = " ".join(reason.split())
     return tables
+
+
+def stale_reasons(keys: Iterable[str], mutants: Iterable[Mutant]) -> Iterator[str]:
+    """Describe the keys that belong to no mutant."""
+    by_id = {one.id: one for one in mutants}
+    for key in sorted(keys):
+        mutant = by_id.get(key) or by_id.get(key.rpartition("@")[0])
+        if mutant is None:
+            yield f"there is no mutant {key}"
+        elif key != mutant.key:
+            why = "it has no hash" if key == mutant.id else "its definition has changed"
+            yield f'{key} is ignored, since {why}; if the reason holds for "{mutant.change}", write {mutant.key}'

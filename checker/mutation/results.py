@@ -24,6 +24,7 @@ HEADINGS = {
     Outcome.ERROR: "Not killed, but fails to evaluate",
 }
 ONLY_REMOVES, UNUSED = "it only removes steps", "no model uses this expression"
+SKIPPED = "only models that were skipped use this expression"
 EXCLUDED = "it adds steps that the constraints exclude"
 
 
@@ -32,6 +33,7 @@ class MutantResult:
     """One mutant. `model` gave the outcome, and for a killed mutant `detail` names the violated property."""
 
     id: str
+    key: str
     file: str
     line: int
     column: int
@@ -49,7 +51,7 @@ class MutantResult:
         return max(self, other, key=MutantResult._rank)
 
     def _rank(self) -> tuple[int, int]:
-        details = {UNUSED: -1, ONLY_REMOVES: -1, EXCLUDED: 1 if self.outcome is Outcome.UNREACHED else -1}
+        details = {UNUSED: -1, SKIPPED: -1, ONLY_REMOVES: -1, EXCLUDED: 1 if self.outcome is Outcome.UNREACHED else -1}
         return list(Outcome).index(self.outcome), details.get(self.detail, 0)
 
 
@@ -100,4 +102,4 @@ class MutationResult:
 def _lines(mutant: MutantResult) -> list[str]:
     note = ": ".join(filter(None, (mutant.model and f"in {mutant.model}", mutant.detail)))
     parts = mutant.change, note, mutant.reason and f"reason: {mutant.reason}"
-    return [f"  {mutant.file}:{mutant.line}:{mutant.column}: {mutant.id}", *(f"    {part}" for part in parts if part)]
+    return [f"  {mutant.file}:{mutant.line}:{mutant.column}: {mutant.key}", *(f"    {part}" for part in parts if part)]

@@ -3,27 +3,21 @@
 An additional state variable, which never changes, holds the number of the active mutant, or 0 for the original. Each
 optimisation therefore sees which expressions depend on the mutant. Next and the fairness conditions use copies of the
 definitions. Init, the properties and the constraints keep the originals.
+
+The sets that fairness conditions range over must be constant. A mutant that may change them gets a model of its own.
 """
 
 from __future__ import annotations
 
 from collections.abc import Iterable, Sequence
-from functools import cache
-from pathlib import Path
 from typing import Any
 
 from ...model.problem import MutantSchema, Problem
 from ...model.semantics import ir
 from ...model.semantics.levels import Levels
-from ...model.semantics.names import bound_by
-from ...model.semantics.operators import LANGUAGE_OPERATORS, STANDARD
-from ...model.semantics.substitute import substitute
 from ...model.structs import replace
-from ..operators import native_of
-from .assertions import asserted_children
-from .mutants import COMPARISONS, DROP, PLUS, UNCHANGED, Mutant, Site, reached, site_of
-
-OPERATORS = {**LANGUAGE_OPERATORS, **{one.name: one for one in STANDARD["Naturals"]}}
+from .copying import Copier
+from .mutants import Mutant, reached
 
 
 class Schema:
@@ -34,37 +28,33 @@ class Schema:
         module = original.module
         self._original = original
         self._selector = ir.Variable("mutant number", len(module.variables))
-        self._real_path = cache(lambda path: path and Path(path).resolve())
-        self._path = self._real_path(mutants[0].span.source.path)
-        self._by_site: dict[Site, list[tuple[int, Mutant]]] = {}
-        for number, mutant in enumerate(mutants, 1):
-            self._by_site.setdefault(mutant.site, []).append((number, mutant))
-        self._mutants_at = cache(self._find_mutants)
-        self._asserted: set[ir.Node] = set()
-        self._tests: dict[object, int] = {}
-        self._copies: dict[ir.Definition, ir.Definition] = {}
-        self._made: list[ir.Definition] = []
-        self._numbers = cache(self._find_numbers)
-        action = self._copy(original.next, {})
-        fairness = [self._copy(one, {}) for one in original.fairness] if original.temporal_properties else []
-        levels = Levels({**original.constants, **original.overrides})
-        for definition in self._made:
-            if self._numbers(definition.body):
-                definition.level = max(definition.level, ir.Level.STATE)
-        self.in_fairness = self._numbers_of(fairness)
+        self._mutants = dict(enumerate(mutants, 1))
+        copier = Copier(original, self._mutants, self._selector)
+        self._mutants_at, self._numbers = copier.mutants_at, copier.numbers
+        action = copier.copy(original.next)
+        conditions = original.fairness if original.temporal_properties else []
+        self.separate = self._in_constants(conditions)
+        """The mutants that the fairness conditions of `problem` lack. Check them in `problem_of`."""
+        if self.separate:
+            others = {number: one for number, one in self._mutants.items() if number not in self.separate}
+            copier = Copier(original, others, self._selector)
+        fairness = [copier.copy(one) for one in conditions]
+        self.in_fairness = self.separate.union(*map(copier.numbers, fairness))
         self.used = self._numbers(action) | self.in_fairness
         self.selection = MutantSchema(self._selector, len(mutants), self._relevant(action))
         order = [*module.comparison_order, self._selector.index]
         self.problem = replace(
-            original,
+            self._with_rules(action, fairness),
             module=replace(module, variables=[*module.variables, self._selector], comparison_order=order),
-            next=action,
-            fairness=fairness,
-            levels=levels,
-            postconditions=[],
-            possible=[],
             schema=self.selection,
         )
+
+    def problem_of(self, number: int) -> Problem:
+        """Build an ordinary model with one mutant."""
+        original = self._original
+        assert original.next is not None
+        copier = Copier(original, {number: self._mutants[number]}, None)
+        return self._with_rules(copier.copy(original.next), [copier.copy(one) for one in original.fairness])
 
     def properties_with_enabled(self) -> list[str]:
         """Name the properties that ask whether a mutated action is enabled, and get the answer for the original."""
@@ -77,86 +67,26 @@ class Schema:
         properties = *problem.invariants, *problem.action_properties, *problem.temporal_properties
         return sorted({one.name for one in properties if asks(one.expr)})
 
-    # --- copying ------------------------------------------------------------------------------------------------------
+    def _with_rules(self, action: ir.Expr, fairness: list[ir.Expr]) -> Problem:
+        original = self._original
+        levels = Levels({**original.constants, **original.overrides})
+        return replace(original, next=action, fairness=fairness, levels=levels, postconditions=[], possible=[])
 
-    def _find_mutants(self, node: ir.Node | ir.Definition) -> list[tuple[int, Mutant]]:
-        if not isinstance(node, ir.Junction | ir.Builtin | ir.Literal):
-            return []
-        return self._by_site.get(site_of(node), []) if self._real_path(node.span.source.path) == self._path else []
+    def _in_constants(self, fairness: Sequence[ir.Expr]) -> frozenset[int]:
+        """Find the mutants that fairness conditions use outside their actions and state predicates."""
+        problem = self._original
 
-    def _definition(self, target: ir.Definition | ir.Constant) -> ir.Definition | ir.Constant:
-        """Return the copy of a top-level definition, or `target` if no mutant affects it."""
-        resolve = self._original.resolve
-        found = resolve(target)
-        if not isinstance(found, ir.Definition) or native_of(found) is not None:
-            return target
-        if found not in self._copies:
-            self._copies[found] = found
-            if any(map(self._mutants_at, reached([found.body], resolve))):
-                params = {one: replace(one) for one in found.params}
-                copy = self._copies[found] = replace(found, params=tuple(params.values()))
-                copy.body = self._copy(found.body, params)
-                self._made.append(copy)
-        return target if self._copies[found] is found else self._copies[found]
+        def is_outside(node: Any) -> bool:
+            is_part = isinstance(node, ir.Bound | ir.Update | ir.Lambda | ir.OperatorRef)
+            return is_part or problem.levels.level_of(node) in (ir.Level.CONSTANT, ir.Level.TEMPORAL)
 
-    def _copy(self, value: Any, renamed: dict[Any, Any]) -> Any:
-        match value:
-            case ir.Node():
-                return self._node(value, renamed)
-            case ir.Local():
-                return renamed[value]
-            case ir.Definition() | ir.Constant():
-                return renamed.get(value) or self._definition(value)
-            case tuple():
-                return tuple([self._copy(item, renamed) for item in value])
-            case _:
-                return value
+        def children(node: ir.Node) -> Iterable[ir.Node]:
+            return () if isinstance(node, ir.Fairness) else filter(is_outside, ir.children(node))
 
-    def _node(self, node: Any, renamed: dict[Any, Any]) -> ir.Node:
-        if node in self._asserted:
-            return substitute(node, {}, renamed)
-        self._asserted.update(asserted_children(node))
-        if names := bound_by(node):
-            renamed = renamed | {name: replace(name) for name in names}
-        for definition in node.definitions if isinstance(node, ir.Let) else ():
-            inner = renamed[definition]
-            inner.params, inner.body = self._copy((definition.params, definition.body), renamed)
-            self._made.append(inner)
-        fields = {name: self._copy(getattr(node, name), renamed) for name in node.__match_args__[1:]}
-        if isinstance(node, ir.Quantifier) and self._original.levels.level_of(node) is ir.Level.TEMPORAL:
-            # The set in `\A p \in S : WF_v(A(p))` must stay constant.
-            sets = [substitute(one.set, {}, renamed) for one in node.bounds]
-            fields["bounds"] = tuple(replace(one, set=set_) for one, set_ in zip(fields["bounds"], sets, strict=True))
-        copy = plain = replace(node, **fields)
-        for number, mutant in self._mutants_at(node):
-            copy = self._mutated(copy, plain, number, mutant)
-        return copy
-
-    def _mutated(self, node: Any, plain: Any, number: int, mutant: Mutant) -> ir.Expr:
-        """Add a mutant to `node`, which is `plain` with the earlier mutants of the same expression."""
-        span = plain.span
-        operands = ir.VariableRef(span, self._selector), ir.Literal(span, number)
-        test = ir.Builtin(span, OPERATORS["#" if mutant.kind == DROP else "="], operands)
-        self._tests[test] = number
-        if mutant.kind == DROP:
-            items, index = list(node.items), mutant.conjunct
-            items[index] = ir.Builtin(items[index].span, OPERATORS["=>"], (test, items[index]))
-            return replace(node, items=tuple(items))
-        if mutant.kind == UNCHANGED:
-            primed, value = node.args
-            same = substitute(primed.expr, {})
-            if node.operator.name == "=":
-                return replace(node, args=(primed, ir.If(span, test, same, value)))
-            return ir.If(span, test, ir.Unchanged(span, same), node)
-        if mutant.kind in COMPARISONS:
-            operator = OPERATORS[COMPARISONS[mutant.kind][plain.operator.name]]
-            return ir.If(span, test, substitute(replace(plain, operator=operator), {}), node)
-        return ir.If(span, test, ir.Literal(span, plain.value + (1 if mutant.kind == PLUS else -1)), node)
+        nodes = reached(fairness, problem.resolve, children)
+        return frozenset(number for node in nodes for number, _ in self._mutants_at(node))
 
     # --- the mutants that can affect each disjunct --------------------------------------------------------------------
-
-    def _find_numbers(self, node: ir.Node) -> frozenset[int]:
-        return frozenset(self._tests[part] for part in reached([node], children=ir.children) if part in self._tests)
 
     def _numbers_of(self, nodes: Iterable[ir.Node]) -> frozenset[int]:
         return frozenset[int]().union(*map(self._numbers, nodes))

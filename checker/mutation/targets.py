@@ -50,9 +50,9 @@ def _matches(pattern: str, library: tuple[Path, ...]) -> Iterator[Named]:
     return (Named(find_target(one.name, None, library), is_matched=True) for one in models)
 
 
-def find_module(targets: Sequence[Target], name: str | None) -> ResolvedModule:
-    """Load the named module on its own. The default is the one that defines most actions of the first model."""
-    stem = _main_module(targets[0]) if name is None else Path(name).name.removesuffix(SUFFIX)
+def find_module(targets: Sequence[Target], name: str) -> ResolvedModule:
+    """Load the named module on its own."""
+    stem = Path(name).name.removesuffix(SUFFIX)
     known: set[str] = set()
     for target in {one.module: one for one in targets}.values():
         for path in filter(None, (source.path for source in load_root_module(target).sources)):
@@ -62,9 +62,10 @@ def find_module(targets: Sequence[Target], name: str | None) -> ResolvedModule:
     raise InputError(f"no model uses a module {stem}", hint=did_you_mean(stem, known))
 
 
-def _main_module(target: Target) -> str:
+def action_modules(target: Target) -> list[str]:
+    """Name the modules that define the actions of a model, that with most actions first."""
     problem = load_problem(target)
     used = reached([] if problem.next is None else [problem.next], problem.resolve)
     spans = {one.body.span for one in used if isinstance(one, ir.Definition) and one.level is ir.Level.ACTION}
     counts = Counter(span.source.path.stem for span in spans if span.source.path is not None)
-    return max(sorted(counts), key=counts.__getitem__, default=target.module.stem)
+    return sorted(counts, key=lambda name: (-counts[name], name)) or [target.module.stem]

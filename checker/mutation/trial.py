@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import os
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 from functools import partial
 from importlib import import_module
 from pathlib import Path
@@ -11,6 +11,7 @@ from tempfile import TemporaryDirectory
 from typing import NamedTuple
 
 from ...model.diagnostics import InputError, MemoryExhausted, SpecError
+from ...model.problem import Problem
 from ...model.structs import replace
 from ..compiled.driver.budget import budget_of
 from ..compiled.driver.process import SearchFailed
@@ -18,11 +19,12 @@ from ..compiled.driver.replay import EngineLimit, NotReplayable
 from ..engine import Limits, Options, Simulation
 from ..interpreted.failures import prepared_interpreter
 from ..report.summary import Summary, summary_of
-from ..result import Verdict
+from ..result import CheckResult, Verdict
+from ..runs.auto import PATIENCE_SECONDS, AutoSearch
 from ..runs.compilation import Built, Compilation
 from ..runs.compiled_search import CompiledSearch
 from ..runs.interpreted import InterpretedSearch
-from ..runs.run import Run
+from ..runs.run import EngineSearch, MakeSearch, Run, check_with, simulate_with
 from .forks import Finished, run_each, run_one
 from .probe import Flag, Probe
 from .results import EXCLUDED, ONLY_REMOVES, Outcome
@@ -45,6 +47,24 @@ class Resources(NamedTuple):
     engine: str
     workers: int
     budget: int | None
+
+
+def generated_states(problem: Problem, engine: str) -> int | None:
+    """Check a model without mutants, and count its generated states."""
+    with TemporaryDirectory(prefix="comitia-") as scratch:
+        search = _private_search(Path(scratch), may_compile=engine != "interpreted")
+        found = run_one(lambda: summary_of(check_with(search, problem, Limits(), None, Options()))).summary
+    return None if found is None else found.stats.generated
+
+
+def _private_search(scratch: Path, *, may_compile: bool) -> MakeSearch:
+    """Choose the engine for an ordinary model, and make it write files only below `scratch`."""
+
+    def make(run: Run) -> EngineSearch:
+        run.program.registers.files = ScratchFiles(run.program.registers.files, scratch)
+        return AutoSearch(run, 1, PATIENCE_SECONDS) if may_compile else InterpretedSearch(run)
+
+    return make
 
 
 class Trial:
@@ -75,7 +95,7 @@ class Trial:
                 raise InputError(f"it does not pass without a mutation: {_failure(original)}")
             if not original.stats.generated:
                 raise InputError("it has no initial state")
-            yield from self._check_mutants(original, seconds)
+            yield from self._check_mutants(original, seconds, Path(scratch))
 
     def _check_original(self, generated: int | None) -> Finished:
         """Choose the engine, and check the model without a mutation."""
@@ -103,7 +123,7 @@ class Trial:
             return run_one(self._check)
         return found
 
-    def _check_mutants(self, original: Summary, seconds: float) -> Iterator[tuple[int, Outcome, str]]:
+    def _check_mutants(self, original: Summary, seconds: float, scratch: Path) -> Iterator[tuple[int, Outcome, str]]:
         run, workers, distinct = self._run, self._resources.workers, original.stats.distinct
         budget = self._resources.budget or max(GROWTH * distinct, LEAST_STATES)
         memory = max(LEAST_BYTES, STATE_BYTES * max(budget, distinct))
@@ -116,6 +136,7 @@ class Trial:
         for number in flags.keys() - searched:
             yield number, *_survival(flags[number])
         checks = {number: partial(self._check, number, budget) for number in searched}
+        checks |= {number: partial(self._check_separately, number, budget, scratch) for number in self._schema.separate}
         limit = (LEAST_SECONDS + SLOWDOWN * seconds) * max(1, budget / max(distinct, LEAST_STATES))
         for number, (found, _) in run_each(checks, workers, limit):
             if found is None:
@@ -143,19 +164,34 @@ class Trial:
     def _has_passed(self, found: Summary | None) -> bool:
         return found is not None and found.verdict is (Verdict.PASS if self._simulation is None else Verdict.INCOMPLETE)
 
+    def _check_separately(self, number: int, max_states: int, scratch: Path) -> Summary | None:
+        """Check one mutant in a model of its own. Call this only in a forked process."""
+        problem, search = self._schema.problem_of(number), _private_search(scratch, may_compile=self._built is not None)
+        if self._simulation is not None:
+            return self._summary(partial(simulate_with, search, problem, self._simulation, None))
+        return self._summary(partial(check_with, search, problem, Limits(max_states), None, self._run.options))
+
     def _check(self, number: int = 0, max_states: int | None = None) -> Summary | None:
         """Check one mutant. Call this only in a forked process."""
         run, built, simulation, limits = self._run, self._built, self._simulation, Limits(max_states)
         self._schema.selection.selected, os.environ[MUTANT_VARIABLE] = number, str(number)
-        try:
+
+        def check() -> CheckResult:
             if built is None:
-                return summary_of(run.simulate(simulation) if simulation else run.check(limits))
+                return run.simulate(simulation) if simulation else run.check(limits)
             search = CompiledSearch(run)
-            return summary_of(search.simulate(simulation, built) if simulation else search.take_over(built, [], limits))
+            return search.simulate(simulation, built) if simulation else search.take_over(built, [], limits)
+
+        return self._summary(check)
+
+    def _summary(self, check: Callable[[], CheckResult]) -> Summary | None:
+        try:
+            result = check()
         except (SearchFailed, MemoryExhausted, EngineLimit, NotReplayable):
             return None
         except SpecError as error:
-            return summary_of(run.error_result(error))
+            result = self._run.error_result(error)
+        return None if isinstance(result.error, SearchFailed | MemoryExhausted) else summary_of(result)
 
 
 def _survival(flags: Flag) -> tuple[Outcome, str]:

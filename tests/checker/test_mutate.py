@@ -19,9 +19,9 @@ from comitia.checker.cli import main
 from comitia.checker.compiled.toolchain import build
 from comitia.checker.engine import Limits, Options, Simulation
 from comitia.checker.mutation import campaign, trial
-from comitia.checker.mutation.mutants import Mutant, mutants_of, reached, sample_of, site_of
+from comitia.checker.mutation.mutants import Mutant, candidates_of, mutants_of, reached, sample_of, site_of
 from comitia.checker.mutation.reasons import SURVIVORS, read_reasons
-from comitia.checker.mutation.results import EXCLUDED, ONLY_REMOVES, Outcome
+from comitia.checker.mutation.results import EXCLUDED, ONLY_REMOVES, SKIPPED, Outcome
 from comitia.checker.mutation.targets import find_module
 from comitia.model.modules.loader import load_module
 from comitia.model.semantics import ir
@@ -217,8 +217,9 @@ def test_sample_depends_on_the_seed_and_not_on_lines(tmp_path):
 def test_reasons_decide_the_exit_code(tmp_path):
     arguments = write(tmp_path, COUNTER), "--only", "Small:minus"
     result = run(*arguments)
-    assert result.exit_code == 1 and "M.tla:5:17: Small:minus:1\n    change 3 to 2" in result.stdout
-    (tmp_path / SURVIVORS).write_text('[M]\r\n"Small:minus:1" = "Stops early."\r\nGone = "?"', encoding="utf-8-sig")
+    key = comitia.mutate(arguments[0], only=["Small:minus"]).mutants[0].key
+    assert result.exit_code == 1 and f"M.tla:5:17: {key}\n    change 3 to 2" in result.stdout
+    (tmp_path / SURVIVORS).write_text(f'[M]\r\n"{key}" = "Stops early."\r\nGone = "?"', encoding="utf-8-sig")
     result = run(*arguments)
     assert result.exit_code == 0 and "reason: Stops early." in result.stdout and "no mutant Gone" in result.stderr
     assert json.loads(run(*arguments, "--json", "-").stdout)["mutants"][0]["reason"] == "Stops early."
@@ -309,6 +310,61 @@ def test_mutants_write_to_private_copies(tmp_path, monkeypatch, engine_name):
     assert set(found.values()) == {"undecided"} and Path("log").read_text() == "mine\n"
 
 
+def test_ordering_of_models_writes_to_private_copies(tmp_path, monkeypatch, engine_name):
+    monkeypatch.chdir(tmp_path)
+    Path("log").write_text("mine")
+    path = write(tmp_path, START + r'INSTANCE Json  Next == x < 3 /\ Up /\ JsonSerialize("log", <<x>>)')
+    found = outcomes(path, write(tmp_path, "VARIABLE x\nINSTANCE M", name="N"), only=["Next:drop"], engine=engine_name)
+    assert found == {"Next:drop:1": "killed"} and Path("log").read_text() == "mine"
+
+
+@pytest.mark.parametrize(
+    "fairness", [r"\A p \in 1..N : WF_x(Go(p))", "Fair(1..N)", r"LET S == 1..N IN \A p \in S : WF_x(Go(p))"]
+)
+def test_mutants_change_the_sets_of_fairness_conditions(tmp_path, fairness, engine_name):
+    body = rf"""N == 2  Go(p) == (x = 0 /\ x' = p) \/ (x = p /\ x' = 0)  Next == \E p \in 1..N : Go(p)
+        Fair(T) == \A p \in T : WF_x(Go(p))  Spec == x = 2 /\ [][Next]_x /\ {fairness}  Live == []<>(x = 0)"""
+    path = write(tmp_path, START + body, "SPECIFICATION Spec PROPERTY Live CHECK_DEADLOCK FALSE")
+    found = outcomes(path, only=["N", "Go:unchanged:2"], engine=engine_name)
+    assert found == {"N:plus:1": "differs", "N:minus:1": "killed", "Go:unchanged:2": "killed"}
+    assert found == reference(path, path, found, 50)
+
+
+@pytest.mark.parametrize(
+    "body",
+    [
+        START + r"Next == GUARD /\ x' = 0",
+        "(* --algorithm M { variable x = 0; { a: await GUARD } } *)\n\\* BEGIN TRANSLATION\n\\* END TRANSLATION",
+    ],
+)
+def test_reason_does_not_pass_to_another_mutant(tmp_path, body):
+    def mutate(guard: str):
+        result = comitia.mutate(write(tmp_path, body.replace("GUARD", guard), NO_PROPERTY), workers=1)
+        return next(one for one in result.mutants if one.change == "change 9 to 8"), "".join(result.warnings)
+
+    old, _ = mutate(r"x < 9 /\ x # 9")
+    (tmp_path / SURVIVORS).write_text(f'[M]\n"{old.key}" = "Far away."')
+    assert mutate(r"x<9 (* note *)  /\ x # 9")[0].reason == "Far away."
+    new, warnings = mutate(r"x # 9 /\ x < 9")
+    assert (new.id, new.reason) == (old.id, None) and f"write {new.key}" in warnings
+    assert list(outcomes(tmp_path / "M.tla", only=[new.key])) == [new.id]
+
+
+def test_rules_that_are_left_out_are_reported(tmp_path):
+    path = write(tmp_path, START + r"Next == x < 3 /\ Up  Far == x < 9 /\ Up")
+    root = write(tmp_path, "VARIABLE x\nINSTANCE M\nGo == Far", "INIT Init NEXT Go INVARIANT Safe", "Root")
+    result = comitia.mutate(root, path, only=["Far:drop", "Next:drop"], workers=1)
+    assert [one.detail for one in result.mutants] == ["Safe", SKIPPED]
+    assert "the actions of Root are not mutated" in result.warnings[0]
+
+
+def test_outdated_translation_gets_a_warning(tmp_path):
+    path = write(tmp_path, "(* --algorithm M { variable x = 0; { a: x := 7 } } *)", NO_PROPERTY)
+    assert CliRunner().invoke(main, ["translate", str(path)]).exit_code == 0
+    path.write_text(path.read_text().replace(":= 7", ":= 8"))
+    assert "its translation differ" in run(path).stderr
+
+
 def test_report_does_not_replace_the_reasons(tmp_path):
     (file := tmp_path / SURVIVORS).write_text("[M]")
     assert run(write(tmp_path, COUNTER), "--json", file).exit_code == 255 and file.read_text() == "[M]"
@@ -334,8 +390,8 @@ run_one(lambda: (os.kill(parent, 9), time.sleep(30), print("orphan", flush=True)
     assert (done.returncode, done.stdout) == (-signal.SIGKILL, b"")
 
 
-def bundled_mutants(protocol: str, module: str) -> list[Mutant]:
-    return mutants_of(find_module([find_target(one.name) for one in catalog() if one.protocol == protocol], module))
+def bundled_mutants(protocol: str, module: str, listing=mutants_of) -> list[Mutant]:
+    return listing(find_module([find_target(one.name) for one in catalog() if one.protocol == protocol], module))
 
 
 def test_rules_inside_filters_are_mutated():
@@ -347,4 +403,4 @@ def test_rules_inside_filters_are_mutated():
 @pytest.mark.parametrize("path", sorted(specs_folder().glob(f"*/{SURVIVORS}")), ids=lambda path: path.parent.name)
 def test_bundled_reasons_name_mutants(path):
     for module, reasons in read_reasons(path).items():
-        assert reasons.keys() - {one.id for one in bundled_mutants(path.parent.name, module)} == set()
+        assert reasons.keys() - {one.key for one in bundled_mutants(path.parent.name, module, candidates_of)} == set()
