@@ -256,15 +256,12 @@ class Client:
         """Add the joining replica `name`, which votes once it has caught up. For a voter, only set its address."""
         deadline = self._deadline(timeout)
         if name in (await self._leader_status(deadline)).get("voters", ()):
-            if self.nodes.get(name) == address and await self._is_empty(name, deadline):
+            if await self._is_empty(name, address, deadline):
                 raise ServiceError(f"{name} is a voter, but has an empty folder: run `comitia replace {name}`")
             await self._change(ChangeRequest(name, address), deadline)
             return
         await self._change(ChangeRequest(name, address, is_voter=False), deadline)
-        while not await self._has_caught_up(name, deadline):
-            if time.monotonic() > deadline:
-                raise OutcomeUnknown(f"{name} gets the log, and does not vote before it has caught up: add it again")
-            await asyncio.sleep(PAUSE_SECONDS)
+        await self._await_catch_up(name, deadline)
         await self._change(ChangeRequest(name, address), deadline)
 
     async def remove_member(self, name: str, timeout: float | None = None) -> None:
@@ -360,17 +357,27 @@ class Client:
     async def _leader_status(self, deadline: float) -> dict[str, Any]:
         return msgspec.json.decode(await self._deliver(Kind.LEADER_STATUS, b"", deadline, changes=False))
 
-    async def _is_empty(self, name: str, deadline: float) -> bool:
+    async def _is_empty(self, name: str, address: str, deadline: float) -> bool:
         """Return True if the member says that it waits for admission. One that is being moved may be down."""
         try:
-            status = await self.status(name, min(ATTEMPT_SECONDS, (deadline - time.monotonic()) / 2))
-        except ServiceError:
+            async with Client({name: address}, cluster=self._identity.cluster, tls=self._identity.tls) as direct:
+                status = await direct.status(name, min(ATTEMPT_SECONDS, (deadline - time.monotonic()) / 2))
+        except (ServiceError, ValueError):  # The leader refuses a malformed address.
             return False
         return "joining" in status and not status["term"]
 
-    async def _has_caught_up(self, name: str, deadline: float) -> bool:
-        status = await self._leader_status(deadline)
-        return status["matched"].get(name, 0) >= status["committed"]
+    async def _await_catch_up(self, name: str, deadline: float) -> None:
+        """Wait until the learner `name` has all committed entries. Raises OutcomeUnknown at `deadline`."""
+        late = OutcomeUnknown(f"{name} gets the log, and does not vote before it has caught up: add it again")
+        while time.monotonic() < deadline:
+            try:
+                status = await self._leader_status(deadline)
+            except NotLeader as error:
+                raise late from error
+            if status["matched"].get(name, 0) >= status["committed"]:
+                return
+            await asyncio.sleep(PAUSE_SECONDS)
+        raise late
 
     async def _deliver(self, kind: Kind, body: bytes, deadline: float, *, changes: bool = True) -> bytes:
         """Send a request to one member after another until the leader answers, and return the answer."""

@@ -38,7 +38,7 @@ class TraceFile:
             length = _length_that_happened(content, records)
             if may_begin and _length_that_happened(content, records + 1) < content.rfind(b"\n") + 1:
                 os.close(self._descriptor)
-                raise ServiceError(f"{path}: this is the trace of an earlier folder; move it away")
+                raise ServiceError(f"{path}: this is the trace of an earlier folder; rename it, and merge both later")
             os.ftruncate(self._descriptor, length)
         except OSError as error:
             raise ServiceError(f"{path}: {reason_of(error)}") from error

@@ -13,6 +13,7 @@ import msgspec
 import pytest
 from comitia.impl.protocols import BYZANTINE
 from comitia.impl.runtime import (
+    OutcomeUnknown,
     ServiceError,
     StorageRefused,
     back_up,
@@ -102,7 +103,7 @@ def test_a_member_is_replaced_under_load_and_no_write_is_lost(tmp_path, protocol
                 await cluster.start("n2", is_joining=True)
                 async with open_client(cluster.file, timeout=PATIENCE_SECONDS) as client:
                     with pytest.raises(ServiceError, match="run `comitia replace n2`"):
-                        await client.add_member("n2", client.nodes["n2"])
+                        await client.add_member("n2", json.loads(cluster.file.read_text())["nodes"]["n2"])
                 await replace_member(cluster.file, "n2")
             else:
                 await replace_member(cluster.file, "n2")
@@ -308,5 +309,17 @@ def test_a_record_of_an_unknown_format_is_refused(tmp_path, protocol):
             storage.close()
             with pytest.raises(StorageRefused, match="this version cannot read the data of n1"):
                 await cluster.start()
+
+    run(main)
+
+
+@pytest.mark.slow
+def test_adding_a_member_that_is_down_does_not_blame_the_leader(tmp_path):
+    async def main():
+        async with deployed(tmp_path, "raft") as cluster, open_client(cluster.file, timeout=PATIENCE_SECONDS) as client:
+            await cluster.stop("n3")
+            await client.remove_member("n3")
+            with pytest.raises(OutcomeUnknown, match="n3 gets the log, and does not vote"):
+                await client.add_member("n3", json.loads(cluster.file.read_text())["nodes"]["n3"], timeout=3)
 
     run(main)
