@@ -9,7 +9,27 @@ from ...model.semantics.names import referent
 
 
 def is_assertion(node: object) -> bool:
-    return isinstance(node, ir.Builtin) and node.operator.name in ("Assert", "AssertEq")
+    r"""Test whether a formula is TRUE unless an assertion fails, like `ok \/ Assert(FALSE, "why")`."""
+    match node:
+        case ir.Builtin():
+            name = node.operator.name
+            return is_assertion(node.args[1]) if name == "=>" else name in ("Assert", "AssertEq")
+        case ir.Junction(is_and=False, items=(*_, ir.Builtin(args=(ir.Literal(value=False), _)) as last)):
+            return is_assertion(last)
+        case ir.Junction(is_and=True):
+            parts = node.items
+        case ir.If():
+            parts = node.then, node.otherwise
+        case _:
+            return False
+    others = [one for one in parts if not _is_true(one)]
+    return bool(others) and all(map(is_assertion, others))
+
+
+def _is_true(node: ir.Node) -> bool:
+    if isinstance(node, ir.Junction):
+        return all(map(_is_true, node.items))
+    return isinstance(node, ir.Literal) and node.value is True
 
 
 def asserted_children(node: ir.Node) -> list[ir.Node]:

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import gc
 import math
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Iterator, Sequence
 from dataclasses import replace
 from pathlib import Path
 from typing import NamedTuple
@@ -14,7 +14,7 @@ from ...model.writing import protect
 from ..catalog import Target
 from ..loading import catalog_simulation, load_problem
 from .mutants import Mutant, Usage, candidates_of, mutants_of, sample_of
-from .reasons import SURVIVORS, read_reasons, stale_reasons
+from .reasons import SURVIVORS, read_reasons, stale_reasons, stray_tables
 from .results import SKIPPED, UNUSED, MutantResult, MutationResult, Outcome
 from .schema import Schema
 from .targets import Named, action_modules, find_models, find_module
@@ -53,15 +53,31 @@ def run_campaign(
         raise InputError(f"module {module.name} has no action to mutate", hint="`--module NAME` chooses another module")
     file = path.with_name(SURVIVORS)
     protect(file)
-    reasons = read_reasons(file).get(module.name, {})
+    tables = read_reasons(file)
+    reasons = tables.get(module.name, {})
     campaign = _Campaign(_selected(every, selection), reasons, resources, progress)
     campaign.run(usable)
     results = tuple(campaign.results.values())
     stale = [f"{file}: {text}" for text in stale_reasons(reasons, candidates_of(module))]
     stale += [f"{file}: {one.id} is killed" for one in results if one.reason and one.outcome is Outcome.KILLED]
-    others = [f"the actions of {name} are not mutated; `--module {name}` selects them" for name in names[1:]]
+    stale += [f"{file}: {text}" for text in stray_tables(tables, file.parent, module.name)]
+    others = [*(_other_modules(usage, names) if selection.module is None else ()), *_omitted(usage, every)]
     warnings = tuple(dict.fromkeys((*others, *campaign.warnings, *stale)))
     return MutationResult(module.name, len(every), selection.seed, tuple(campaign.models), results, warnings)
+
+
+def _other_modules(usage: Usage, with_actions: list[str]) -> Iterator[str]:
+    helpers = sorted({path.stem for path, _ in usage.changeable}.difference(with_actions))
+    for kind, names in (("actions", with_actions[1:]), ("operators", helpers)):
+        yield from (f"the {kind} of {name} are not mutated; `--module {name}` selects them" for name in names)
+
+
+def _omitted(usage: Usage, mutants: list[Mutant]) -> Iterator[str]:
+    """Locate the module's rules that none of its definitions uses, such as those of an inner module."""
+    sites = {one.site for one in mutants}
+    for (path, site), span in usage.changeable.items():
+        if path == usage.path and site not in sites:
+            yield f"{span.source.name}:{span.line}: a rule is not mutated; move it to a definition of {path.stem}"
 
 
 def _selected(mutants: list[Mutant], selection: Selection) -> list[Mutant]:

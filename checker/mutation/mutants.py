@@ -6,6 +6,7 @@ import re
 from collections import Counter
 from collections.abc import Callable, Iterable, Iterator, Sequence
 from hashlib import sha256
+from itertools import chain
 from pathlib import Path
 from typing import NamedTuple
 
@@ -14,7 +15,7 @@ from ...model.semantics import ir
 from ...model.semantics.names import free_names, referent
 from ...model.semantics.resolved import ResolvedModule
 from ...model.source import Span, formula_at
-from ..operators import Effect, effect_of
+from ..operators import Effect, Trait, effect_of, has_trait, is_shipped
 from .assertions import is_assertion, rule_children
 
 DROP, SHIFT, REVERSE, PLUS, MINUS, UNCHANGED = "drop", "shift", "reverse", "plus", "minus", "unchanged"
@@ -84,6 +85,8 @@ class Usage:
         self.path = path
         self.rules: set[Site] = set()
         self.checks: set[Site] = set()
+        self.changeable: dict[tuple[Path, Site], Span] = {}
+        """The expressions of Next, in any of the user's files, to which a change applies."""
 
     def add(self, problem: Problem) -> None:
         sources = problem.module.sources
@@ -98,6 +101,14 @@ class Usage:
         self.rules.update(sites([problem.next, *(one.action for one in fairness if isinstance(one, ir.Fairness))]))
         checks = *problem.action_properties, *problem.temporal_properties, *problem.action_constraints
         self.checks.update(sites(one.expr for one in checks))
+        used = list(reached([problem.next], problem.resolve))
+        inner, conjuncts = _inner(used), _conjuncts(used)
+        named = [one for one in used if isinstance(one, ir.Definition) and one not in inner and not is_shipped(one)]
+        for node in chain(_mutable(problem.next, is_constant=False), *map(_mutable_in, named)):
+            if isinstance(node, ir.Literal) and formula_at(node.span).isidentifier():
+                continue  # a constant whose value comes from WITH
+            if (path := node.span.source.path) and any(_changes(node, node in conjuncts)):
+                self.changeable[self.path if path in paths else path, site_of(node)] = node.span
 
 
 def mutants_of(module: ResolvedModule, usage: Usage | None = None) -> list[Mutant]:
@@ -113,15 +124,14 @@ def candidates_of(module: ResolvedModule) -> list[Mutant]:
     source, own = module.sources[0], _own(module)
     in_actions = set(reached(one.body for one in _actions(own)))
     used = list(reached(one.body for one in own))
-    inner = {one for node in used if isinstance(node, ir.Let) for one in node.definitions}
+    inner = _inner(used)
     definitions = [one for one in dict.fromkeys((*own, *used)) if isinstance(one, ir.Definition) and one not in inner]
     definitions.sort(key=lambda one: (one.body not in in_actions, one.body.span.line, one.body.span.column, one.name))
-    conjuncts = {item for node in used if isinstance(node, ir.Junction) and node.is_and for item in node.items}
+    conjuncts = _conjuncts(used)
     found: dict[object, Mutant] = {}
     counts: Counter[str] = Counter()
     for definition in definitions:
-        is_constant = definition.level is ir.Level.CONSTANT and not definition.params
-        nodes = _mutable(definition.body, is_constant) if definition.body.span.source is source else ()
+        nodes = _mutable_in(definition) if definition.body.span.source.path == source.path else ()
         changes = [(node, change) for node in nodes for change in _changes(node, node in conjuncts)]
         changes.sort(key=lambda one: _drops_enabled(one[0], one[1][3]))  # recorded ids rely on this order
         digest = _digest([definition.body.span, *(span for _, (_, span, _, _) in changes)])
@@ -144,9 +154,17 @@ def _digest(spans: Iterable[Span]) -> str:
     return sha256("\n".join(LAYOUT.sub(r"\1", formula_at(span)) for span in spans).encode()).hexdigest()[:6]
 
 
+def _inner(nodes: Iterable[object]) -> set[ir.Definition]:
+    return {one for node in nodes if isinstance(node, ir.Let) for one in node.definitions}
+
+
+def _conjuncts(nodes: Iterable[object]) -> set[ir.Node]:
+    return {item for node in nodes if isinstance(node, ir.Junction) and node.is_and for item in node.items}
+
+
 def _own(module: ResolvedModule) -> list[ir.Definition]:
     named = [module.definitions[name] for name in module.definitions if "!" not in name]
-    return [one for one in named if one.body.span.source is module.sources[0]]
+    return [one for one in named if one.body.span.source.path == module.sources[0].path]
 
 
 def _actions(definitions: Sequence[ir.Definition]) -> list[ir.Definition]:
@@ -155,6 +173,10 @@ def _actions(definitions: Sequence[ir.Definition]) -> list[ir.Definition]:
     in_next = set(reached(one.body for one in actions if one.name == "Next"))
     in_properties = set(reached(one.body for one in definitions if in_next and isinstance(one.body, ir.Box)))
     return [one for one in actions if one.body in in_next or one.body not in in_properties]
+
+
+def _mutable_in(definition: ir.Definition) -> Iterator[ir.Node]:
+    return _mutable(definition.body, definition.level is ir.Level.CONSTANT and not definition.params)
 
 
 def _mutable(node: ir.Node, is_constant: bool) -> Iterator[ir.Node]:
@@ -212,8 +234,8 @@ def _is_read(node: object) -> bool:
 
 
 def _has_effect(node: object) -> bool:
-    if not isinstance(node, ir.Builtin) or _is_read(node):
-        return False
+    if not isinstance(node, ir.Builtin) or _is_read(node) or has_trait(node, Trait.READS_FILE):
+        return is_assertion(node)
     return is_assertion(node) or effect_of(node.operator) is not Effect.NONE
 
 

@@ -6,7 +6,7 @@ import tomllib
 from collections.abc import Iterable, Iterator
 from pathlib import Path
 
-from ...model.diagnostics import InputError
+from ...model.diagnostics import InputError, did_you_mean
 from ...model.files import is_file, read_source
 from .mutants import Mutant
 
@@ -30,6 +30,14 @@ def read_reasons(path: Path) -> dict[str, dict[str, str]]:
                 raise InputError(f"{path}: `{name}` has no reason", expected=FORM)
             table[name] = " ".join(reason.split())
     return tables
+
+
+def stray_tables(names: Iterable[str], folder: Path, mutated: str) -> Iterator[str]:
+    """Describe the tables that belong to no module in `folder`."""
+    modules = {mutated, *(path.stem for path in folder.glob("*.tla"))}
+    for name in sorted(set(names) - modules):
+        text = f"[{name}] is ignored, since this folder has no such module"
+        yield "; ".join(filter(None, (text, did_you_mean(name, modules))))
 
 
 def stale_reasons(keys: Iterable[str], mutants: Iterable[Mutant]) -> Iterator[str]:

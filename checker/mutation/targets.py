@@ -67,5 +67,7 @@ def action_modules(target: Target) -> list[str]:
     problem = load_problem(target)
     used = reached([] if problem.next is None else [problem.next], problem.resolve)
     spans = {one.body.span for one in used if isinstance(one, ir.Definition) and one.level is ir.Level.ACTION}
+    if not spans and problem.next is not None:
+        spans = {problem.next.span}
     counts = Counter(span.source.path.stem for span in spans if span.source.path is not None)
     return sorted(counts, key=lambda name: (-counts[name], name)) or [target.module.stem]

@@ -34,6 +34,8 @@ from .scratch import ScratchFiles
 MUTANT_VARIABLE = "COMITIA_MUTANT"
 GROWTH, LEAST_STATES = 3, 10_000
 """By default, a mutant may have GROWTH times the distinct states of the original, and at least LEAST_STATES."""
+MOST_STATES = 10**12
+"""No search reaches this budget. A larger one could overflow the limit on CPU time."""
 SLOWDOWN, LEAST_SECONDS = 4, 5
 """A search is stopped once it takes SLOWDOWN times the CPU time that its states should take, plus LEAST_SECONDS."""
 LEAST_BYTES, STATE_BYTES = 2 << 30, 2_000
@@ -125,7 +127,7 @@ class Trial:
 
     def _check_mutants(self, original: Summary, seconds: float, scratch: Path) -> Iterator[tuple[int, Outcome, str]]:
         run, workers, distinct = self._run, self._resources.workers, original.stats.distinct
-        budget = self._resources.budget or max(GROWTH * distinct, LEAST_STATES)
+        budget = min(self._resources.budget or max(GROWTH * distinct, LEAST_STATES), MOST_STATES)
         memory = max(LEAST_BYTES, STATE_BYTES * max(budget, distinct))
         run.options = replace(run.options, memory_bytes=min(memory, budget_of(None, None, workers).memory_bytes))
         flags = self._probe(LEAST_SECONDS + seconds * (SLOWDOWN + len(self._schema.used)))

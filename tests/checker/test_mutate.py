@@ -404,3 +404,44 @@ def test_rules_inside_filters_are_mutated():
 def test_bundled_reasons_name_mutants(path):
     for module, reasons in read_reasons(path).items():
         assert reasons.keys() - {one.key for one in bundled_mutants(path.parent.name, module, candidates_of)} == set()
+
+
+@pytest.mark.parametrize(
+    "check",
+    [r'x < 9 \/ Assert(FALSE, "")', r'IF x < 9 THEN /\ TRUE ELSE /\ Assert(FALSE, "")', 'x > 9 => Assert(x = 0, "")'],
+)
+def test_the_condition_of_an_assertion_is_no_rule(tmp_path, check):
+    path = write(tmp_path, rf"VARIABLE x  Next == x' = x /\ ({check})")
+    assert mutants_of(load_module(path)) == []
+
+
+def test_a_guard_that_reads_a_file_is_dropped(tmp_path):
+    path = write(tmp_path, START + r'INSTANCE Json  Next == x < JsonDeserialize("limit.json") /\ Up')
+    assert "Next:drop:1" in [one.id for one in mutants_of(load_module(path))]
+
+
+def test_a_later_module_of_the_file_is_mutated(tmp_path):
+    path = write(tmp_path, START + r"INSTANCE Later  Next == Ok(x) /\ Up")
+    path.write_text(path.read_text() + "\n---- MODULE Later ----\nEXTENDS Naturals\nOk(v) == v < 3\n====\n")
+    (mutant,) = comitia.mutate(path, only=["Ok:reverse"], workers=1).mutants
+    assert (mutant.change, mutant.outcome is Outcome.UNREACHED) == ("use > in `v < 3`", False)
+
+
+def test_helpers_inner_modules_and_stray_tables_are_reported(tmp_path):
+    write(tmp_path, "CONSTANT K  Ok(v) == v < K", "", "Guards")
+    inner = "\n---- MODULE Inner ----\nLow == x < 3\n====\nI == INSTANCE Inner\n"
+    write(tmp_path, START + inner + r"INSTANCE Guards WITH K <- 3  Next == Ok(x) /\ Up")
+    path = write(
+        tmp_path, r"VARIABLE x  INSTANCE M  Go == I!Low /\ Next", "INIT Init NEXT Go CHECK_DEADLOCK FALSE", "R"
+    )
+    (tmp_path / SURVIVORS).write_text("[Guards]\n[Gaurds]\n")
+    _, helper, omitted, table = comitia.mutate(path, only=["Next:drop"], workers=1).warnings
+    assert "the operators of Guards are not mutated" in helper
+    assert "a rule is not mutated" in omitted
+    assert "[Gaurds] is ignored" in table
+
+
+def test_an_unnamed_action_selects_its_module_with_any_budget(tmp_path):
+    write(tmp_path, START + r"Spec == Init /\ [][x < 3 /\ x' = x + 1]_x")
+    root = write(tmp_path, "VARIABLE x\nINSTANCE M", "SPECIFICATION Spec INVARIANT Safe CHECK_DEADLOCK FALSE", "Root")
+    assert comitia.mutate(root, only=["Spec:drop"], budget=10**30, workers=1).counts["killed"] == 1
