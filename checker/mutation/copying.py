@@ -14,8 +14,7 @@ from ...model.semantics.operators import LANGUAGE_OPERATORS, STANDARD
 from ...model.semantics.substitute import substitute
 from ...model.structs import replace
 from ..operators import native_of
-from .assertions import asserted_children
-from .mutants import COMPARISONS, DROP, PLUS, UNCHANGED, Mutant, Site, reached, site_of
+from .mutants import COMPARISONS, DROP, PLUS, UNCHANGED, Mutant, Site, is_assertion, reached, site_of
 
 OPERATORS = {**LANGUAGE_OPERATORS, **{one.name: one for one in STANDARD["Naturals"]}}
 
@@ -31,7 +30,6 @@ class Copier:
         for number, mutant in mutants.items():
             self._by_site.setdefault(mutant.site, []).append((number, mutant))
         self.mutants_at = cache(self._find_mutants)
-        self._asserted: set[ir.Node] = set()
         self._tests: dict[object, int] = {}
         self._copies: dict[ir.Definition, ir.Definition] = {}
         self._made: list[ir.Definition] = []
@@ -81,9 +79,8 @@ class Copier:
                 return value
 
     def _node(self, node: Any, renamed: dict[Any, Any]) -> ir.Node:
-        if node in self._asserted:
+        if is_assertion(node):
             return substitute(node, {}, renamed)
-        self._asserted.update(asserted_children(node))
         if names := bound_by(node):
             renamed = renamed | {name: replace(name) for name in names}
         for definition in node.definitions if isinstance(node, ir.Let) else ():

@@ -16,7 +16,6 @@ from ...model.semantics.names import free_names, referent
 from ...model.semantics.resolved import ResolvedModule
 from ...model.source import Span, formula_at
 from ..operators import Effect, Trait, effect_of, has_trait, is_shipped
-from .assertions import is_assertion, rule_children
 
 DROP, SHIFT, REVERSE, PLUS, MINUS, UNCHANGED = "drop", "shift", "reverse", "plus", "minus", "unchanged"
 COMPARISONS = {
@@ -54,6 +53,14 @@ def site_of(node: ir.Node) -> Site:
     span = node.span
     detail = node.operator.name if isinstance(node, ir.Builtin) else len(ir.children(node))
     return span.line, span.column, span.end_line, span.end_column, type(node), detail, formula_at(span)
+
+
+def is_assertion(node: object) -> bool:
+    return isinstance(node, ir.Builtin) and node.operator.name in ("Assert", "AssertEq")
+
+
+def rule_children(node: ir.Node) -> Iterable[ir.Node]:
+    return () if is_assertion(node) else ir.children(node)
 
 
 def reached(

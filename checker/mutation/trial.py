@@ -143,6 +143,8 @@ class Trial:
         for number, (found, _) in run_each(checks, workers, limit):
             if found is None:
                 yield number, Outcome.UNDECIDED, _failure(found)
+            elif found.verdict is Verdict.ASSERT:  # no kill: the mutant may have changed what is asserted
+                yield number, Outcome.ERROR, "an assertion fails"
             elif found.killer is not None:
                 yield number, Outcome.KILLED, found.killer
             elif found.error is not None:

@@ -143,7 +143,7 @@ def test_outcomes_equal_those_of_edited_modules(tmp_path, config, engine_name):
 def test_properties_and_assertions_keep_the_original_definitions(tmp_path):
     assert outcomes(write(tmp_path, COUNTER), only=["Small:plus"]) == {"Small:plus:1": "killed"}
     path = write(tmp_path, COUNTER.replace("Next ==", r'Next == Assert(Small(x), "") /\ '), NO_PROPERTY)
-    assert comitia.mutate(path, only=["Small:plus"]).mutants[0].detail == "assert"
+    assert comitia.mutate(path, only=["Small:plus"]).mutants[0].detail == "an assertion fails"
 
 
 def test_equal_counts_are_not_equal_behaviour(tmp_path):
@@ -275,15 +275,18 @@ def test_properties_and_constraints_have_no_mutants(tmp_path):
     assert {name.partition(":")[0] for name in found} == {"Up"}
 
 
-@pytest.mark.parametrize("check", ["Check(Low /\\ x < 1)", 'LET a == Low /\\ x < 1  b == a IN Assert(b, "")'])
-def test_indirect_conditions_of_assertions_are_not_mutated(tmp_path, check):
-    body = START + f'Low == x < 1  Check(c) == Assert(c, "")  Next == ({check}) /\\ Low /\\ UNCHANGED x'
-    assert set(outcomes(write(tmp_path, body)).values()) == {"unreached"}
+@pytest.mark.parametrize(
+    "check", ["Check(x < 1, <<>>)", 'LET a == x < 1 IN Assert(a, "")', r'x < 1 \/ Assert(FALSE, "")']
+)
+def test_a_changed_condition_of_an_assertion_is_no_kill(tmp_path, check):
+    body = START + 'RECURSIVE Check(_, _)  Check(c, s) == IF s = <<>> THEN Assert(c, "") ELSE Check(c, <<>>)  '
+    found = outcomes(write(tmp_path, rf"{body}Next == ({check}) /\ UNCHANGED x"))
+    assert set(found.values()) == {"unreached", "error"}
 
 
 def test_assertion_about_a_value_of_another_disjunct(tmp_path, engine_name):
     body = START + r"""Next == LET n == x + 1 IN (x > 5 /\ x' = n) \/ (Assert(n = 1, "") /\ x' = x)"""
-    assert outcomes(write(tmp_path, body), only=["Next:plus:1"], engine=engine_name) == {"Next:plus:1": "killed"}
+    assert outcomes(write(tmp_path, body), only=["Next:plus:1"], engine=engine_name) == {"Next:plus:1": "error"}
 
 
 def test_removed_step_under_a_view(tmp_path):
@@ -404,15 +407,6 @@ def test_rules_inside_filters_are_mutated():
 def test_bundled_reasons_name_mutants(path):
     for module, reasons in read_reasons(path).items():
         assert reasons.keys() - {one.key for one in bundled_mutants(path.parent.name, module, candidates_of)} == set()
-
-
-@pytest.mark.parametrize(
-    "check",
-    [r'x < 9 \/ Assert(FALSE, "")', r'IF x < 9 THEN /\ TRUE ELSE /\ Assert(FALSE, "")', 'x > 9 => Assert(x = 0, "")'],
-)
-def test_the_condition_of_an_assertion_is_no_rule(tmp_path, check):
-    path = write(tmp_path, rf"VARIABLE x  Next == x' = x /\ ({check})")
-    assert mutants_of(load_module(path)) == []
 
 
 def test_a_guard_that_reads_a_file_is_dropped(tmp_path):
