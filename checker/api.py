@@ -22,13 +22,13 @@ from ..model.files import is_folder
 from ..model.problem import Problem
 from ..model.structs import Struct, replace
 from ..model.values.order import ORDER_LOCK, StringOrder
-from .catalog import CONSTANT, Settings, Target, assignment, find_target
-from .engine import Engine, Limits, Observer, Options, Simulation
-from .expected_warnings import expected_among
-from .plain_result import InferredProof, Proof, Result, Sweep, Validation, plain_result, plain_step
-from .plain_values import Converter
-from .result import CheckResult
-from .workers import AUTO, processors
+from .engine.interface import Engine, Limits, Observer, Options, Simulation
+from .engine.workers import AUTO, processors
+from .results.api_result import InferredProof, Proof, Result, Sweep, Validation, plain_result, plain_step
+from .results.check_result import CheckResult
+from .results.plain_values import Converter
+from .targets.catalog import CONSTANT, Settings, Target, assignment, find_target
+from .targets.expected_warnings import expected_among
 
 __all__ = [
     "Request",
@@ -423,8 +423,8 @@ def run_proof(target: Target, request: ProofRequest, loaded: Callable[[Problem],
     Raise SpecError if the model cannot be loaded or encoded. The TLA+ values in the result are valid only until the
     next check starts.
     """
-    from .proofs.induction import Claim, prove, prove_any_size
-    from .settings import state_predicates
+    from .symbolic.checks.induction import Claim, prove, prove_any_size
+    from .targets.settings import state_predicates
 
     if not request.invariants:
         request = _bundled_proof(target, request)
@@ -456,9 +456,9 @@ def run_inference(
     loaded: Callable[[Problem], None] | None = None,
 ) -> Inference:
     """Load a model, pass it to `loaded`, and find lemmas for the request's invariants. See `run_proof`."""
-    from .proofs.inference import infer
-    from .settings import state_predicates
+    from .symbolic.checks.inference import infer
     from .symbolic.inference.given import read_atoms
+    from .targets.settings import state_predicates
 
     bounds, options = _solver_limits(request)
     with ORDER_LOCK:
@@ -498,11 +498,11 @@ def _bundled_proof(target: Target, request: ProofRequest) -> ProofRequest:
 
 def _run(problem: Problem, target: Target, request: Request, observer: Observer | None) -> CheckResult:
     if request.engine == SYMBOLIC:
-        from .proofs.bounded import check_bounded
+        from .symbolic.checks.bounded import check_bounded
 
         result = check_bounded(problem, request.limits, observer)
         return replace(result, warnings=(*problem.warnings, *result.warnings))
-    from .loading import catalog_simulation
+    from .targets.loading import catalog_simulation
 
     simulation = request.simulation or catalog_simulation(target, request.seed)
     engine = make_engine(request.engine, request.workers)
@@ -557,7 +557,7 @@ def seeded_simulation(behaviours: int, depth: int, seed: int | None) -> Simulati
 
 
 def _load(target: Target, request: Request) -> Problem:
-    from .loading import load_problem
+    from .targets.loading import load_problem
 
     if request.engine == SYMBOLIC:
         target = replace(target, settings=replace(target.settings, action_invariants=True))
@@ -567,7 +567,7 @@ def _load(target: Target, request: Request) -> Problem:
     if request.no_deadlock:
         problem.check_deadlock = False
     if request.watches:
-        from .settings import add_watches
+        from .targets.settings import add_watches
 
         add_watches(problem, request.watches)
     return problem

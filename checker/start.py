@@ -1,7 +1,8 @@
 """The entry points of the commands `comitia` and `comitia-tlc`.
 
 It installs the signal handlers before it imports `cli`, so that an early Ctrl-C exits without a traceback. It also
-freezes the imported objects, so that the garbage collector never scans them.
+freezes the imported objects, so that the garbage collector never scans them. The launchers that `comitia vscode` has
+written import this module by name, so it must not move.
 """
 
 import gc
@@ -10,8 +11,8 @@ import sys
 from collections.abc import Callable
 
 from ..model.gc_pause import gc_paused
-from .commands.interrupts import STOP_REQUESTS, exit_code_of
 from .commands.streams import finish_streams, prepare_streams
+from .engine.interrupts import STOP_REQUESTS, exit_code_of
 
 CHECK_ALLOCATIONS = 500_000
 """The garbage collector's threshold during a check, in allocations. It is high because few objects become garbage."""
@@ -33,12 +34,12 @@ _with_large_stack.__code__ = _with_large_stack.__code__.replace(co_stacksize=STA
 
 def main() -> None:
     """Run `comitia` with the arguments in `sys.argv`, and exit with its exit code."""
-    _start(".cli", is_check=sys.argv[1:2] == ["check"])
+    _start(".commands.cli", is_check=sys.argv[1:2] == ["check"])
 
 
 def tlc() -> None:
     """Run `comitia-tlc` with the arguments in `sys.argv`, and exit with its exit code."""
-    _start(".compat.main", is_check=True)
+    _start(".commands.compat.main", is_check=True)
 
 
 def _start(module: str, *, is_check: bool) -> None:

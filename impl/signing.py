@@ -22,7 +22,7 @@ from dataclasses import dataclass
 from enum import Enum
 from typing import Generic, Protocol, TypeAlias, TypeVar
 
-from .encoding import DIGEST_BYTES, encode
+from .common.encoding import DIGEST_BYTES, encode
 
 # "we truncate MACs to 10 bytes" (section 5.3.2); 16 bytes cost nothing today.
 TAG_BYTES = 16

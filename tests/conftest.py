@@ -10,7 +10,7 @@ from pathlib import Path
 import pytest
 from comitia.checker.compiled.toolchain import translation
 from comitia.checker.compiled.toolchain.build import FLAGS_VARIABLE, Compiler, CompilerMissing, find_compiler
-from comitia.checker.engine import Engine
+from comitia.checker.engine.interface import Engine
 from comitia.checker.runs.compiled import CompiledEngine
 from comitia.checker.runs.interpreted import InterpretedEngine
 from comitia.model.caching import CACHE_VARIABLE

@@ -36,27 +36,17 @@ LAYERS = (
     ("model/properties", "model/tables", "model/config_warnings", "model/verifier"),
     ("model/constant_init",),
     ("model/actions", "model/build"),
-    ("checker/explanation", "checker/expected_warnings"),
-    ("checker/result", "checker/plain_values", "checker/notebook", "checker/workers", "checker/operators"),
-    ("checker/engine", "checker/difference", "checker/plain_result", "checker/analysis"),
-    ("checker/liveness", "checker/codegen"),
+    ("checker/results", "checker/operators"),
+    ("checker/engine", "checker/analysis"),
+    ("checker/liveness", "checker/codegen", "checker/targets"),
     ("checker/interpreted",),
-    ("checker/explain",),
+    ("checker/explain", "checker/compiled", "checker/page"),
+    ("checker/runs", "checker/conformance"),
     ("checker/symbolic",),
-    ("checker/compiled",),
-    ("checker/runs", "checker/catalog", "checker/page"),
-    ("checker/proofs",),
-    ("checker/commands/interrupts",),
-    ("checker/commands/output", "checker/commands/target_options", "checker/commands/workers_option"),
-    ("checker/commands/page_options",),
-    ("checker/conformance",),
-    ("checker/report", "checker/settings", "checker/seeded_bugs"),
-    ("checker/loading", "checker/tlc"),
+    ("checker/report",),
     ("checker/histories", "checker/scenarios", "checker/interactive", "checker/mutation"),
-    ("checker/api", "checker/explore"),
+    ("checker/api",),
     ("checker/commands", "model/comitia"),
-    ("checker/compat",),
-    ("checker/cli",),
     ("checker/start",),
 )
 """The import layers, lowest first. Each layer lists folders or modules.
@@ -67,20 +57,18 @@ A file may import from its own folder and from lower layers, but not from other 
 PROTOCOLS = tuple(
     f"impl/{path.parent.name}"
     for path in sorted(ROOT.glob("impl/*/__init__.py"))
-    if path.parent.name not in ("commands", "runtime", "simulator")
+    if path.parent.name not in ("agreement", "commands", "common", "runtime", "simulator")
 )
 IMPL_LAYERS = (
-    ("impl/trace", "impl/quorum", "impl/linearizability", "impl/ballots", "impl/reads", "impl/encoding"),
-    ("impl/replication", "impl/signing", "impl/transfers", "impl/read_tracing"),
-    ("impl/protocols", "impl/ed25519", "impl/evidence", "impl/snapshots"),
-    ("impl/certificates",),
-    ("impl/agreement",),
-    ("impl/checkpointing",),
+    ("impl/trace", "impl/quorum", "impl/linearizability"),
+    ("impl/common", "impl/replication"),
+    ("impl/signing", "impl/protocols"),
+    ("impl/agreement", "impl/ed25519"),
     PROTOCOLS,
     ("impl/simulator", "impl/runtime"),
     ("impl/commands",),
 )
-PURE_IMPL_LAYERS = 7
+PURE_IMPL_LAYERS = 5
 """The number of layers of `impl`, counted from the lowest, that must be free of side effects.
 
 They get time, randomness and I/O from their callers. These are the layers below the simulator and the runtime.
@@ -96,16 +84,16 @@ IMPL_EXCEPTIONS = (
 ENTRY_POINTS = (
     "model/comitia/__main__",
     "checker/start",
-    "checker/cli",
+    "checker/commands/cli",
     "checker/commands/translate",
-    "checker/compat/check",
-    "checker/compat/launcher",
-    "checker/compat/main",
-    "checker/compat/translator",
+    "checker/commands/compat/check",
+    "checker/commands/compat/launcher",
+    "checker/commands/compat/main",
+    "checker/commands/compat/translator",
     "checker/commands/trying",
     "checker/compiled/toolchain/wheel",
-    "checker/conformance/commands",
-    "checker/conformance/coverage_command",
+    "checker/commands/validate",
+    "checker/commands/coverage",
     "checker/conformance/pytest_plugin",
     "checker/commands/check",
     "checker/commands/compare",

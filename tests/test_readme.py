@@ -10,7 +10,7 @@ from pathlib import Path
 
 import pytest
 from click.testing import CliRunner
-from comitia.checker.cli import main
+from comitia.checker.commands.cli import main
 from comitia.impl.runtime.processes import free_addresses
 
 README = (Path(__file__).parent.parent / "README.md").read_text(encoding="utf-8")

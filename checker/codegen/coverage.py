@@ -17,7 +17,7 @@ from pathlib import PurePath
 
 from ...model.semantics import ir
 from ...model.structs import Struct
-from ..result import Count
+from ..results.check_result import Count
 
 Place = tuple[str, int, int, int, int]
 """The source location of a node, in a form that sorts an enclosing node before the nodes inside it."""

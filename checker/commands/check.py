@@ -12,13 +12,13 @@ from ...model.diagnostics import InternalError, SpecError
 from ...model.problem import Problem
 from ...model.structs import replace
 from ..api import Request, generate_cpp, run_check
-from ..catalog import Settings, Target, find_target, seeded_bug
-from ..engine import Interrupted
+from ..engine.interface import Interrupted
+from ..engine.interrupts import STOP_REQUESTS
 from ..page.options import DiagramOptions
 from ..report.progress import ProgressLine
-from ..result import CheckResult, StateGraph, Stats, Verdict
+from ..results.check_result import CheckResult, StateGraph, Stats, Verdict
+from ..targets.catalog import Settings, Target, find_target, seeded_bug
 from .check_options import CheckOptions, check_options, parse_check_options, require_engine_options
-from .interrupts import STOP_REQUESTS
 from .output import (
     STANDARD_OUTPUT,
     protect_named_files,

@@ -13,7 +13,7 @@ from click.core import ParameterSource
 
 from ...model.structs import Struct, replace
 from ..api import DEFAULT_BEHAVIOURS, DEFAULT_DEPTH, ENGINES, SYMBOLIC, Request, seeded_simulation
-from ..engine import FINGERPRINTS, Checkpointing, Interruption, Limits, Options, Simulation
+from ..engine.interface import FINGERPRINTS, Checkpointing, Interruption, Limits, Options, Simulation
 from .workers_option import workers_option
 
 GRAPH_ENDINGS = (".dot", ".graphml", ".ndjson")

@@ -8,12 +8,12 @@ from pathlib import Path
 import click
 
 from ..api import Request, run_check
-from ..catalog import find_target
-from ..engine import Options
-from ..result import CheckResult
-from ..tlc import TlcResult, run_tlc
+from ..engine.interface import Options
+from ..results.check_result import CheckResult
+from ..targets.catalog import find_target
 from .export import files_for_tlc
 from .target_options import target_options
+from .tlc_runner import TlcResult, run_tlc
 from .workers_option import workers_option_with
 
 DIFFERENT_FROM_TLC = 1

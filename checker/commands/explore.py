@@ -7,8 +7,8 @@ from pathlib import Path
 import click
 
 from ...model.diagnostics import InputError
-from ..catalog import Settings, find_target
 from ..page.options import DiagramOptions
+from ..targets.catalog import Settings, find_target
 from .page_options import diagram_options
 from .target_options import constant_option, target_options
 
@@ -31,8 +31,8 @@ def explore(
 
     On the page you can take steps, evaluate expressions, search for states and ask why an action is disabled.
     """
-    from ..explore.explorer import Explorer
-    from ..explore.server import HOST, ExplorerServer
+    from ..interactive.explorer import Explorer
+    from ..interactive.server import HOST, ExplorerServer
     from ..interactive.session import Session
     from ..page.description import describe
 

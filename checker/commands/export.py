@@ -31,11 +31,11 @@ from ...model.source import Span
 from ...model.syntax.lexer import IDENTIFIER as IDENTIFIER_PATTERN
 from ...model.syntax.words import KEYWORDS
 from ...model.values import cardinality, is_set, model_value, show
-from ..catalog import Target, find_target
 from ..interpreted.failures import constant_value
 from ..interpreted.program import Program
-from ..loading import configuration, is_plain
-from ..settings import expressions
+from ..targets.catalog import Target, find_target
+from ..targets.loading import configuration, is_plain
+from ..targets.settings import expressions
 from .module_copies import module_copies
 from .output import naming_errors, write_output
 from .proof_libraries import PROOF_LIBRARIES, stand_in

@@ -20,9 +20,9 @@ from typing import Any
 import click
 
 from ...model.diagnostics import InputError, did_you_mean
-from ..catalog import CatalogModel, catalog, find_target
 from ..report.summary import NOTHING_VIOLATED, Summary
-from ..seeded_bugs import dropped_guards, seeded_bugs, twin
+from ..targets.catalog import CatalogModel, catalog, find_target
+from ..targets.seeded_bugs import dropped_guards, seeded_bugs, twin
 from .output import require_output, write_output
 from .target_options import settings_options, target_options
 from .variant_checks import Checks, run_checks

@@ -13,10 +13,10 @@ from typing import Any
 import click
 
 from ...model.diagnostics import SpecError, TraceError
-from ..conformance.commands import exit_code_of
 from ..histories.checking import MAX_STEPS, HistoryChecker
 from .output import STANDARD_OUTPUT, require_report, write_json
 from .target_options import library_option
+from .validate import exit_code_of
 
 
 def _constants(_context: click.Context, _option: click.Parameter, given: Sequence[str]) -> dict[str, Any]:

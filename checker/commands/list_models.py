@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import click
 
-from ..catalog import catalog, proofs
+from ..targets.catalog import catalog, proofs
 
 
 @click.command(name="list", short_help="List the models and proofs of the catalog.")

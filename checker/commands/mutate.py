@@ -10,10 +10,10 @@ import click
 from click.core import ParameterSource
 
 from ..api import DEFAULT_SAMPLE, ENGINES
+from ..engine.workers import AUTO
 from ..mutation.campaign import Selection, run_campaign
 from ..mutation.trial import GROWTH, LEAST_STATES, Resources
 from ..report.progress import ProgressBar
-from ..workers import AUTO
 from .output import STANDARD_OUTPUT, protect_named_files, require_output, write_json
 from .target_options import library_option
 from .workers_option import workers_option_with

@@ -12,14 +12,14 @@ import click
 
 from ...model.diagnostics import SpecError
 from ..api import ProofRequest, run_inference, run_proof
-from ..catalog import Settings, find_target
-from ..engine import Interruption
+from ..engine.interface import Interruption
+from ..engine.interrupts import STOP_REQUESTS
 from ..report.json_report import error_object
 from ..report.proof import print_proof, proof_object
-from ..symbolic.commands import prove
+from ..targets.catalog import Settings, find_target
 from .check_options import Amount
-from .interrupts import STOP_REQUESTS
 from .output import STANDARD_OUTPUT, protect_named_files, require_output, write_json
+from .quorums import prove
 from .target_options import cinit_option, constant_option, only_once, target_options
 
 __all__ = ["prove"]

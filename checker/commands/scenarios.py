@@ -9,11 +9,11 @@ from pathlib import Path
 
 import click
 
-from ..catalog import Settings, find_target
 from ..interpreted.failures import prepared_interpreter
 from ..scenarios.graph import EventForm, scenario_lines
 from ..scenarios.model import Model, Request, shortfalls
 from ..scenarios.planning import MAX_LENGTH, MAX_STATES, Planner
+from ..targets.catalog import Settings, find_target
 from .output import STANDARD_OUTPUT, require_output, write_output
 from .target_options import constant_option, target_options
 

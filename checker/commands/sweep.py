@@ -8,8 +8,8 @@ from typing import Any
 
 import click
 
-from ..catalog import find_target
 from ..report.summary import Summary
+from ..targets.catalog import find_target
 from .output import STANDARD_OUTPUT, protect_named_files, require_output, write_json
 from .target_options import settings_options, target_options
 from .variant_checks import Checks, run_checks

@@ -9,7 +9,7 @@ from pathlib import Path
 import click
 
 from ...model.files import is_folder
-from ..catalog import CONSTANT
+from ..targets.catalog import CONSTANT
 
 
 def _folders(context: click.Context, _option: click.Parameter, given: Sequence[str]) -> tuple[Path, ...]:

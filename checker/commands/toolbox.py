@@ -10,7 +10,7 @@ from ...model.diagnostics import ConfigError, InputError
 from ...model.files import is_file, read_data
 from ...model.modules.loader import load_module
 from ...model.semantics.resolved import ResolvedModule
-from ..catalog import Settings, Target
+from ..targets.catalog import Settings, Target
 from .output import write_output
 
 BEHAVIOURS = {

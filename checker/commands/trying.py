@@ -12,7 +12,6 @@ import click
 from ...model.diagnostics import ParseError, SpecError
 from ...model.modules.loader import load_module
 from ...model.values import show
-from ..catalog import Settings, find_target
 from ..interactive.repl import Repl
 from ..interactive.saved import read_trace, replay
 from ..interactive.session import Session
@@ -20,8 +19,9 @@ from ..interpreted.watching import with_watches
 from ..report.styled import Printer
 from ..report.terminal import counterexample_lines
 from ..report.watches import watch_lines
-from ..result import EXIT_CODES, Verdict
-from ..settings import add_watches
+from ..results.check_result import EXIT_CODES, Verdict
+from ..targets.catalog import Settings, find_target
+from ..targets.settings import add_watches
 from .check_options import watch_option
 from .target_options import config_option, constant_option, library_option, target_options
 

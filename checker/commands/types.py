@@ -8,11 +8,11 @@ import click
 
 from ...model.types import infer_types
 from ...model.values import set_string_order
-from ..catalog import find_target
 from ..interpreted.program import Program
 from ..interpreted.startup import create_startup_strings
-from ..loading import load_problem
 from ..report.types import types_lines, types_object
+from ..targets.catalog import find_target
+from ..targets.loading import load_problem
 from .output import STANDARD_OUTPUT, require_output, write_json
 from .target_options import target_options
 

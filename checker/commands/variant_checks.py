@@ -15,12 +15,12 @@ from ...model.diagnostics import InternalError, SpecError
 from ...model.files import SUPPLIED, is_file, read_data
 from ...model.structs import replace
 from ..api import Request, run_check
-from ..catalog import Target
 from ..compiled.driver.budget import COMPANION_BYTES, MARGIN_BYTES, budget_of, resident_bytes
-from ..engine import Interruption, Simulation
+from ..engine.interface import Interruption, Simulation
+from ..engine.interrupts import STOP_REQUESTS, Stopped
 from ..report.summary import Summary, summary_of
-from ..result import CheckResult, Stats, Verdict
-from .interrupts import STOP_REQUESTS, Stopped
+from ..results.check_result import CheckResult, Stats, Verdict
+from ..targets.catalog import Target
 from .workers_option import workers_of_rank
 
 Checks = Callable[[Iterable[Target]], Iterator[Summary]]
@@ -81,7 +81,7 @@ class _Job(NamedTuple):
 
 def _job(target: Target) -> _Job | Summary:
     """Collect the files of a model, or return the error that prevents it."""
-    from ..loading import load_root_module
+    from ..targets.loading import load_root_module
 
     try:
         paths = (target.config, *(source.path for source in load_root_module(target).sources))

@@ -10,8 +10,8 @@ from typing import Any
 import click
 
 from ..api import ENGINES, Request
-from ..catalog import CONSTANT, Settings, assignment
-from ..engine import Limits, Options
+from ..engine.interface import Limits, Options
+from ..targets.catalog import CONSTANT, Settings, assignment
 from .check_options import SCALING, parse_simulation, parse_spill, simulation_options
 from .workers_option import workers_option
 

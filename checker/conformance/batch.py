@@ -17,7 +17,7 @@ from typing import TYPE_CHECKING, Any
 
 from ...model.diagnostics import InputError, InternalError, MemoryExhausted, SpecError, TraceError
 from ...model.files import is_folder
-from ..commands.interrupts import STOP_REQUESTS
+from ..engine.interrupts import STOP_REQUESTS
 from ..page.options import DiagramOptions
 from .follow import follow
 from .logs.live import live_run

@@ -14,9 +14,9 @@ from ...model.semantics import ir
 from ...model.source import Span
 from ...model.structs import replace
 from ...model.values import Value
-from ..explanation import ActionStatus, Binding, Reason
 from ..interpreted.program import State
 from ..interpreted.search import UNNAMED_ACTION
+from ..results.explanation import ActionStatus, Binding, Reason
 from .evaluator import Evaluator, Scope, operands_of
 from .operands import binding
 from .predicates import empty_choice, explain

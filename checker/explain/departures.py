@@ -12,9 +12,9 @@ from itertools import islice
 from ...model.semantics import ir
 from ...model.structs import replace
 from ...model.values import Bool
-from ..explanation import DROPPED, Departure, Reason
 from ..interpreted.program import State
-from ..result import Step
+from ..results.check_result import Step
+from ..results.explanation import DROPPED, Departure, Reason
 from .evaluator import Evaluator, Scope
 from .operands import binding, values_read
 from .predicates import explain

@@ -21,7 +21,7 @@ from ..analysis.level import LEVEL, LevelAnalysis
 from ..interpreted.program import Program, State
 from ..interpreted.runtime import EVALUATION_FAILURES, components
 from ..operators import native_of
-from ..result import Step
+from ..results.check_result import Step
 
 T = TypeVar("T")
 

@@ -9,8 +9,8 @@ from ...model.semantics.names import free_names
 from ...model.source import Span
 from ...model.values import Value, expanded, is_function, is_member, is_sequence, is_set
 from ...model.values.persistent_sets import written_out
-from ..difference import Change, changes, nearest_element, step
-from ..explanation import Binding
+from ..results.difference import Change, changes, nearest_element, step
+from ..results.explanation import Binding
 from .evaluator import Evaluator, Scope, attempt, elements_of, operands_of
 from .quoting import source_text, truncated, value_text
 

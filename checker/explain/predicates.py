@@ -12,7 +12,7 @@ from itertools import islice
 
 from ...model.semantics import ir
 from ...model.structs import replace
-from ..explanation import Binding, Reason
+from ..results.explanation import Binding, Reason
 from .evaluator import Evaluator, Scope, operands_of
 from .operands import broken_part, chosen, observed, values_read
 from .quoting import comment_above, formula_text, quantifier_text, source_text

@@ -12,8 +12,8 @@ from ...model.semantics import ir
 from ...model.source import Span
 from ...model.structs import replace
 from ...model.values.text import brief
-from ..explanation import FairnessNote, Reason
 from ..interpreted.program import State
+from ..results.explanation import FairnessNote, Reason
 from .actions import why_refused
 from .evaluator import Evaluator, Scope, attempt, operands_of
 from .operands import chosen

@@ -10,11 +10,11 @@ from ...model.properties import called_definition
 from ...model.semantics import ir
 from ...model.structs import replace
 from ...model.verifying import is_verifying
-from ..explanation import ActionStatus, Explanation, MappedVariable, Reason
 from ..interpreted.deadline import DeadlineExceeded, deadline
 from ..interpreted.failures import prepared_interpreter
 from ..interpreted.program import Program, State
-from ..result import CheckResult, Step, Verdict, Violation
+from ..results.check_result import CheckResult, Step, Verdict, Violation
+from ..results.explanation import ActionStatus, Explanation, MappedVariable, Reason
 from .actions import split, statuses, waiting
 from .departures import departures
 from .evaluator import MAX_SECONDS, BudgetExhausted, Evaluator, Scope

@@ -11,9 +11,9 @@ from typing import Any
 from ...model.diagnostics import InputError, did_you_mean
 from ...model.files import is_file
 from ...model.semantics.resolved import ResolvedModule
-from ..catalog import specs_folder
 from ..conformance.logs.table import Log
 from ..conformance.mapping import OPEN, Mapping, MappingError, Member, Rule, read_mapping
+from ..targets.catalog import specs_folder
 
 SUFFIX = ".history.toml"
 OBJECTS = {"register": "Register", "kv": "KeyValue", "queue": "Queue", "lock": "Lock"}

@@ -1,1 +1,1 @@
-"""Models that stay open: for `comitia.load`, `comitia eval` and `comitia repl`."""
+"""Models that stay open: for `comitia.load`, `comitia eval`, `comitia repl` and `comitia explore`."""

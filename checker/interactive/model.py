@@ -8,8 +8,8 @@ from typing import Any
 from ...model.diagnostics import did_you_mean
 from ...model.structs import Struct
 from ...model.values import show
-from ..plain_result import TraceStep, plain_step
-from ..plain_values import Converter
+from ..results.api_result import TraceStep, plain_step
+from ..results.plain_values import Converter
 from .prefix import Prefix
 from .session import Session
 

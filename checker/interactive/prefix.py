@@ -6,7 +6,7 @@ from collections.abc import Iterator, Sequence
 from typing import Any
 
 from ..interpreted.program import State
-from ..result import Step
+from ..results.check_result import Step
 
 
 class Prefix(Sequence[Step]):

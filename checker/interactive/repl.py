@@ -10,7 +10,7 @@ from ...model.syntax.parser import parse_expression, parse_units
 from ...model.values import show
 from ..operators import Effect
 from ..report.terminal import called
-from ..result import Step
+from ..results.check_result import Step
 from .prefix import Prefix
 from .session import Session
 

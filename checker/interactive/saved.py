@@ -10,7 +10,7 @@ from ...model.diagnostics import TraceError
 from ...model.files import read_source
 from ...model.structs import Struct
 from ...model.values import from_itf, to_itf
-from ..result import Counterexample, Step
+from ..results.check_result import Counterexample, Step
 from .prefix import Prefix
 from .session import Session
 

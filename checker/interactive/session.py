@@ -25,15 +25,15 @@ from ...model.syntax import tree
 from ...model.syntax.parser import parse_expression, parse_module
 from ...model.values.core import Value, written_out
 from ...model.values.order import StringOrder, rank_of, require_comparable, set_string_order
-from ..catalog import Target
 from ..interpreted.failures import checked_program, false_assumption, prepared_interpreter, reproduced
 from ..interpreted.program import Program, State
 from ..interpreted.runtime import EVALUATION_FAILURES
 from ..interpreted.search import UNNAMED_ACTION
 from ..interpreted.startup import create_startup_strings
-from ..loading import load_problem
-from ..result import Step
-from ..settings import strings_in
+from ..results.check_result import Step
+from ..targets.catalog import Target
+from ..targets.loading import load_problem
+from ..targets.settings import strings_in
 from .prefix import Prefix
 
 T = TypeVar("T")

@@ -14,7 +14,7 @@ from ...model.diagnostics import SpecError
 from ...model.semantics import ir
 from ...model.structs import replace
 from ...model.values import is_function
-from ..result import Counterexample, Step
+from ..results.check_result import Counterexample, Step
 from .failures import checked_program, reproduced
 from .program import Program, State
 from .runtime import EVALUATION_FAILURES

@@ -13,7 +13,7 @@ from ...model.diagnostics import SpecError
 from ...model.structs import replace
 from ...model.values.core import Value
 from ..analysis.repeatable import unrepeatable_uses
-from ..result import CheckResult, Counterexample, Step
+from ..results.check_result import CheckResult, Counterexample, Step
 from .program import Program, State
 from .reduction import Identity
 from .runtime import EVALUATION_FAILURES

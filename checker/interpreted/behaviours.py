@@ -22,7 +22,7 @@ from ..liveness.formula import Atom, Literal
 from ..liveness.graph import BehaviourGraph, Valuation
 from ..liveness.lasso import Lasso, find_lasso
 from ..liveness.product import product
-from ..result import Counterexample
+from ..results.check_result import Counterexample
 from .failures import checked_program, reproduced
 from .program import Program, State, Values
 from .recording import Recording

@@ -19,7 +19,7 @@ from ..codegen.bindings import CURRENT
 from ..codegen.context import Context, Deferred
 from ..codegen.tree import Expr, Name, call, prim
 from ..operators import native_of
-from ..result import Guard
+from ..results.check_result import Guard
 from .generate.expressions import Emitter
 from .generate.operands import FALSE, TRUE, tuple_of
 from .program import Program, State

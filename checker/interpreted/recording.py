@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from array import array
 
-from ..result import StateGraph
+from ..results.check_result import StateGraph
 from .program import State
 from .search import UNNAMED_ACTION, Search
 

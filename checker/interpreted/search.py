@@ -19,9 +19,9 @@ from typing import Protocol
 
 from ...model.problem import NamedExpr, Problem
 from ...model.structs import Struct, field
-from ..engine import InitialObserver, Limits, Observer
+from ..engine.interface import InitialObserver, Limits, Observer
 from ..operators import Effect
-from ..result import Counterexample, Stats, Step, Verdict, Violation
+from ..results.check_result import Counterexample, Stats, Step, Verdict, Violation
 from .predicates import Predicates, compile_predicates
 from .program import Program, State
 from .reduction import Exact, Identity

@@ -20,8 +20,8 @@ from typing import Protocol, TypeVar
 from ...model.diagnostics import InputError
 from ...model.problem import NamedExpr, Problem
 from ...model.structs import Struct, field
-from ..engine import InitialObserver, Observer, Simulation
-from ..result import Counterexample, Stats, Verdict, Violation
+from ..engine.interface import InitialObserver, Observer, Simulation
+from ..results.check_result import Counterexample, Stats, Verdict, Violation
 from .predicates import Predicates, compile_predicates
 from .program import Program, State
 from .search import REPORT_SECONDS, all_found, behaviour

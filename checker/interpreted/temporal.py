@@ -12,7 +12,7 @@ from typing import TYPE_CHECKING, NamedTuple
 from ...model.diagnostics import SpecError
 from ..liveness.formula import Atom
 from ..liveness.plan import Obligation
-from ..result import Verdict, Violation
+from ..results.check_result import Verdict, Violation
 from .search import Search
 
 if TYPE_CHECKING:

@@ -8,7 +8,7 @@ from ...model.diagnostics import SpecError
 from ...model.semantics import ir
 from ...model.structs import replace
 from ...model.values.core import Value, written_out
-from ..result import Counterexample, Step
+from ..results.check_result import Counterexample, Step
 from .failures import checked_program
 from .program import Program
 

@@ -11,8 +11,8 @@ from typing import NamedTuple
 
 from ...model.diagnostics import InputError, SpecError, did_you_mean
 from ...model.writing import protect
-from ..catalog import Target
-from ..loading import catalog_simulation, load_problem
+from ..targets.catalog import Target
+from ..targets.loading import catalog_simulation, load_problem
 from .mutants import Mutant, Usage, candidates_of, mutants_of, sample_of
 from .reasons import SURVIVORS, read_reasons, stale_reasons, stray_tables
 from .results import SKIPPED, UNUSED, MutantResult, MutationResult, Outcome

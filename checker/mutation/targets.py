@@ -13,9 +13,9 @@ from ...model.modules.loader import load_module
 from ...model.semantics import ir
 from ...model.semantics.resolved import ResolvedModule
 from ...model.structs import replace
-from ..catalog import SUFFIX, Target, catalog, find_target
-from ..loading import load_problem, load_root_module
 from ..report.summary import NOTHING_VIOLATED
+from ..targets.catalog import SUFFIX, Target, catalog, find_target
+from ..targets.loading import load_problem, load_root_module
 from .mutants import reached
 
 

@@ -16,10 +16,10 @@ from ...model.structs import replace
 from ..compiled.driver.budget import budget_of
 from ..compiled.driver.process import SearchFailed
 from ..compiled.driver.replay import EngineLimit, NotReplayable
-from ..engine import Limits, Options, Simulation
+from ..engine.interface import Limits, Options, Simulation
 from ..interpreted.failures import prepared_interpreter
 from ..report.summary import Summary, summary_of
-from ..result import CheckResult, Verdict
+from ..results.check_result import CheckResult, Verdict
 from ..runs.auto import PATIENCE_SECONDS, AutoSearch
 from ..runs.compilation import Built, Compilation
 from ..runs.compiled_search import CompiledSearch

@@ -8,9 +8,9 @@ from typing import Any
 
 from ...model.diagnostics import SpecError
 from ...model.source import Source, Span
-from ..difference import state_changes
 from ..interpreted.failures import prepared_interpreter
 from ..interpreted.program import Program
+from ..results.difference import state_changes
 from .description import Description, describe
 from .diagram import Diagram
 from .inference import RESTART, name_of

@@ -8,7 +8,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 
 from ...model.source import Span
-from ..result import ActionReport, Count, Stats
+from ..results.check_result import ActionReport, Count, Stats
 from .styled import PLAIN, Style, Text
 
 HEADING_STYLE: Style = {"bold": True}

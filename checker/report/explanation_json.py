@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from ...model.source import Span
-from ..explanation import ActionStatus, Binding, Departure, Explanation, FairnessNote, Reason
+from ..results.explanation import ActionStatus, Binding, Departure, Explanation, FairnessNote, Reason
 
 
 def explanation_object(explanation: Explanation) -> dict[str, object]:

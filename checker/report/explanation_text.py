@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Iterator
 
-from ..explanation import ActionStatus, Binding, Explanation, Reason
+from ..results.explanation import ActionStatus, Binding, Explanation, Reason
 from .layout import short_place
 from .styled import PLAIN, Style, Text
 

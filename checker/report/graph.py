@@ -12,7 +12,7 @@ from collections.abc import Iterator
 from xml.sax.saxutils import escape
 
 from ...model import values
-from ..result import StateGraph
+from ..results.check_result import StateGraph
 from .terminal import called
 
 MAX_CALLS = 3

@@ -9,7 +9,7 @@ from __future__ import annotations
 from typing import Any
 
 from ...model import values
-from ..result import Counterexample, Step
+from ..results.check_result import Counterexample, Step
 from .itf_types import NOTHING, ItfType, encode, join, text_of, type_of
 
 DESCRIPTION = "https://apalache-mc.org/docs/adr/015adr-trace.html"

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from ...model.diagnostics import SpecError
 from ...model.structs import values_of
-from ..result import ActionReport, CheckResult, Count, Counterexample, Guard
+from ..results.check_result import ActionReport, CheckResult, Count, Counterexample, Guard
 from .explanation_json import explanation_object, place_object
 
 

@@ -7,11 +7,11 @@ from collections.abc import Iterable, Sequence
 from dataclasses import replace
 
 from ...model.problem import Problem
-from ..explanation import ActionStatus, Explanation, Reason
 from ..interpreted.failures import prepared_interpreter
 from ..interpreted.program import Program
 from ..page.run import Frame, Mark, Run, StepTest
-from ..result import CheckResult, Counterexample, Step, Verdict
+from ..results.check_result import CheckResult, Counterexample, Step, Verdict
+from ..results.explanation import ActionStatus, Explanation, Reason
 from .explanation_text import explanation_lines
 from .styled import Text
 from .terminal import HEADLINES, UNNAMED, headline, statistics_line

@@ -8,7 +8,7 @@ from __future__ import annotations
 import time
 from typing import TextIO
 
-from ..result import Stats, Usage
+from ..results.check_result import Stats, Usage
 
 ERASE_LINE = "\r\x1b[2K"
 LOG_SECONDS = 30.0

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from typing import NamedTuple
 
-from ..result import CheckResult, Stats, Verdict
+from ..results.check_result import CheckResult, Stats, Verdict
 from .json_report import error_object
 
 NOTHING_VIOLATED = (Verdict.PASS, Verdict.INCOMPLETE)

@@ -11,14 +11,14 @@ from typing import TYPE_CHECKING, TextIO
 from ...model import values
 from ...model.diagnostics import excerpt
 from ...model.values.text import brief
-from ..difference import Change, state_changes
-from ..result import CheckResult, Counterexample, Fingerprints, Stats, Step, Verdict
+from ..results.check_result import CheckResult, Counterexample, Fingerprints, Stats, Step, Verdict
+from ..results.difference import Change, state_changes
 from .layout import DEFAULT_WIDTH, short_place, width_of, wrapped
 from .progress import usage_text
 from .styled import PLAIN, Printer, Style, Text
 
 if TYPE_CHECKING:
-    from ..explanation import Explanation
+    from ..results.explanation import Explanation
 
 HEADLINES = {
     Verdict.PASS: "no error found",

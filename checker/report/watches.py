@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 
 from ...model.values import show
-from ..result import Counterexample
+from ..results.check_result import Counterexample
 
 
 def watch_lines(behaviour: Counterexample) -> Iterator[str]:

@@ -14,8 +14,8 @@ from typing import TYPE_CHECKING
 from ...model.problem import Problem
 from ...model.semantics import ir
 from ..compiled.optimise.folding import Folding
-from ..engine import Limits, Observer, Options, Simulation
-from ..result import CheckResult
+from ..engine.interface import Limits, Observer, Options, Simulation
+from ..results.check_result import CheckResult
 from .constants import Offloading
 from .handover import CompilerHandover, HandedOver
 from .interpreted import InterpretedSearch

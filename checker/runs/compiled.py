@@ -4,9 +4,9 @@ from __future__ import annotations
 
 from ...model.diagnostics import UnsupportedModelError
 from ...model.problem import Problem
-from ..engine import Limits, Observer, Options, Simulation
+from ..engine.interface import Limits, Observer, Options, Simulation
 from ..interpreted.failures import prepared_interpreter
-from ..result import CheckResult
+from ..results.check_result import CheckResult
 from .compilation import Compilation
 from .compiled_search import CompiledSearch
 from .run import Run, check_with, simulate_with

@@ -19,14 +19,14 @@ from ..compiled.driver.replay import Unrepeatable, replay
 from ..compiled.external.ranks import JOINED, Resources
 from ..compiled.generate.unit import Unit
 from ..compiled.optimise.effects import Dependence
-from ..engine import Limits, Simulation
+from ..engine.interface import Limits, Simulation
 from ..interpreted.predicates import Predicates, compile_predicates
 from ..interpreted.recording import state_graph
 from ..interpreted.reduction import Exact
 from ..interpreted.runtime import EVALUATION_FAILURES
 from ..interpreted.search import UNNAMED_ACTION, Search
 from ..interpreted.temporal import GraphQueries
-from ..result import CheckResult, Fingerprints, StateGraph, Stats, Usage, Verdict, Violation
+from ..results.check_result import CheckResult, Fingerprints, StateGraph, Stats, Usage, Verdict, Violation
 from .compilation import Built, Compilation
 from .constants import Offloading
 from .run import Run

@@ -15,7 +15,7 @@ from ..interpreted.predicates import compile_predicates
 from ..interpreted.program import Program, State
 from ..interpreted.reduction import viewed_states
 from ..interpreted.search import Search
-from ..result import Verdict
+from ..results.check_result import Verdict
 
 if TYPE_CHECKING:
     from ..interpreted.simulation import RandomBehaviours

@@ -5,9 +5,9 @@ from __future__ import annotations
 from functools import cached_property
 
 from ...model.structs import replace
-from ..engine import InitialObserver, Observer
+from ..engine.interface import InitialObserver, Observer
 from ..interpreted.program import Program
-from ..result import Stats
+from ..results.check_result import Stats
 
 LONG_SECONDS = 10.0
 """A running search is examined after this time."""

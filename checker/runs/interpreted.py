@@ -10,7 +10,7 @@ from ...model.problem import Problem
 from ...model.semantics import ir
 from ...model.structs import replace
 from ..compiled.driver.budget import budget_of
-from ..engine import Limits, Observer, Options, Simulation
+from ..engine.interface import Limits, Observer, Options, Simulation
 from ..interpreted.failures import false_assumption
 from ..interpreted.predicates import compile_predicates
 from ..interpreted.recording import Recording, state_graph
@@ -18,7 +18,7 @@ from ..interpreted.reduction import Exact
 from ..interpreted.runtime import EVALUATION_FAILURES
 from ..interpreted.search import Checkpoints, Handover, Search
 from ..interpreted.temporal import BehavioursFor, GraphQueries
-from ..result import CheckResult, Verdict
+from ..results.check_result import CheckResult, Verdict
 from .run import Run, check_with, simulate_with
 from .temporal import TemporalCheck
 

@@ -12,7 +12,7 @@ from ...model.values.text import brief
 from ..interpreted.failures import constant_value
 from ..interpreted.program import Program
 from ..interpreted.search import UNNAMED_ACTION, Search
-from ..result import ActionReport, CheckResult, Verdict
+from ..results.check_result import ActionReport, CheckResult, Verdict
 from .errors import verdict_of
 
 ASSUMPTION_EXIT_CODE = 10

@@ -18,7 +18,7 @@ from ...model.values.order import set_string_order
 from ..analysis.apalache import stand_in_warnings
 from ..analysis.repeatable import unrepeatable_uses
 from ..codegen.coverage import Coverage
-from ..engine import Interrupted, Limits, Observer, Options, Simulation
+from ..engine.interface import Interrupted, Limits, Observer, Options, Simulation
 from ..interpreted.canonical import Canonical
 from ..interpreted.failures import prepared_interpreter
 from ..interpreted.library import Registers
@@ -30,7 +30,7 @@ from ..interpreted.startup import create_startup_strings
 from ..interpreted.symmetry_group import Group, generating_set, lists_permutations, symmetry_group
 from ..interpreted.vacuity import Implication, implications, missing_arguments, vacuity_warnings
 from ..liveness.plan import Obligation, atoms, make_plan, soundness_warnings
-from ..result import CheckResult, Stats, Verdict, Violation
+from ..results.check_result import CheckResult, Stats, Verdict, Violation
 from .errors import locate_failure, verdict_of
 from .growth import GrowthWatch
 from .results import ASSUMPTION_EXIT_CODE, action_report, with_display_states, with_possible, with_postconditions

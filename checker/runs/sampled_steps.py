@@ -12,14 +12,14 @@ from functools import cache
 from itertools import pairwise
 
 from ...model.diagnostics import SpecError
-from ..engine import Limits
+from ..engine.interface import Limits
 from ..interpreted.behaviours import recorded_behaviours
 from ..interpreted.program import State
 from ..interpreted.recording import Recording
 from ..interpreted.reduction import Exact
 from ..interpreted.search import Search
 from ..interpreted.simulation import RandomBehaviours, Visit
-from ..result import Violation
+from ..results.check_result import Violation
 from .run import Run
 from .temporal import TemporalCheck
 

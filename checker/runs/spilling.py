@@ -17,9 +17,9 @@ from ..compiled.driver.answer import Answer
 from ..compiled.driver.budget import MARGIN_BYTES, QUEUE_SHARE, SPILL_SHARE, budget_of, resident_bytes
 from ..compiled.external.ranks import JOINED, Ranks, Resources
 from ..compiled.generate.unit import Unit
-from ..engine import Checkpointing, Limits
+from ..engine.interface import Checkpointing, Limits
 from ..interpreted.search import Search
-from ..result import Stats
+from ..results.check_result import Stats
 from .run import Run
 
 if TYPE_CHECKING:

@@ -11,7 +11,7 @@ from ..analysis.repeatable import unrepeatable_uses
 from ..interpreted.search import Search
 from ..interpreted.temporal import BehavioursFor, GraphQueries, temporal_violations
 from ..liveness.plan import atoms, untried_premises
-from ..result import Violation
+from ..results.check_result import Violation
 from .run import Run
 
 TEMPORAL_EXIT_CODE = 77

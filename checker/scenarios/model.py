@@ -9,12 +9,12 @@ from pathlib import Path as FilePath
 from ...model.diagnostics import ConfigError
 from ...model.semantics.ir import Call, Level
 from ...model.values import model_value
-from ..catalog import Target
 from ..conformance.binding.values import Reading
 from ..conformance.mapping import Mapping, mapping_beside, read_mapping
 from ..conformance.validation import string_order_token
-from ..loading import load_problem
-from ..settings import defined_by_option
+from ..targets.catalog import Target
+from ..targets.loading import load_problem
+from ..targets.settings import defined_by_option
 from .graph import Graph, Move, Path
 from .planning import Planner
 

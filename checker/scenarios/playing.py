@@ -24,7 +24,7 @@ from ..conformance.binding.values import MISSING, Keys, look_up
 from ..conformance.mapping import NODE
 from ..interpreted.failures import prepared_interpreter
 from ..interpreted.program import State
-from ..plain_values import plain_value
+from ..results.plain_values import plain_value
 from .model import Model
 
 RESERVED = ("start", "state", "close")

@@ -10,9 +10,9 @@ from typing import TYPE_CHECKING
 from ...model.diagnostics import InputError
 from ...model.structs import replace
 from ...model.values import from_itf
-from ..catalog import Target
 from ..interpreted.failures import prepared_interpreter
-from ..plain_values import plain_value
+from ..results.plain_values import plain_value
+from ..targets.catalog import Target
 from .graph import Path
 from .model import Model, Request, shortfalls
 from .planning import MAX_LENGTH, Planner

@@ -21,7 +21,7 @@ from ..analysis.reachable import nodes_of
 from ..explain.evaluator import Scope
 from ..interpreted.failures import false_assumption
 from ..interpreted.program import Program
-from ..result import Counterexample, Step
+from ..results.check_result import Counterexample, Step
 from .circuit import NO, YES, Assignment, Lit
 from .finite import Bounds, Encoder, Fault, Formula, State, Transition, prepared
 from .finite.shrinking import small_assignment

@@ -18,7 +18,7 @@ from ..explain.evaluator import Evaluator, Scope, attempt, operands_of
 from ..interpreted.failures import checked_program, reproduced
 from ..interpreted.program import Program, State
 from ..interpreted.runtime import EVALUATION_FAILURES
-from ..result import Step
+from ..results.check_result import Step
 
 MAX_REPLAYED = 64
 r"""A replay tries every element of an `\E` only if its set has at most this many."""

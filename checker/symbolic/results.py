@@ -6,8 +6,8 @@ from dataclasses import dataclass
 from enum import StrEnum
 
 from ...model.diagnostics import SpecError
-from ..explanation import Explanation
-from ..result import Counterexample
+from ..results.check_result import Counterexample
+from ..results.explanation import Explanation
 
 BEHAVIOUR = "a behaviour of the model"
 """The action of an obligation whose counterexample starts in an initial state, and may have any length."""

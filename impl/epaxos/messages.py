@@ -10,7 +10,7 @@ from __future__ import annotations
 from dataclasses import dataclass
 from typing import TypeAlias, TypeGuard
 
-from ..ballots import is_ballot
+from ..common.ballots import is_ballot
 
 Id: TypeAlias = tuple[int, int]
 Vector: TypeAlias = tuple[int, ...]

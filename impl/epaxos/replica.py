@@ -7,10 +7,10 @@ from collections.abc import Callable, Collection, Sequence
 from dataclasses import dataclass, field, replace
 from typing import Any, TypeAlias
 
-from ..ballots import Ballots
+from ..common.ballots import Ballots
+from ..common.transfers import SnapshotTransfers, backoff_factor
 from ..quorum import distinct_peers, majority
 from ..replication import Decided
-from ..transfers import SnapshotTransfers, backoff_factor
 from .execution import Execution
 from .interference import BARRIER, EVERYTHING, Index
 from .log import DurableState, Log

@@ -12,9 +12,9 @@
 `comitia.impl.signing`, and from `comitia.impl.ed25519` outside of simulations.
 """
 
-from ..evidence import Evidence, is_convincing
+from ..agreement.evidence import Evidence, is_convincing
+from ..agreement.snapshots import CheckpointPolicy
 from ..signing import Authentication, Scheme, Signed, SymmetricKeyring
-from ..snapshots import CheckpointPolicy
 from .basic import BasicHotStuffCore
 from .config import Config
 from .core import HotStuffCore

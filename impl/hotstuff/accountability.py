@@ -20,9 +20,9 @@ from dataclasses import dataclass
 from itertools import pairwise
 from typing import TypeAlias
 
-from ..certificates import is_certified, votes_in_both
-from ..encoding import digest_of
-from ..evidence import Evidence, contradict, has_signed_both
+from ..agreement.certificates import is_certified, votes_in_both
+from ..agreement.evidence import Evidence, contradict, has_signed_both
+from ..common.encoding import digest_of
 from ..signing import Authentication, Signed
 from .config import Config
 from .messages import COMMIT, GENESIS, PREPARE, Block, Header, QuorumCertificate, Vote

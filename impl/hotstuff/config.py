@@ -5,8 +5,8 @@ from __future__ import annotations
 from collections.abc import Collection
 from dataclasses import dataclass
 
+from ..agreement.snapshots import CheckpointPolicy
 from ..quorum import byzantine_quorum, byzantine_witness
-from ..snapshots import CheckpointPolicy
 
 
 @dataclass(frozen=True, slots=True)

@@ -19,7 +19,7 @@ consensus with linearity and responsiveness" (2019).
   bypass    After a view in which it has voted times out, a replica sends the votes for that collector to all for a
             while. Any replica can then form the certificate, although a link to the collector is broken.
   fetch     A replica that has a certificate but not its block requests the block and its ancestors.
-  prune     Optionally, snapshots replace old blocks; see `comitia.impl.checkpointing`.
+  prune     Optionally, snapshots replace old blocks; see `comitia.impl.agreement.checkpointing`.
 
 The safety rules are in `safety`, and view synchronisation is in `pacemaker`. Safety depends only on `position`, which
 is persisted before any signed message is sent and is restored after a crash.
@@ -37,10 +37,10 @@ from itertools import pairwise
 from typing import ClassVar, cast
 
 from ..agreement import Application
-from ..certificates import Certificate
-from ..encoding import Digest, digest_of
+from ..agreement.certificates import Certificate
+from ..agreement.snapshots import CheckpointMessage, Offer, is_checkpoint_message
+from ..common.encoding import Digest, digest_of
 from ..signing import Authentication, Signature, Signed, make_votes
-from ..snapshots import CheckpointMessage, Offer, is_checkpoint_message
 from .accountability import Commitment
 from .config import Config
 from .effects import DurableState, Refusal

@@ -7,7 +7,7 @@ from typing import TypeAlias
 
 from .. import agreement
 from ..agreement import Application, Persist, Refusal, Send
-from ..encoding import Digest
+from ..common.encoding import Digest
 from ..signing import Signed
 from .messages import GENESIS, GENESIS_CERTIFICATE, Block, Message, QuorumCertificate, ViewCertificate, Vote
 

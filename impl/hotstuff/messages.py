@@ -9,10 +9,10 @@ from __future__ import annotations
 from dataclasses import dataclass
 from typing import Literal, TypeAlias
 
-from .. import certificates
-from ..encoding import DIGEST_BYTES, Digest, digest_of
+from ..agreement import certificates
+from ..agreement.snapshots import CheckpointMessage
+from ..common.encoding import DIGEST_BYTES, Digest, digest_of
 from ..signing import Signed, Votes, is_digest, is_number, is_signed, is_votes
-from ..snapshots import CheckpointMessage
 from .config import Config
 
 PREPARE, PRE_COMMIT, COMMIT = range(3)

@@ -17,7 +17,7 @@ from collections.abc import Collection
 from dataclasses import replace
 
 from ..agreement import Application
-from ..certificates import Certificate
+from ..agreement.certificates import Certificate
 from ..signing import Authentication, Signature, Signed, make_votes
 from .config import Config
 from .effects import DurableState

@@ -13,9 +13,9 @@ from collections.abc import Collection
 from dataclasses import replace
 
 from ..agreement import Application
-from ..certificates import is_certified
-from ..checkpointing import CheckpointingReplica
-from ..encoding import digest_of
+from ..agreement.certificates import is_certified
+from ..agreement.checkpointing import CheckpointingReplica
+from ..common.encoding import digest_of
 from ..signing import Authentication, Signed
 from .config import Config
 from .effects import DurableState, Position, Step

@@ -7,7 +7,7 @@ from __future__ import annotations
 
 from collections.abc import Iterable
 
-from ..encoding import Digest
+from ..common.encoding import Digest
 from ..trace import Event, Header, Value
 from .config import Config
 from .effects import Effects, Position, Step

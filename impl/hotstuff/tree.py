@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Iterator, Sequence
 
-from ..encoding import Digest, digest_of
+from ..common.encoding import Digest, digest_of
 from .messages import GENESIS, Block, Header
 
 

@@ -12,11 +12,11 @@ from collections.abc import Callable, Iterable, Mapping, Sequence
 from enum import Enum
 from typing import Any, TypeAlias
 
-from ..ballots import Ballots
+from ..common.ballots import Ballots
+from ..common.reads import Reads, ReadStep
+from ..common.transfers import BYTES_PER_BACKOFF, SnapshotTransfers, backoff_factor
 from ..quorum import distinct_peers, index_held_by_majority, majority
-from ..reads import Reads, ReadStep
 from ..replication import Compaction, Decided, Effects, Input, Proposal, Read, Receipt, Tick, wrong_input
-from ..transfers import BYTES_PER_BACKOFF, SnapshotTransfers, backoff_factor
 from .log import DurableState, Log
 from .messages import (
     Accept,

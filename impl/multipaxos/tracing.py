@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Mapping, Sequence
 
-from ..read_tracing import ReadTracer
+from ..common.read_tracing import ReadTracer
 from ..replication import Core
 from ..trace import Event, Function, Header, Value, record
 from .core import MultiPaxosCore, Role, Step

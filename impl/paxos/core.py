@@ -17,9 +17,9 @@ from collections.abc import Callable, Sequence
 from dataclasses import dataclass, replace
 from enum import Enum
 
-from ..ballots import Ballots
+from ..common.ballots import Ballots
+from ..common.transfers import backoff_factor
 from ..quorum import distinct_peers, majority
-from ..transfers import backoff_factor
 from .messages import (
     NO_VOTE,
     Accept,

@@ -18,9 +18,9 @@ from collections.abc import Callable, Sequence
 from dataclasses import dataclass, field
 from typing import Protocol, TypeAlias, TypeGuard
 
-from ..ballots import is_ballot
+from ..common.ballots import is_ballot
+from ..common.transfers import SnapshotTransfers
 from ..replication import Compaction, Decided, Effects, Input, Proposal, Read, Receipt, Tick, wrong_input
-from ..transfers import SnapshotTransfers
 from . import core
 from .core import DurableState, PaxosCore, Snapshot
 from .messages import Accept, Choices, Chosen, Installation, Message, Prepare, Query, is_well_formed

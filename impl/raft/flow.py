@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections import deque
 
-from ..transfers import BYTES_PER_BACKOFF, CatchUp, RetryTimer
+from ..common.transfers import BYTES_PER_BACKOFF, CatchUp, RetryTimer
 from .config import Config
 from .effects import MachineSnapshot
 from .messages import AppendResponse

@@ -9,7 +9,7 @@ from __future__ import annotations
 from collections.abc import Callable, Mapping, Sequence
 from typing import TypeAlias
 
-from ..reads import Reads
+from ..common.reads import Reads
 from .config import Config
 from .effects import MachineSnapshot, Refusal
 from .flow import Flow
@@ -59,7 +59,7 @@ class Server:
         # Volatile state on all servers. Section 5.2: "When servers start up, they begin as followers."
         self.role = Role.FOLLOWER
         self.leader: str | None = None
-        self.nonce = nonce
+        self.nonce: int | None = nonce
         self.commit_index: int = self.log.snapshot_index
         self.last_applied: int = self.log.snapshot_index
         # Volatile state on candidates (empty in any other role) and on leaders (all 1 and all 0 in any other role).

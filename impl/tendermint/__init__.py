@@ -13,9 +13,9 @@ Replicas decide on a sequence of values, provided that the faulty ones hold less
 `comitia.impl.signing`, and from `comitia.impl.ed25519` outside of simulations.
 """
 
-from ..evidence import Evidence, is_convincing
+from ..agreement.evidence import Evidence, is_convincing
+from ..agreement.snapshots import CheckpointPolicy
 from ..signing import Authentication, Scheme, Signed, SymmetricKeyring
-from ..snapshots import CheckpointPolicy
 from .accountability import Amnesia, evidence_of, investigate
 from .config import Config
 from .core import TendermintCore

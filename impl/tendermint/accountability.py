@@ -15,8 +15,8 @@ from __future__ import annotations
 from collections.abc import Iterable
 from dataclasses import dataclass
 
-from ..certificates import equivocations, is_certified, votes_in_both
-from ..evidence import Evidence, Statement
+from ..agreement.certificates import equivocations, is_certified, votes_in_both
+from ..agreement.evidence import Evidence, Statement
 from ..signing import Authentication, Signed
 from .config import Config
 from .messages import Certificate, Precommit, Prevote, is_certificate

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Collection
 from dataclasses import dataclass
 
-from ..snapshots import CheckpointPolicy
+from ..agreement.snapshots import CheckpointPolicy
 
 
 @dataclass(frozen=True, slots=True)

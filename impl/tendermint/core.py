@@ -16,7 +16,7 @@ prevotes for one value, and a commit is a quorum of precommits.
   rounds      When votes are split or missing, replicas time out and vote nil, and the next round begins.
   status      A replica that makes no progress reports its height. The others send it their votes, proposal and polka,
               or the decision. So every correct replica eventually learns what one of them knows.
-  checkpoint  Optionally, snapshots replace old decisions; see `comitia.impl.checkpointing`.
+  checkpoint  Optionally, snapshots replace old decisions; see `comitia.impl.agreement.checkpointing`.
 
 Safety depends only on `position`, which is persisted before any signed message is sent. It contains the replica's own
 votes and proposal, so a restarted replica signs nothing that conflicts with them.
@@ -28,9 +28,9 @@ from collections.abc import Callable
 from dataclasses import replace
 from typing import cast
 
-from ..encoding import Digest, digest_of
+from ..agreement.snapshots import CheckpointMessage, Offer, is_checkpoint_message
+from ..common.encoding import Digest, digest_of
 from ..signing import Authentication, Signed, make_votes
-from ..snapshots import CheckpointMessage, Offer, is_checkpoint_message
 from .config import Config
 from .effects import Application, Choice, Decision, DurableState, Position, Refusal, Send
 from .messages import (

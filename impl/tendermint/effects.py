@@ -7,7 +7,7 @@ from typing import TypeAlias
 
 from .. import agreement
 from ..agreement import Application, Persist, Refusal, Send
-from ..encoding import Digest
+from ..common.encoding import Digest
 from .messages import NEW, Certificate, Certified, Message, Proposal, Signed, Vote
 
 __all__ = ["Application", "Choice", "Decision", "DurableState", "Effects", "Persist", "Position", "Refusal", "Send"]

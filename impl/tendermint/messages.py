@@ -9,10 +9,10 @@ from __future__ import annotations
 from dataclasses import dataclass
 from typing import Literal, TypeAlias
 
-from .. import certificates
-from ..encoding import Digest
+from ..agreement import certificates
+from ..agreement.snapshots import CheckpointMessage
+from ..common.encoding import Digest
 from ..signing import Signed, is_digest, is_number, is_signed, is_votes
-from ..snapshots import CheckpointMessage
 from .config import Config
 
 NEW = -1

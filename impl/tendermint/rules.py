@@ -8,9 +8,9 @@ from __future__ import annotations
 
 from collections.abc import Collection
 
-from ..certificates import is_certified
-from ..checkpointing import CheckpointingReplica
-from ..encoding import Digest
+from ..agreement.certificates import is_certified
+from ..agreement.checkpointing import CheckpointingReplica
+from ..common.encoding import Digest
 from ..signing import Signed
 from .config import Config
 from .effects import Choice, Position

@@ -17,7 +17,7 @@ from __future__ import annotations
 
 from collections.abc import Iterable
 
-from ..encoding import Digest, digest_of
+from ..common.encoding import Digest, digest_of
 from ..trace import Event, Function, Header, Value
 from .config import Config
 from .effects import Choice, Effects, Position

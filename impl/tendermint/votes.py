@@ -8,7 +8,7 @@ from __future__ import annotations
 from collections import defaultdict
 from collections.abc import Iterator, Mapping
 
-from ..encoding import Digest
+from ..common.encoding import Digest
 from ..signing import Signature, Signed
 from .messages import Vote
 

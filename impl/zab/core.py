@@ -16,8 +16,8 @@ from __future__ import annotations
 from collections.abc import Callable, Mapping, Sequence
 from enum import Enum
 
+from ..common.reads import Reads, ReadStep
 from ..quorum import distinct_peers, index_held_by_majority, majority
-from ..reads import Reads, ReadStep
 from ..replication import Compaction, Decided, Effects, Input, Proposal, Read, Receipt, Tick, wrong_input
 from .history import DurableState, History
 from .messages import (

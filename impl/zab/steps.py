@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from dataclasses import dataclass
 
-from ..reads import ReadStep
+from ..common.reads import ReadStep
 from .messages import Transaction
 
 

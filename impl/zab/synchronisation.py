@@ -10,7 +10,7 @@ from __future__ import annotations
 import math
 from collections import deque
 
-from ..transfers import BYTES_PER_BACKOFF, BYTES_PER_TIMEOUT, CatchUp, RetryTimer
+from ..common.transfers import BYTES_PER_BACKOFF, BYTES_PER_TIMEOUT, CatchUp, RetryTimer
 from .history import History, Snapshot
 from .messages import Diff, Received, Snap, Transaction
 

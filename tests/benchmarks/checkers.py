@@ -17,8 +17,8 @@ from itertools import pairwise
 from pathlib import Path
 from threading import Timer
 
-from comitia.checker.result import EXIT_CODES, Verdict
-from comitia.checker.tlc import installation, parse_output
+from comitia.checker.commands.tlc_runner import installation, parse_output
+from comitia.checker.results.check_result import EXIT_CODES, Verdict
 from comitia.model.caching import CACHE_VARIABLE
 
 from .corpus import Model

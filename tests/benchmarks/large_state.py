@@ -17,7 +17,7 @@ import tempfile
 import time
 from pathlib import Path
 
-from comitia.impl.checkpointing import STATE_BYTES_PER_HISTORY_BYTE
+from comitia.impl.agreement.checkpointing import STATE_BYTES_PER_HISTORY_BYTE
 from comitia.impl.protocols import BYZANTINE
 from comitia.impl.runtime import ServiceError, open_client
 from comitia.impl.runtime.cluster import PROTOCOLS, make_cluster

@@ -15,8 +15,8 @@ from functools import partial
 from pathlib import Path
 
 import click
-from comitia.checker.result import Verdict
-from comitia.checker.workers import processors
+from comitia.checker.engine.workers import processors
+from comitia.checker.results.check_result import Verdict
 
 from .checkers import TIMEOUT, Run, RunLog, run_comitia, run_tlc
 from .corpus import HALVES, TUNING, Model, half_of, models_in, repositories

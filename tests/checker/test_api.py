@@ -13,7 +13,7 @@ from typing import Any
 
 import comitia
 import pytest
-from comitia.checker.catalog import find_target
+from comitia.checker.targets.catalog import find_target
 from comitia.model.structs import names_of
 
 from .interpreted.models import write_model

@@ -8,11 +8,11 @@ from pathlib import Path
 import pytest
 from click.testing import CliRunner
 from comitia.checker.api import Request, run_check
-from comitia.checker.catalog import Settings, find_target
-from comitia.checker.cli import main
-from comitia.checker.engine import Simulation
+from comitia.checker.commands.cli import main
+from comitia.checker.engine.interface import Simulation
 from comitia.checker.report.terminal import counterexample_lines
-from comitia.checker.result import CheckResult
+from comitia.checker.results.check_result import CheckResult
+from comitia.checker.targets.catalog import Settings, find_target
 from comitia.model.values import show
 
 MODULE = """

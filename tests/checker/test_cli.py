@@ -12,10 +12,10 @@ from pathlib import Path
 
 import pytest
 from click.testing import CliRunner, Result
-from comitia.checker import catalog as catalog_module
-from comitia.checker.catalog import catalog, find_target, proofs
-from comitia.checker.cli import main
-from comitia.checker.loading import load_problem
+from comitia.checker.commands.cli import main
+from comitia.checker.targets import catalog as catalog_module
+from comitia.checker.targets.catalog import catalog, find_target, proofs
+from comitia.checker.targets.loading import load_problem
 from comitia.model.diagnostics import InputError
 
 COMMAND = [sys.executable, "-c", "import sys; from comitia.checker.start import main; sys.argv[0] = 'comitia'; main()"]
@@ -225,7 +225,7 @@ from comitia.checker import start
 
 class Interrupting(importlib.abc.MetaPathFinder):
     def find_spec(self, name, path, target=None):
-        if name == "comitia.checker.cli":
+        if name == "comitia.checker.commands.cli":
             os.kill(os.getpid(), signal.SIGINT)
 
 sys.meta_path.insert(0, Interrupting())
@@ -258,7 +258,7 @@ def test_list() -> None:
 
 def test_list_loads_nothing_heavy() -> None:
     program = (
-        "import sys\nfrom comitia.checker.cli import main\nmain(['list'], standalone_mode=False)\n"
+        "import sys\nfrom comitia.checker.commands.cli import main\nmain(['list'], standalone_mode=False)\n"
         "print(sorted({name.partition('.')[0] for name in sys.modules} & {'rich', 'lark', 'asyncio', 'numpy', 'z3'}))"
     )
     done = subprocess.run([sys.executable, "-c", program], check=True, capture_output=True, text=True)

@@ -14,10 +14,10 @@ from xml.sax.saxutils import quoteattr
 import pytest
 from click.testing import CliRunner
 from comitia.checker import api
-from comitia.checker.cli import main as comitia
-from comitia.checker.compat import check, flags
-from comitia.checker.compat.main import main
-from comitia.checker.result import CheckResult
+from comitia.checker.commands.cli import main as comitia
+from comitia.checker.commands.compat import check, flags
+from comitia.checker.commands.compat.main import main
+from comitia.checker.results.check_result import CheckResult
 
 MODULE = """---- MODULE M ----
 EXTENDS Naturals, TLC

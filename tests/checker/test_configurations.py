@@ -11,10 +11,10 @@ from pathlib import Path
 import pytest
 from click.testing import CliRunner
 from comitia.checker.api import Request, run_check
-from comitia.checker.catalog import find_target
-from comitia.checker.cli import main
-from comitia.checker.engine import Simulation
-from comitia.checker.result import CheckResult, Verdict
+from comitia.checker.commands.cli import main
+from comitia.checker.engine.interface import Simulation
+from comitia.checker.results.check_result import CheckResult, Verdict
+from comitia.checker.targets.catalog import find_target
 
 ENGINES = ("interpreted", "compiled")
 

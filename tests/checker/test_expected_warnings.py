@@ -8,10 +8,10 @@ from pathlib import Path
 import comitia
 import pytest
 from click.testing import CliRunner, Result
-from comitia.checker.catalog import find_target
-from comitia.checker.cli import main
-from comitia.checker.expected_warnings import KINDS, count_topics, expected_among, read_topics
+from comitia.checker.commands.cli import main
 from comitia.checker.interpreted import vacuity
+from comitia.checker.targets.catalog import find_target
+from comitia.checker.targets.expected_warnings import KINDS, count_topics, expected_among, read_topics
 
 from ..differential.record_catalog import with_warnings
 

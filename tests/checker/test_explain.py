@@ -7,7 +7,7 @@ from click.testing import CliRunner
 from comitia.checker.commands.check import check
 from comitia.checker.interpreted import search
 from comitia.checker.runs import growth
-from comitia.checker.seeded_bugs import seeded_bugs
+from comitia.checker.targets.seeded_bugs import seeded_bugs
 
 HEAD = """---- MODULE M ----
 EXTENDS Naturals

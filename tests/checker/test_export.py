@@ -7,10 +7,10 @@ from pathlib import Path
 import pytest
 from click.testing import CliRunner
 from comitia.checker.api import Request, run_check
-from comitia.checker.catalog import Target, find_target
-from comitia.checker.cli import main
+from comitia.checker.commands.cli import main
 from comitia.checker.commands.export import exported, write
-from comitia.checker.result import CheckResult
+from comitia.checker.results.check_result import CheckResult
+from comitia.checker.targets.catalog import Target, find_target
 from comitia.model.structs import replace
 
 from ..archive import read_archive

@@ -10,16 +10,16 @@ from pathlib import Path
 
 import pytest
 from click.testing import CliRunner, Result
-from comitia.checker.cli import main
+from comitia.checker.commands.cli import main
+from comitia.checker.engine.workers import processors
 from comitia.checker.runs.compiled import CompiledEngine
-from comitia.checker.workers import processors
 
 from .interpreted.models import write_model
 
 START = "import sys; from comitia.checker.start import main; sys.argv[0] = 'comitia'; main()"
 LITTLE_MEMORY = f"""
 import resource
-from comitia.checker import cli
+from comitia.checker.commands import cli
 from comitia.checker.commands import check
 from comitia.checker.runs import interpreted
 from comitia.model.modules import loader

@@ -8,7 +8,7 @@ from pathlib import Path
 import comitia
 import pytest
 from click.testing import CliRunner
-from comitia.checker.cli import main
+from comitia.checker.commands.cli import main
 
 MODULE = """---- MODULE {name} ----
 EXTENDS Naturals, TLC

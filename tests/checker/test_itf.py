@@ -7,9 +7,9 @@ from pathlib import Path
 
 import pytest
 from click.testing import CliRunner
-from comitia.checker.cli import main
+from comitia.checker.commands.cli import main
 from comitia.checker.report.itf import typed_itf
-from comitia.checker.result import Counterexample, Step
+from comitia.checker.results.check_result import Counterexample, Step
 from comitia.model import values
 from comitia.model.values import Value, function, model_value, record, sequence
 

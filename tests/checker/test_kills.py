@@ -7,12 +7,12 @@ from pathlib import Path
 import pytest
 from click.testing import CliRunner
 from comitia.checker.api import Request, run_check
-from comitia.checker.catalog import catalog, find_target
-from comitia.checker.cli import main
 from comitia.checker.commands import kills
+from comitia.checker.commands.cli import main
 from comitia.checker.commands.kills import AS_EXPECTED, END, NOT_AS_EXPECTED, SEEDED, TABLES, Row, Table
 from comitia.checker.report.summary import summary_of
-from comitia.checker.result import CheckResult, Stats, Verdict
+from comitia.checker.results.check_result import CheckResult, Stats, Verdict
+from comitia.checker.targets.catalog import catalog, find_target
 from comitia.model.diagnostics import InputError
 
 START = "<!-- kills: specification -->"

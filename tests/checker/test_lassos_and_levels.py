@@ -6,11 +6,11 @@ from pathlib import Path
 import comitia
 import pytest
 from click.testing import CliRunner
-from comitia.checker.catalog import find_target
-from comitia.checker.cli import main
-from comitia.checker.explore.explorer import Explorer
+from comitia.checker.commands.cli import main
+from comitia.checker.interactive.explorer import Explorer
 from comitia.checker.interactive.session import Session
 from comitia.checker.page.options import DiagramOptions
+from comitia.checker.targets.catalog import find_target
 
 MODULE = r"""---- MODULE M ----
 EXTENDS Integers, Sequences, TLC, TLCExt

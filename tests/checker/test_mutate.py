@@ -14,15 +14,15 @@ import comitia
 import pytest
 from click.testing import CliRunner
 from comitia.checker.api import Request, run_check
-from comitia.checker.catalog import catalog, find_target, specs_folder
-from comitia.checker.cli import main
+from comitia.checker.commands.cli import main
 from comitia.checker.compiled.toolchain import build
-from comitia.checker.engine import Limits, Options, Simulation
+from comitia.checker.engine.interface import Limits, Options, Simulation
 from comitia.checker.mutation import campaign, trial
 from comitia.checker.mutation.mutants import Mutant, candidates_of, mutants_of, reached, sample_of, site_of
 from comitia.checker.mutation.reasons import SURVIVORS, read_reasons
 from comitia.checker.mutation.results import EXCLUDED, ONLY_REMOVES, SKIPPED, Outcome
 from comitia.checker.mutation.targets import find_module
+from comitia.checker.targets.catalog import catalog, find_target, specs_folder
 from comitia.model.modules.loader import load_module
 from comitia.model.semantics import ir
 from comitia.model.values.core import sequence

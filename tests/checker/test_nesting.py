@@ -6,8 +6,8 @@ from pathlib import Path
 
 import pytest
 from comitia.checker.api import Request, run_check
-from comitia.checker.catalog import find_target
-from comitia.checker.result import CheckResult, Verdict
+from comitia.checker.results.check_result import CheckResult, Verdict
+from comitia.checker.targets.catalog import find_target
 from comitia.model.diagnostics import SpecError, UnsupportedError
 
 OPERANDS = 250

@@ -9,8 +9,8 @@ from __future__ import annotations
 from pathlib import Path
 
 import pytest
-from comitia.checker.engine import Options
-from comitia.checker.result import Verdict
+from comitia.checker.engine.interface import Options
+from comitia.checker.results.check_result import Verdict
 
 from .interpreted.harness import problem_of
 

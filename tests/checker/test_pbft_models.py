@@ -7,8 +7,8 @@ from pathlib import Path
 
 import pytest
 from comitia.checker.api import Request, run_check
-from comitia.checker.catalog import Settings, find_target
-from comitia.checker.result import Verdict
+from comitia.checker.results.check_result import Verdict
+from comitia.checker.targets.catalog import Settings, find_target
 
 
 @pytest.mark.slow

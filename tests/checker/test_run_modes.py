@@ -12,8 +12,8 @@ from pathlib import Path
 
 import pytest
 from click.testing import CliRunner, Result
-from comitia.checker.cli import main
 from comitia.checker.commands.check import check
+from comitia.checker.commands.cli import main
 
 from .interpreted.models import COUNTER, COUNTER_CONFIG, write_model
 

@@ -6,11 +6,11 @@ These tests only read the catalog. `tests/differential/test_catalog.py` checks t
 from __future__ import annotations
 
 import pytest
-from comitia.checker import seeded_bugs as seeded
-from comitia.checker.catalog import CatalogModel, catalog, find_target, specs_folder
 from comitia.checker.commands.kills import TABLES, table_lines, with_table
-from comitia.checker.loading import load_problem
-from comitia.checker.result import Verdict
+from comitia.checker.results.check_result import Verdict
+from comitia.checker.targets import seeded_bugs as seeded
+from comitia.checker.targets.catalog import CatalogModel, catalog, find_target, specs_folder
+from comitia.checker.targets.loading import load_problem
 
 PROTOCOLS = sorted({model.protocol for model in catalog()})
 

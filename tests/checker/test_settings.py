@@ -7,7 +7,7 @@ from pathlib import Path
 
 import pytest
 from click.testing import CliRunner, Result
-from comitia.checker.cli import main
+from comitia.checker.commands.cli import main
 from comitia.checker.commands.variants import combinations, values_of
 
 MODULE = """---- MODULE Tank ----

@@ -5,8 +5,8 @@ from __future__ import annotations
 from pathlib import Path
 
 import pytest
-from comitia.checker.engine import Checkpointing, Limits, Options, Simulation
-from comitia.checker.result import CheckResult, Verdict
+from comitia.checker.engine.interface import Checkpointing, Limits, Options, Simulation
+from comitia.checker.results.check_result import CheckResult, Verdict
 from comitia.checker.runs.compiled import CompiledEngine
 from comitia.checker.runs.interpreted import InterpretedEngine
 from comitia.checker.runs.run import Run

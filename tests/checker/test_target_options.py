@@ -7,7 +7,7 @@ from pathlib import Path
 
 import pytest
 from click.testing import CliRunner
-from comitia.checker.cli import main
+from comitia.checker.commands.cli import main
 
 ROOT = "---- MODULE Root ----\nEXTENDS Shared, Other\nVARIABLE x\nInit == x = Zero\nNext == x' = Flip(x)\n====\n"
 SHARED = "---- MODULE Shared ----\nEXTENDS Naturals\nFlip(n) == 1 - n\n====\n"

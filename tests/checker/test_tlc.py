@@ -6,8 +6,8 @@ import os
 from pathlib import Path
 
 import pytest
-from comitia.checker import tlc
-from comitia.checker.result import Verdict
+from comitia.checker.commands import tlc_runner as tlc
+from comitia.checker.results.check_result import Verdict
 from comitia.model.diagnostics import InputError
 
 COUNTER = """---- MODULE Counter ----

@@ -3,7 +3,7 @@
 import comitia
 import pytest
 from click.testing import CliRunner
-from comitia.checker.cli import main
+from comitia.checker.commands.cli import main
 
 COUNTER = """---- MODULE {} ----
 EXTENDS Integers, TLC

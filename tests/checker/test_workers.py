@@ -5,7 +5,7 @@ from __future__ import annotations
 import os
 
 import pytest
-from comitia.checker.workers import processors
+from comitia.checker.engine.workers import processors
 
 
 @pytest.mark.parametrize(

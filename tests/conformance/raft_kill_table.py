@@ -15,9 +15,9 @@ import re
 from pathlib import Path
 
 from comitia.checker.api import Request, run_check
-from comitia.checker.catalog import catalog, find_target
 from comitia.checker.commands.kills import with_table
 from comitia.checker.conformance.validation import Validator, Verdict
+from comitia.checker.targets.catalog import catalog, find_target
 from comitia.impl.simulator.raft import SCENARIOS, ServiceScenario, simulate
 
 from ..impl.raft.seeded import SEEDED_BUGS, SeededBug

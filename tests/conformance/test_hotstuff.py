@@ -43,5 +43,5 @@ def test_a_changed_observation_is_refused_where_it_is_made() -> None:
 @pytest.mark.slow
 def test_requests_for_a_small_snapshot_back_off_on_a_slow_link(monkeypatch):
     assert run_seed("hotstuff", 1464, validate=False).failure is None
-    monkeypatch.setattr("comitia.impl.checkpointing.BYTES_PER_BACKOFF", 2**16)
+    monkeypatch.setattr("comitia.impl.agreement.checkpointing.BYTES_PER_BACKOFF", 2**16)
     assert run_seed("hotstuff", 1464, validate=False).failure == "transfer"

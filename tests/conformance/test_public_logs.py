@@ -9,7 +9,7 @@ from pathlib import Path
 import comitia
 import pytest
 from click.testing import CliRunner
-from comitia.checker.cli import main
+from comitia.checker.commands.cli import main
 
 MAPPINGS = Path(__file__).parents[1] / "testdata" / "public_logs"
 

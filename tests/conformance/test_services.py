@@ -7,7 +7,7 @@ import json
 
 import pytest
 from click.testing import CliRunner
-from comitia.checker.cli import main
+from comitia.checker.commands.cli import main
 from comitia.impl.protocols import BYZANTINE, REGISTERED
 from comitia.impl.runtime.cluster import make_cluster
 from comitia.impl.runtime.processes import Processes, free_addresses

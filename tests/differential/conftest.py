@@ -8,7 +8,7 @@ from collections.abc import Iterator
 from pathlib import Path
 
 import pytest
-from comitia.checker import tlc
+from comitia.checker.commands import tlc_runner as tlc
 from comitia.model.diagnostics import InputError
 
 from ..conftest import JAVA_OPTIONS

@@ -8,7 +8,7 @@ from collections.abc import Iterator
 from dataclasses import dataclass
 from pathlib import Path
 
-from comitia.checker.result import CheckResult, Verdict
+from comitia.checker.results.check_result import CheckResult, Verdict
 
 VERDICTS: dict[str, frozenset[Verdict]] = {
     "success": frozenset({Verdict.PASS}),

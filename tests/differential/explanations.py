@@ -17,13 +17,13 @@ from collections import Counter
 from collections.abc import Iterable, Iterator
 from pathlib import Path
 
-from comitia.checker.catalog import find_target
-from comitia.checker.engine import Limits, Options, Simulation
-from comitia.checker.explanation import Binding, Reason
+from comitia.checker.engine.interface import Limits, Options, Simulation
 from comitia.checker.interactive.session import Session
 from comitia.checker.interpreted.runtime import EVALUATION_FAILURES
-from comitia.checker.result import Verdict, Violation
+from comitia.checker.results.check_result import Verdict, Violation
+from comitia.checker.results.explanation import Binding, Reason
 from comitia.checker.runs.interpreted import InterpretedEngine
+from comitia.checker.targets.catalog import find_target
 from comitia.model.diagnostics import SpecError
 from comitia.model.semantics import ir
 from comitia.model.semantics.substitute import unfold

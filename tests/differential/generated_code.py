@@ -22,11 +22,11 @@ import tempfile
 from collections.abc import Iterator
 from pathlib import Path
 
-from comitia.checker.catalog import Target, catalog, find_target
-from comitia.checker.engine import Limits, Options
-from comitia.checker.loading import load_problem
+from comitia.checker.engine.interface import Limits, Options
 from comitia.checker.runs.compiled import translation
 from comitia.checker.runs.interpreted import InterpretedEngine
+from comitia.checker.targets.catalog import Target, catalog, find_target
+from comitia.checker.targets.loading import load_problem
 from comitia.model.diagnostics import SpecError
 
 from .examples import examples

@@ -18,11 +18,11 @@ from fnmatch import fnmatch
 from pathlib import Path
 from tempfile import TemporaryDirectory
 
-from comitia.checker import tlc
 from comitia.checker.api import Request, run_check
-from comitia.checker.catalog import MODELS, CatalogModel, catalog, find_target, specs_folder
-from comitia.checker.expected_warnings import KINDS, Topic, count_topics, topic_of
-from comitia.checker.result import CheckResult, Verdict
+from comitia.checker.commands import tlc_runner as tlc
+from comitia.checker.results.check_result import CheckResult, Verdict
+from comitia.checker.targets.catalog import MODELS, CatalogModel, catalog, find_target, specs_folder
+from comitia.checker.targets.expected_warnings import KINDS, Topic, count_topics, topic_of
 
 from .test_catalog import figures_of, run_in_tlc
 

@@ -17,18 +17,18 @@ from pathlib import Path
 from random import Random
 from unittest import mock
 
-from comitia.checker.catalog import catalog, find_target
 from comitia.checker.compiled.driver.process import EncodingOverflow, UnorderedString
 from comitia.checker.compiled.external import files, mpi, seen, slices
 from comitia.checker.compiled.external.mpi import World
 from comitia.checker.compiled.external.ranks import JOINED, Resources, Task
 from comitia.checker.compiled.toolchain.build import FLAGS_VARIABLE
-from comitia.checker.engine import Interruption, Limits, Options
-from comitia.checker.loading import load_problem
-from comitia.checker.result import CheckResult
+from comitia.checker.engine.interface import Interruption, Limits, Options
+from comitia.checker.results.check_result import CheckResult
 from comitia.checker.runs import spilling
 from comitia.checker.runs.compiled import CompiledEngine
 from comitia.checker.runs.compiled_search import CompiledSearch
+from comitia.checker.targets.catalog import catalog, find_target
+from comitia.checker.targets.loading import load_problem
 from comitia.model.diagnostics import SpecError
 from comitia.model.problem import Problem
 

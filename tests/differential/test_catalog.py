@@ -11,13 +11,13 @@ from __future__ import annotations
 from pathlib import Path
 
 import pytest
-from comitia.checker import tlc
 from comitia.checker.api import Request, run_check
-from comitia.checker.catalog import CatalogModel, catalog, find_target
+from comitia.checker.commands import tlc_runner as tlc
 from comitia.checker.commands.export import files_for_tlc
 from comitia.checker.compiled.toolchain.build import FLAGS_VARIABLE
-from comitia.checker.expected_warnings import count_topics
-from comitia.checker.result import CheckResult, Verdict
+from comitia.checker.results.check_result import CheckResult, Verdict
+from comitia.checker.targets.catalog import CatalogModel, catalog, find_target
+from comitia.checker.targets.expected_warnings import count_topics
 from comitia.model.diagnostics import InputError
 
 from ..conftest import JAVA_OPTIONS

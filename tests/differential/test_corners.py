@@ -11,10 +11,10 @@ from pathlib import Path
 
 import pytest
 from click.testing import CliRunner
-from comitia.checker import tlc
-from comitia.checker.catalog import find_target
-from comitia.checker.cli import main
-from comitia.checker.loading import load_problem
+from comitia.checker.commands import tlc_runner as tlc
+from comitia.checker.commands.cli import main
+from comitia.checker.targets.catalog import find_target
+from comitia.checker.targets.loading import load_problem
 
 from .corner_cases import CORNERS, BeyondTlc, Corner
 

@@ -5,7 +5,7 @@ from __future__ import annotations
 from pathlib import Path
 
 import pytest
-from comitia.checker import tlc
+from comitia.checker.commands import tlc_runner as tlc
 from comitia.model.diagnostics import InputError
 
 from ..archive import read_archive

@@ -9,17 +9,17 @@ from pathlib import Path
 from random import Random
 
 import pytest
-from comitia.checker.catalog import catalog, find_target
 from comitia.checker.compiled.generate.unit import Unit
-from comitia.checker.engine import Options
+from comitia.checker.engine.interface import Options
 from comitia.checker.interpreted.interning import InternTable
 from comitia.checker.interpreted.program import FAILURES, Program
-from comitia.checker.loading import load_problem
-from comitia.checker.result import CheckResult, Verdict
+from comitia.checker.results.check_result import CheckResult, Verdict
 from comitia.checker.runs.compilation import Compilation
 from comitia.checker.runs.compiled import CompiledEngine
 from comitia.checker.runs.interpreted import InterpretedEngine
 from comitia.checker.runs.run import Run
+from comitia.checker.targets.catalog import catalog, find_target
+from comitia.checker.targets.loading import load_problem
 from comitia.model import values
 from comitia.model.diagnostics import SpecError
 

@@ -17,10 +17,10 @@ from pathlib import Path
 
 import pytest
 from comitia.checker.api import make_engine
-from comitia.checker.catalog import Target
-from comitia.checker.engine import Limits
-from comitia.checker.loading import load_problem
-from comitia.checker.result import CheckResult, Stats, Verdict
+from comitia.checker.engine.interface import Limits
+from comitia.checker.results.check_result import CheckResult, Stats, Verdict
+from comitia.checker.targets.catalog import Target
+from comitia.checker.targets.loading import load_problem
 from comitia.model.diagnostics import SpecError
 
 from .examples import Example, examples

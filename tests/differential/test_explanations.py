@@ -6,9 +6,9 @@ from collections import Counter
 from pathlib import Path
 
 import pytest
-from comitia.checker.catalog import catalog
-from comitia.checker.engine import Simulation
+from comitia.checker.engine.interface import Simulation
 from comitia.checker.explain import predicates
+from comitia.checker.targets.catalog import catalog
 
 from .explanations import audit, audit_seed
 

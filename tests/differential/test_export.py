@@ -5,10 +5,10 @@ from __future__ import annotations
 from pathlib import Path
 
 import pytest
-from comitia.checker import tlc
 from comitia.checker.api import Request, run_check
-from comitia.checker.catalog import Target, find_target
+from comitia.checker.commands import tlc_runner as tlc
 from comitia.checker.commands.export import exported, write
+from comitia.checker.targets.catalog import Target, find_target
 from comitia.model.diagnostics import InputError
 
 from ..archive import read_archive

@@ -7,7 +7,7 @@ from pathlib import Path
 from random import Random
 
 import pytest
-from comitia.checker import tlc
+from comitia.checker.commands import tlc_runner as tlc
 from comitia.checker.interpreted.interning import InternTable
 from comitia.checker.interpreted.program import FAILURES, Program
 from comitia.model import values

@@ -8,7 +8,7 @@ from __future__ import annotations
 from random import Random
 
 import pytest
-from comitia.checker import tlc
+from comitia.checker.commands import tlc_runner as tlc
 from comitia.model.diagnostics import InputError
 from comitia.model.modules.library import STANDARD_FOLDER
 

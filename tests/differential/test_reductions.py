@@ -6,8 +6,8 @@ from pathlib import Path
 
 import pytest
 from comitia.checker.codegen.optimisations import DISABLE_VARIABLE
-from comitia.checker.engine import Checkpointing, Limits, Options
-from comitia.checker.result import CheckResult, Verdict
+from comitia.checker.engine.interface import Checkpointing, Limits, Options
+from comitia.checker.results.check_result import CheckResult, Verdict
 from comitia.checker.runs.checkpoints.header import FILE, read_header
 from comitia.checker.runs.compiled import CompiledEngine
 from comitia.checker.runs.interpreted import InterpretedEngine

@@ -14,10 +14,10 @@ from random import Random
 from tempfile import TemporaryDirectory
 
 import pytest
-from comitia.checker.catalog import CatalogModel, catalog, find_target
 from comitia.checker.commands.export import files_for_tlc
-from comitia.checker.engine import Limits
-from comitia.checker.result import Verdict
+from comitia.checker.engine.interface import Limits
+from comitia.checker.results.check_result import Verdict
+from comitia.checker.targets.catalog import CatalogModel, catalog, find_target
 
 from .examples import Example, examples
 from .generator.specs import generate

@@ -5,10 +5,10 @@ from __future__ import annotations
 from pathlib import Path
 
 import pytest
-from comitia.checker import tlc
 from comitia.checker.api import Request, run_check
-from comitia.checker.catalog import find_target
-from comitia.checker.result import Verdict
+from comitia.checker.commands import tlc_runner as tlc
+from comitia.checker.results.check_result import Verdict
+from comitia.checker.targets.catalog import find_target
 from comitia.model.diagnostics import InputError
 
 SPECS = Path(__file__).parent.parent / "testdata" / "specs"

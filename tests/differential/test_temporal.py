@@ -9,9 +9,9 @@ from pathlib import Path
 from random import Random
 
 import pytest
-from comitia.checker import tlc
-from comitia.checker.catalog import Target
-from comitia.checker.result import CheckResult, Verdict
+from comitia.checker.commands import tlc_runner as tlc
+from comitia.checker.results.check_result import CheckResult, Verdict
+from comitia.checker.targets.catalog import Target
 from comitia.model.diagnostics import InputError
 
 from ..checker.liveness.cases import FAILS, HOLDS, lift

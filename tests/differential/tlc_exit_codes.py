@@ -6,7 +6,7 @@ import subprocess
 import tempfile
 from pathlib import Path
 
-from comitia.checker import tlc
+from comitia.checker.commands import tlc_runner as tlc
 from comitia.model.diagnostics import InputError
 
 from ..archive import Archive

@@ -23,12 +23,12 @@ from multiprocessing.connection import Connection
 from pathlib import Path
 
 import click
-from comitia.checker import tlc
 from comitia.checker.api import make_engine
-from comitia.checker.catalog import Target
-from comitia.checker.engine import Limits
-from comitia.checker.loading import load_problem
-from comitia.checker.result import EXIT_CODES, Verdict
+from comitia.checker.commands import tlc_runner as tlc
+from comitia.checker.engine.interface import Limits
+from comitia.checker.results.check_result import EXIT_CODES, Verdict
+from comitia.checker.targets.catalog import Target
+from comitia.checker.targets.loading import load_problem
 from comitia.model.diagnostics import SpecError
 
 from ..benchmarks.corpus import Model, module_of

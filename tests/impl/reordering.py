@@ -18,8 +18,8 @@ from functools import partial
 from typing import Any
 
 from comitia.impl import hotstuff, tendermint
+from comitia.impl.agreement.snapshots import CheckpointPolicy
 from comitia.impl.replication import Proposal, Read
-from comitia.impl.snapshots import CheckpointPolicy
 
 from .hotstuff import harness as hotstuff_harness
 from .pbft import harness as pbft_harness

@@ -1,6 +1,6 @@
 """No two servers use one ballot."""
 
-from comitia.impl.ballots import MAX_BALLOT, Ballots
+from comitia.impl.common.ballots import MAX_BALLOT, Ballots
 from hypothesis import given
 from hypothesis import strategies as st
 

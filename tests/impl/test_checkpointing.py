@@ -10,9 +10,9 @@ from typing import Any
 import pytest
 from comitia.impl import hotstuff, tendermint
 from comitia.impl.agreement import Refusal
+from comitia.impl.agreement.snapshots import END, Checkpoint, CheckpointPolicy, Offer, Part, PartRequest, split_state
 from comitia.impl.hotstuff.accountability import is_committed
 from comitia.impl.signing import Signed, make_votes
-from comitia.impl.snapshots import END, Checkpoint, CheckpointPolicy, Offer, Part, PartRequest, split_state
 
 from . import replicas
 from .hotstuff import harness as hotstuff_harness

@@ -7,7 +7,7 @@ from dataclasses import replace
 from typing import Any
 
 import pytest
-from comitia.impl import transfers
+from comitia.impl.common import transfers
 from comitia.impl.epaxos import core as epaxos_core
 from comitia.impl.multipaxos import core as multipaxos_core
 from comitia.impl.replication import Proposal, Read

@@ -12,7 +12,7 @@ import urllib.request
 
 import pytest
 from click.testing import CliRunner
-from comitia.checker.cli import main
+from comitia.checker.commands.cli import main
 
 COMMAND = [sys.executable, "-c", "from comitia.checker.start import main; main()"]
 

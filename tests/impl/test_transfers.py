@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from comitia.impl.transfers import BYTES_PER_TIMEOUT, RetryTimer, SnapshotTransfers
+from comitia.impl.common.transfers import BYTES_PER_TIMEOUT, RetryTimer, SnapshotTransfers
 
 
 def ticks_of_sends(size: int) -> list[int]:

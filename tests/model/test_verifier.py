@@ -6,10 +6,10 @@ from pathlib import Path
 
 import pytest
 from comitia.checker.analysis import facts as analysis
-from comitia.checker.catalog import find_target
 from comitia.checker.liveness.translation import Translation
-from comitia.checker.loading import load_problem
 from comitia.checker.runs.interpreted import InterpretedEngine
+from comitia.checker.targets.catalog import find_target
+from comitia.checker.targets.loading import load_problem
 from comitia.model import build
 from comitia.model.semantics import enabled, references, substitute
 from comitia.model.semantics.levels import Levels

@@ -7,12 +7,12 @@ from contextlib import contextmanager
 
 import pytest
 from click.testing import CliRunner
-from comitia.checker.catalog import find_target
-from comitia.checker.cli import main
-from comitia.checker.explore.explorer import Explorer
-from comitia.checker.explore.server import ExplorerServer
+from comitia.checker.commands.cli import main
+from comitia.checker.interactive.explorer import Explorer
+from comitia.checker.interactive.server import ExplorerServer
 from comitia.checker.interactive.session import Session
 from comitia.checker.page.options import DiagramOptions
+from comitia.checker.targets.catalog import find_target
 
 from .browser import chromium, write_page
 

@@ -2,7 +2,7 @@
 
 import pytest
 from click.testing import CliRunner
-from comitia.checker.cli import main
+from comitia.checker.commands.cli import main
 
 from .browser import write_page
 

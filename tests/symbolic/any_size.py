@@ -18,11 +18,11 @@ from math import prod
 from pathlib import Path
 
 import comitia
-from comitia.checker.catalog import find_target, proofs
-from comitia.checker.loading import load_problem
 from comitia.checker.symbolic.anysize.proof import prove_for_any_size
 from comitia.checker.symbolic.results import Answer, Goal, ProofResult
 from comitia.checker.symbolic.solver import SolverOptions
+from comitia.checker.targets.catalog import find_target, proofs
+from comitia.checker.targets.loading import load_problem
 from comitia.model.problem import NamedExpr
 
 from .campaigns import AGREES, REFUSED, UNDECIDED, WRONG, Outcome, parser_of, run_cases

@@ -11,7 +11,7 @@ from collections import Counter
 from collections.abc import Callable, Mapping
 from pathlib import Path
 
-from comitia.checker.commands.interrupts import Stopped
+from comitia.checker.engine.interrupts import Stopped
 from comitia.model.gc_pause import gc_paused
 
 AGREES, REFUSED, UNDECIDED, TIMEOUT, WRONG, CRASHED = "agrees", "refused", "undecided", "timeout", "wrong", "crashed"

@@ -6,7 +6,7 @@ from weakref import WeakSet
 import comitia
 import pytest
 from click.testing import CliRunner
-from comitia.checker.cli import main
+from comitia.checker.commands.cli import main
 from comitia.checker.symbolic.anysize import ground
 from comitia.checker.symbolic.solver import TextSolver
 

@@ -5,7 +5,7 @@ import json
 import comitia
 import pytest
 from click.testing import CliRunner
-from comitia.checker.cli import main
+from comitia.checker.commands.cli import main
 from comitia.checker.symbolic.finite import Encoder
 
 pytestmark = pytest.mark.slow(quick=1)

@@ -9,11 +9,11 @@ from pathlib import Path
 
 import comitia
 import pytest
-from comitia.checker.catalog import CatalogModel, CatalogProof, proofs, specs_folder
-from comitia.checker.explanation import DROPPED
-from comitia.checker.proofs import induction
-from comitia.checker.seeded_bugs import dropped_guards, seeded_bugs
+from comitia.checker.results.explanation import DROPPED
+from comitia.checker.symbolic.checks import induction
 from comitia.checker.symbolic.results import Answer, Obligation
+from comitia.checker.targets.catalog import CatalogModel, CatalogProof, proofs, specs_folder
+from comitia.checker.targets.seeded_bugs import dropped_guards, seeded_bugs
 
 EXPLICIT_STATES = 1_000
 LARGER_SECONDS = 600

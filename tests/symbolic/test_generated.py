@@ -2,7 +2,7 @@
 
 import comitia
 import pytest
-from comitia.checker.catalog import find_target
+from comitia.checker.targets.catalog import find_target
 
 from .campaigns import AGREES
 from .generated import OUTCOMES

@@ -10,7 +10,7 @@ from pathlib import Path
 import comitia
 import pytest
 from click.testing import CliRunner
-from comitia.checker.cli import main
+from comitia.checker.commands.cli import main
 from comitia.checker.symbolic.inference import infer, search
 
 ELECTION = r"""

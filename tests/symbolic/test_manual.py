@@ -5,7 +5,7 @@ import shlex
 from pathlib import Path
 
 from click.testing import CliRunner
-from comitia.checker.cli import main
+from comitia.checker.commands.cli import main
 
 PAGE = Path(__file__).parents[2] / "docs" / "proofs.md"
 BLOCK = re.compile(r"(?:`([\w.]+)`:\n\n)?```(\w+)\n(.*?)```", re.DOTALL)

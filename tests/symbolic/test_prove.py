@@ -6,7 +6,7 @@ import pickle
 import comitia
 import pytest
 from click.testing import CliRunner
-from comitia.checker.cli import main
+from comitia.checker.commands.cli import main
 
 pytestmark = pytest.mark.slow
 

@@ -31,7 +31,7 @@ from ...liveness.check import LivenessViolation, violations
 from ...liveness.digraph import BoolArray, Numbers
 from ...liveness.formula import Atom
 from ...liveness.lasso import Lasso
-from ...result import Counterexample
+from ...results.check_result import Counterexample
 from ..generate.temporal import key_of
 from ..notation import Reader
 from .fairness import Candidate, FairnessQuestions

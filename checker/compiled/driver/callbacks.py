@@ -27,7 +27,7 @@ from ...interpreted.program import Program, State
 from ...interpreted.runtime import EVALUATION_FAILURES
 from ...interpreted.search import behaviour
 from ...operators import ROWS, Effect, Trait
-from ...result import Counterexample, Stats
+from ...results.check_result import Counterexample, Stats
 from ..generate.unit_base import CallbackSite
 from ..notation import NotEncodable, Reader, encode
 from ..optimise.effects import CONSTANT_REGISTERS, GET

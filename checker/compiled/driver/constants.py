@@ -7,7 +7,7 @@ from collections.abc import Collection
 from ....model.diagnostics import SpecError
 from ....model.semantics import ir
 from ....model.values.core import Value
-from ...engine import Limits
+from ...engine.interface import Limits
 from ...interpreted.program import Program
 from ..generate.constant_unit import ConstantUnit
 from ..generate.unit import NotCompilable

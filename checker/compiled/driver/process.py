@@ -19,8 +19,8 @@ from typing import Any
 
 from ....model.diagnostics import InputError, SpecError
 from ....model.structs import Struct
-from ...engine import FINGERPRINTS, Interruption, Limits, Simulation, damaged_checkpoint
-from ...result import Usage
+from ...engine.interface import FINGERPRINTS, Interruption, Limits, Simulation, damaged_checkpoint
+from ...results.check_result import Usage
 from ..notation import Reader
 from ..toolchain.build import describe_exit
 from .answer import OUTGROWN, Answer, answer_of

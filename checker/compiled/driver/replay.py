@@ -18,7 +18,7 @@ from ....model.values.text import brief
 from ...interpreted.predicates import compile_predicates
 from ...interpreted.program import State
 from ...interpreted.search import Finding, Search, all_found
-from ...result import Verdict
+from ...results.check_result import Verdict
 from ..notation import Reader
 from .answer import Answer, Found
 

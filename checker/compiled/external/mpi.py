@@ -15,7 +15,7 @@ from pathlib import Path
 from typing import Any
 
 from ....model.diagnostics import InputError, InternalError, SpecError
-from ...engine import Interruption, Options
+from ...engine.interface import Interruption, Options
 from ..driver.budget import budget_of
 from ..toolchain.build import machine
 from ..toolchain.cache import PROGRAM, find_or_make

@@ -20,8 +20,8 @@ from typing import Any, NamedTuple
 
 import numpy as np
 
-from ...engine import Limits
-from ...result import Stats, Usage
+from ...engine.interface import Limits
+from ...results.check_result import Stats, Usage
 from ..driver.answer import Answer, answer_of
 from ..driver.budget import resident_bytes
 from ..driver.process import (

@@ -13,7 +13,7 @@ from typing import Any, NamedTuple
 
 import numpy as np
 
-from ...engine import damaged_checkpoint
+from ...engine.interface import damaged_checkpoint
 from .files import File, Scratch
 from .seen import Run, owned_part
 

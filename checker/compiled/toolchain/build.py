@@ -23,7 +23,7 @@ from threading import Lock
 
 from ....model.caching import cache_folders, write_whole
 from ....model.structs import Struct, field, replace
-from ...workers import processors
+from ...engine.workers import processors
 from .cache import PROGRAM, Make, find_in, find_or_make, make_in
 from .translation import HEADERS, Translation
 

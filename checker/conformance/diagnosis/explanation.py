@@ -23,8 +23,8 @@ from ....model.semantics.operators import LANGUAGE
 from ....model.source import Span
 from ....model.values import Value, expanded, is_function, show
 from ....model.values.persistent_sets import written_out
-from ...difference import Change, changes, distance, nearest_element
 from ...interpreted.program import Program, State
+from ...results.difference import Change, changes, distance, nearest_element
 from ..binding.events import BoundEvent, Observation, Step
 from ..binding.subject import Given, Steps
 from ..binding.values import MISSING, Keys, look_up

@@ -16,8 +16,8 @@ from itertools import islice
 from ....model.diagnostics import SpecError
 from ....model.semantics import ir
 from ....model.values import show
-from ...difference import changes
 from ...interpreted.program import State
+from ...results.difference import changes
 from ..binding.events import BoundEvent, Step
 from ..binding.values import MISSING
 from ..replay.choices import Choices

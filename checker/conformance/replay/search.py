@@ -27,10 +27,10 @@ from typing import NamedTuple
 
 from ....model.diagnostics import SpecError
 from ....model.values import Value
-from ...difference import Change, state_changes
 from ...interpreted.failures import checked_program, reproduced
 from ...interpreted.program import State
 from ...interpreted.runtime import EVALUATION_FAILURES
+from ...results.difference import Change, state_changes
 from ..binding.events import BoundEvent, Step
 from ..binding.subject import Subject
 from ..mapping import Budget

@@ -9,7 +9,7 @@ from typing import Any
 from ....model.diagnostics import SpecError
 from ....model.source import Span
 from ....model.values import Value, brief, show, to_itf
-from ...difference import Change
+from ...results.difference import Change
 from ..binding.events import Step
 from ..binding.values import MISSING
 from ..diagnosis.explanation import Kind, Mismatch, Nearest, Refusal

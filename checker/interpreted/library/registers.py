@@ -35,7 +35,7 @@ from ....model.values.core import (
 from ....model.values.order import ordered
 from ....model.values.sets import FunctionSet, Interval, LazySet, Product, RecordSet, cardinality, is_finite, is_set
 from ....model.values.text import brief, show
-from ...result import Counterexample, Stats, Step
+from ...results.check_result import Counterexample, Stats, Step
 from ..runtime import as_function, pairs_of, truth
 from .journal import Journal
 

@@ -27,7 +27,7 @@ from ...codegen.optimisations import DISABLE_VARIABLE
 from ...compiled.driver.process import CheckpointArguments
 from ...compiled.generate.unit import Unit
 from ...compiled.optimise.layouts import Layouts
-from ...engine import Checkpointing, Options
+from ...engine.interface import Checkpointing, Options
 from ...interpreted.program import Program
 from .header import (
     COMPILED,

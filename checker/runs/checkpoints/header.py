@@ -24,7 +24,7 @@ from ....model.diagnostics import InputError
 from ....model.modules.interning import tokens
 from ....model.problem import Problem
 from ....model.source import Source, Span
-from ...engine import Checkpointing, Options, damaged_checkpoint
+from ...engine.interface import Checkpointing, Options, damaged_checkpoint
 from .bundled import is_of_released_model
 from .inputs import check_inputs, input_fields, unrecorded_file_warnings
 

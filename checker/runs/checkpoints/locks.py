@@ -11,7 +11,7 @@ from itertools import takewhile
 from pathlib import Path
 
 from ....model.diagnostics import InputError
-from ...engine import Checkpointing
+from ...engine.interface import Checkpointing
 from .header import FILE, STATES, read_header
 
 

@@ -19,7 +19,7 @@ from ....model.types import NEVER, find_any, infer_types, join, type_of
 from ....model.types.inference import unbounded
 from ...interpreted.failures import false_assumption
 from ...interpreted.program import Program, State
-from ...result import Counterexample, Step, Verdict, Violation
+from ...results.check_result import Counterexample, Step, Verdict, Violation
 from ..finite import Bounds, Encoder, prepared
 from ..induction import prove_inductive
 from ..parts import conjuncts_of, lemmas_of

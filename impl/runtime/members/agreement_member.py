@@ -15,10 +15,10 @@ from pathlib import Path
 from typing import Any
 
 from ...agreement import DurableState, Effects, Persist, Send
+from ...agreement.snapshots import END, Part, is_checkpoint_message
 from ...pbft import Config
 from ...pbft.messages import ClientRecord, Request
 from ...signing import Signed
-from ...snapshots import END, Part, is_checkpoint_message
 from ...trace import Event
 from ..errors import StorageRefused
 from ..keys import Credentials

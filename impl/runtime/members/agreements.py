@@ -7,10 +7,10 @@ from dataclasses import dataclass
 from typing import Any
 
 from ...agreement import DurableState, Effects
-from ...checkpointing import CheckpointingReplica
+from ...agreement.checkpointing import CheckpointingReplica
+from ...agreement.snapshots import Checkpoint, CheckpointPolicy, Offer, Part, PartRequest, Snapshot
 from ...quorum import tolerated_byzantine_faults
 from ...signing import Authentication
-from ...snapshots import Checkpoint, CheckpointPolicy, Offer, Part, PartRequest, Snapshot
 from ...trace import Event, Header
 from ..errors import ServiceError
 from ..network.value_codec import ValueCodec

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 
 from ...agreement import Persist
-from ...certificates import Certificate
+from ...agreement.certificates import Certificate
 from ...hotstuff import Config, DurableState, HotStuffCore, Position, messages
 from ...hotstuff.tracing import derive_events, make_header, restart_event
 from ...signing import Authentication

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
-from ...certificates import Certificate
+from ...agreement.certificates import Certificate
 from ...signing import Authentication
 from ...tendermint import Config, DurableState, TendermintCore, effects, messages
 from ...tendermint.tracing import derive_events, make_header, restart_event

@@ -20,9 +20,9 @@ from collections.abc import Iterable, Sequence
 from typing import Any
 
 from ...agreement import Effects
-from ...evidence import Statement, contradict, is_convincing
+from ...agreement.evidence import Statement, contradict, is_convincing
+from ...agreement.snapshots import DECISION_OVERHEAD_BYTES, Checkpoint, Snapshot, split_state
 from ...signing import MAX_NUMBER, Authentication, Signed
-from ...snapshots import DECISION_OVERHEAD_BYTES, Checkpoint, Snapshot, split_state
 from ..byzantine.mutations import nearby_values, parts_of, with_part
 from ..violations import Finding
 from .ledger import INVALID

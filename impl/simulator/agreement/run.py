@@ -10,9 +10,9 @@ from typing import Any, ClassVar
 
 from ... import pbft
 from ...agreement import Refusal
-from ...evidence import Statement, contradict
+from ...agreement.evidence import Statement, contradict
+from ...agreement.snapshots import Part, is_checkpoint_message, is_well_formed
 from ...signing import Authentication, Scheme, Signed, SymmetricKeyring
-from ...snapshots import Part, is_checkpoint_message, is_well_formed
 from ...trace import Event
 from .. import simulation
 from ..byzantine import AttackSimulation, Theme

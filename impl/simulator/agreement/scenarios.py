@@ -8,7 +8,7 @@ from random import Random
 from typing import Any, Self, TypeVar
 
 from ... import pbft
-from ...snapshots import CheckpointPolicy
+from ...agreement.snapshots import CheckpointPolicy
 from ..byzantine import AttackScenario, Theme
 from ..scenarios import LinkConditions
 

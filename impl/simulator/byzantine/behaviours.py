@@ -13,7 +13,7 @@ from collections.abc import Callable, Iterable, Sequence
 from dataclasses import dataclass, field
 from typing import Any
 
-from ...encoding import DIGEST_BYTES
+from ...common.encoding import DIGEST_BYTES
 from ...pbft.inputs import Receipt
 from ...pbft.messages import Reply, Request
 from ...signing import Authentication, Signed

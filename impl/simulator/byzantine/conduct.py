@@ -12,8 +12,8 @@ from dataclasses import dataclass
 from enum import Enum
 from typing import Any
 
+from ...agreement.snapshots import is_checkpoint_message
 from ...signing import Authentication, Signed
-from ...snapshots import is_checkpoint_message
 from ..violations import Finding
 from .mutations import kind_of
 

@@ -8,8 +8,8 @@ from dataclasses import dataclass, field, replace
 from itertools import product
 from typing import Any
 
-from ...certificates import Certificate
-from ...encoding import Digest, digest_of
+from ...agreement.certificates import Certificate
+from ...common.encoding import Digest, digest_of
 from ...hotstuff import Signed
 from ...hotstuff.messages import (
     GENESIS_CERTIFICATE,

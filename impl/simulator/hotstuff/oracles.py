@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterable, Sequence
 from typing import Any, ClassVar
 
-from ...evidence import Statement
+from ...agreement.evidence import Statement
 from ...hotstuff import Block, HotStuffCore
 from ...hotstuff.accountability import Commitment, Proof, evidence_of, is_committed, is_convincing
 from ...hotstuff.core import VOTES_KEPT

@@ -5,11 +5,11 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import Any, ClassVar
 
+from ...agreement.snapshots import Checkpoint
 from ...hotstuff import BasicHotStuffCore, DurableState, Effects, HotStuffCore, Position
 from ...hotstuff.messages import Chain, NewView, Proposal, Timeout, Vote, fault_of
 from ...hotstuff.tracing import derive_events, make_header, restart_event
 from ...signing import Signed
-from ...snapshots import Checkpoint
 from ...trace import Event, Header
 from ..agreement import AgreementSimulation, CoreFactory, Run
 from ..agreement.measure import expected_basic_hotstuff, expected_hotstuff

@@ -7,7 +7,7 @@ from collections.abc import Iterable
 from dataclasses import dataclass, field, replace
 from typing import Any
 
-from ...encoding import Digest, digest_of
+from ...common.encoding import Digest, digest_of
 from ...signing import Signature, make_votes
 from ...tendermint import Signed
 from ...tendermint.messages import (

@@ -7,8 +7,8 @@ from contextlib import suppress
 from dataclasses import replace
 from typing import Any, cast
 
-from ...certificates import is_certified
-from ...evidence import Evidence, Statement, has_signed_both, is_convincing
+from ...agreement.certificates import is_certified
+from ...agreement.evidence import Evidence, Statement, has_signed_both, is_convincing
 from ...signing import Signed, Votes
 from ...tendermint import TendermintCore, investigate
 from ...tendermint.accountability import Amnesia

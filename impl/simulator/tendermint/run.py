@@ -5,9 +5,9 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import Any, ClassVar
 
-from ...evidence import Statement
+from ...agreement.evidence import Statement
+from ...agreement.snapshots import Checkpoint
 from ...signing import Signed
-from ...snapshots import Checkpoint
 from ...tendermint import DurableState, Effects, Position, TendermintCore
 from ...tendermint.messages import Certified, Precommit, Prevote, Proposal, fault_of
 from ...tendermint.tracing import derive_events, make_header, restart_event

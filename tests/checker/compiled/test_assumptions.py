@@ -9,7 +9,7 @@ import pytest
 from comitia.checker.compiled.driver import constants as driver
 from comitia.checker.compiled.generate import constant_unit
 from comitia.checker.compiled.toolchain import build
-from comitia.checker.result import Verdict
+from comitia.checker.results.check_result import Verdict
 from comitia.checker.runs import constants
 from comitia.checker.runs.auto import AutoEngine
 from comitia.checker.runs.interpreted import InterpretedEngine

@@ -8,8 +8,8 @@ from pathlib import Path
 import pytest
 from comitia.checker.compiled.driver import behaviours
 from comitia.checker.compiled.driver.fairness import Candidate, FairnessQuestions
-from comitia.checker.engine import Limits, Options
-from comitia.checker.result import CheckResult, Verdict
+from comitia.checker.engine.interface import Limits, Options
+from comitia.checker.results.check_result import CheckResult, Verdict
 from comitia.checker.runs.compiled import CompiledEngine, translation
 from comitia.checker.runs.interpreted import InterpretedEngine
 from comitia.model.problem import Problem

@@ -7,8 +7,8 @@ from collections.abc import Sequence
 from pathlib import Path
 
 import pytest
-from comitia.checker.engine import Limits, Options
-from comitia.checker.result import Verdict
+from comitia.checker.engine.interface import Limits, Options
+from comitia.checker.results.check_result import Verdict
 from comitia.checker.runs.compiled import CompiledEngine, translation
 from comitia.checker.runs.interpreted import InterpretedEngine
 from comitia.model import values

@@ -10,9 +10,9 @@ from typing import Any
 import pytest
 from comitia.checker.compiled.driver.process import SearchProcess
 from comitia.checker.compiled.toolchain import build
-from comitia.checker.engine import FINGERPRINTS, Checkpointing, Limits, Options, Simulation
+from comitia.checker.engine.interface import FINGERPRINTS, Checkpointing, Limits, Options, Simulation
 from comitia.checker.interpreted.failures import prepared_interpreter
-from comitia.checker.result import CheckResult, Verdict
+from comitia.checker.results.check_result import CheckResult, Verdict
 from comitia.checker.runs.auto import AutoEngine
 from comitia.checker.runs.compilation import Compilation
 from comitia.checker.runs.compiled import CompiledEngine, translation

@@ -13,8 +13,8 @@ from pathlib import Path
 
 import pytest
 from comitia.checker.compiled.toolchain import build
-from comitia.checker.engine import FINGERPRINTS, Checkpointing, Interruption, Limits, Options
-from comitia.checker.result import CheckResult, Stats, Verdict
+from comitia.checker.engine.interface import FINGERPRINTS, Checkpointing, Interruption, Limits, Options
+from comitia.checker.results.check_result import CheckResult, Stats, Verdict
 from comitia.checker.runs import handover
 from comitia.checker.runs.auto import AutoEngine
 from comitia.checker.runs.checkpoints.header import FILE, writer_of

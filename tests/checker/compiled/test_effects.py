@@ -9,8 +9,8 @@ from itertools import count
 
 import pytest
 from comitia.checker.compiled.driver.callbacks import HostCallbacks
-from comitia.checker.engine import Options, Simulation
-from comitia.checker.result import Verdict
+from comitia.checker.engine.interface import Options, Simulation
+from comitia.checker.results.check_result import Verdict
 from comitia.checker.runs import constants, stalls
 from comitia.checker.runs.auto import AutoEngine
 from comitia.checker.runs.compiled import CompiledEngine, translation

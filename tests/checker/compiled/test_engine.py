@@ -8,8 +8,8 @@ from pathlib import Path
 
 import pytest
 from comitia.checker.compiled.toolchain import build
-from comitia.checker.engine import FINGERPRINTS, Limits, Options
-from comitia.checker.result import CheckResult, StateGraph, Verdict
+from comitia.checker.engine.interface import FINGERPRINTS, Limits, Options
+from comitia.checker.results.check_result import CheckResult, StateGraph, Verdict
 from comitia.checker.runs.compiled import CompiledEngine, translation
 from comitia.checker.runs.interpreted import InterpretedEngine
 from comitia.model.diagnostics import UnsupportedModelError

@@ -16,14 +16,14 @@ from unittest.mock import Mock
 import numpy as np
 import pytest
 from click.testing import CliRunner
-from comitia.checker.cli import main
+from comitia.checker.commands.cli import main
 from comitia.checker.compiled.driver.budget import Budget, group_limits
 from comitia.checker.compiled.driver.process import OverBudget, SearchProcess
 from comitia.checker.compiled.external import seen
 from comitia.checker.compiled.external.files import Data, File, Scratch
 from comitia.checker.compiled.external.slices import SliceProcess
-from comitia.checker.engine import Checkpointing, Limits, Options
-from comitia.checker.result import CheckResult, Verdict
+from comitia.checker.engine.interface import Checkpointing, Limits, Options
+from comitia.checker.results.check_result import CheckResult, Verdict
 from comitia.checker.runs.checkpoints.header import FILE, STATES, read_header
 from comitia.checker.runs.checkpoints.locks import reserved
 from comitia.checker.runs.compiled import CompiledEngine

@@ -8,9 +8,9 @@ from __future__ import annotations
 from random import Random
 
 import pytest
-from comitia.checker.engine import Limits, Options, Simulation
+from comitia.checker.engine.interface import Limits, Options, Simulation
 from comitia.checker.interpreted.failures import prepared_interpreter
-from comitia.checker.result import Verdict
+from comitia.checker.results.check_result import Verdict
 from comitia.checker.runs.compilation import Compilation
 from comitia.checker.runs.compiled import CompiledEngine
 from comitia.checker.runs.compiled_search import CompiledSearch

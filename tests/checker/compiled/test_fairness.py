@@ -10,8 +10,8 @@ from typing import Any
 import pytest
 from comitia.checker.compiled.driver import behaviours
 from comitia.checker.compiled.driver.process import SearchProcess
-from comitia.checker.engine import Engine, Options
-from comitia.checker.result import CheckResult, Verdict
+from comitia.checker.engine.interface import Engine, Options
+from comitia.checker.results.check_result import CheckResult, Verdict
 from comitia.checker.runs.compiled import CompiledEngine
 from comitia.checker.runs.interpreted import InterpretedEngine
 from comitia.model.problem import Problem

@@ -7,7 +7,7 @@ from comitia.checker.analysis.conjuncts import conjuncts
 from comitia.checker.compiled.optimise import folding
 from comitia.checker.interpreted import implied
 from comitia.checker.interpreted.program import Program
-from comitia.checker.result import Verdict
+from comitia.checker.results.check_result import Verdict
 from comitia.checker.runs.auto import AutoEngine
 
 from .test_shortcuts import agreed, posed

@@ -5,8 +5,8 @@ from __future__ import annotations
 from pathlib import Path
 
 import pytest
-from comitia.checker.engine import Limits, Options
-from comitia.checker.result import CheckResult, Verdict
+from comitia.checker.engine.interface import Limits, Options
+from comitia.checker.results.check_result import CheckResult, Verdict
 from comitia.checker.runs.compiled import CompiledEngine
 from comitia.checker.runs.interpreted import InterpretedEngine
 from comitia.model.structs import replace

@@ -6,9 +6,9 @@ import itertools
 from pathlib import Path
 
 import pytest
-from comitia.checker.engine import Checkpointing, Limits, Options
+from comitia.checker.engine.interface import Checkpointing, Limits, Options
 from comitia.checker.interpreted import search
-from comitia.checker.result import CheckResult, Verdict
+from comitia.checker.results.check_result import CheckResult, Verdict
 from comitia.checker.runs.checkpoints import interpreted as checkpoint
 from comitia.checker.runs.compiled import CompiledEngine
 from comitia.checker.runs.interpreted import InterpretedEngine

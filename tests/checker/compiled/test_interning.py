@@ -6,8 +6,8 @@ from pathlib import Path
 
 import pytest
 from comitia.checker.compiled.toolchain import build
-from comitia.checker.engine import Limits, Options
-from comitia.checker.result import CheckResult
+from comitia.checker.engine.interface import Limits, Options
+from comitia.checker.results.check_result import CheckResult
 from comitia.checker.runs.compiled import CompiledEngine
 from comitia.checker.runs.interpreted import InterpretedEngine
 

@@ -4,7 +4,7 @@ from random import Random
 
 import pytest
 from comitia.checker.operators import ROWS, Trait
-from comitia.checker.result import Verdict
+from comitia.checker.results.check_result import Verdict
 from comitia.checker.runs.auto import AutoEngine
 from comitia.checker.runs.compiled import CompiledEngine
 from comitia.model.modules.library import standard_text

@@ -7,16 +7,16 @@ from pathlib import Path
 
 import pytest
 from click.testing import CliRunner
-from comitia.checker.catalog import find_target
-from comitia.checker.cli import main
+from comitia.checker.commands.cli import main
 from comitia.checker.compiled.toolchain import build
-from comitia.checker.engine import Checkpointing, Engine, Limits, Options
+from comitia.checker.engine.interface import Checkpointing, Engine, Limits, Options
 from comitia.checker.interpreted.pickling import pickled, unpickled
 from comitia.checker.interpreted.vacuity import NO_TYPES
-from comitia.checker.loading import load_problem
 from comitia.checker.runs.checkpoints.header import FILE, line_of
 from comitia.checker.runs.compiled import CompiledEngine
 from comitia.checker.runs.interpreted import InterpretedEngine
+from comitia.checker.targets.catalog import find_target
+from comitia.checker.targets.loading import load_problem
 
 FILES = Path(__file__).parents[2] / "testdata" / "checkpoints"
 ENGINES: dict[str, Engine] = {"interpreted": InterpretedEngine(), "compiled": CompiledEngine(2)}

@@ -12,7 +12,7 @@ from comitia.checker.compiled.driver.process import (
     SearchProcess,
     run,
 )
-from comitia.checker.engine import Interruption, Limits
+from comitia.checker.engine.interface import Interruption, Limits
 
 ANSWER = (
     '{"verdict":"pass","generated":5,"distinct":4,"initial":1,"depth":2,"queue":0,"table_bytes":8,'

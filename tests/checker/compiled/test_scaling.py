@@ -6,8 +6,8 @@ import subprocess
 import sys
 
 import pytest
-from comitia.checker.engine import Options
-from comitia.checker.result import Verdict
+from comitia.checker.engine.interface import Options
+from comitia.checker.results.check_result import Verdict
 from comitia.checker.runs.compiled import CompiledEngine, translation
 
 from ..interpreted.models import check, essence, problem, write_model

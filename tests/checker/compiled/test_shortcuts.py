@@ -3,8 +3,8 @@
 from __future__ import annotations
 
 import pytest
-from comitia.checker.engine import Options
-from comitia.checker.result import Verdict
+from comitia.checker.engine.interface import Options
+from comitia.checker.results.check_result import Verdict
 from comitia.checker.runs.compiled import CompiledEngine, translation
 from comitia.checker.runs.interpreted import InterpretedEngine
 

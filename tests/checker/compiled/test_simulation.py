@@ -6,8 +6,8 @@ from pathlib import Path
 
 import pytest
 from comitia.checker.compiled.driver import process
-from comitia.checker.engine import Engine, Simulation
-from comitia.checker.result import CheckResult, Verdict
+from comitia.checker.engine.interface import Engine, Simulation
+from comitia.checker.results.check_result import CheckResult, Verdict
 from comitia.checker.runs.compiled import CompiledEngine
 from comitia.checker.runs.interpreted import InterpretedEngine
 from comitia.model.problem import Problem

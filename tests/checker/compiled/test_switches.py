@@ -6,8 +6,8 @@ from pathlib import Path
 
 import pytest
 from comitia.checker.codegen.optimisations import DISABLE_VARIABLE
-from comitia.checker.engine import Options
-from comitia.checker.result import Verdict
+from comitia.checker.engine.interface import Options
+from comitia.checker.results.check_result import Verdict
 from comitia.checker.runs.compiled import CompiledEngine, translation
 from comitia.checker.runs.interpreted import InterpretedEngine
 

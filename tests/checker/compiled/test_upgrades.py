@@ -10,15 +10,15 @@ import shutil
 from pathlib import Path
 
 import pytest
-from comitia.checker.catalog import Target
 from comitia.checker.compiled.generate.unit import Unit
 from comitia.checker.compiled.optimise import layouts
-from comitia.checker.engine import Checkpointing, Engine, Limits, Options
-from comitia.checker.loading import load_problem
-from comitia.checker.result import CheckResult, Verdict
+from comitia.checker.engine.interface import Checkpointing, Engine, Limits, Options
+from comitia.checker.results.check_result import CheckResult, Verdict
 from comitia.checker.runs.checkpoints.header import FILE, renumbering
 from comitia.checker.runs.compiled import CompiledEngine
 from comitia.checker.runs.interpreted import InterpretedEngine
+from comitia.checker.targets.catalog import Target
+from comitia.checker.targets.loading import load_problem
 from comitia.model.problem import Problem
 from comitia.model.structs import replace
 

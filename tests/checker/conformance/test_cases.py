@@ -9,7 +9,7 @@ from pathlib import Path
 
 import pytest
 from click.testing import CliRunner, Result
-from comitia.checker.cli import main
+from comitia.checker.commands.cli import main
 from comitia.checker.conformance.logs import live
 from comitia.checker.conformance.logs.merging import Line, ordered
 from comitia.model.source import Source

@@ -9,7 +9,7 @@ from pathlib import Path
 
 import pytest
 from click.testing import CliRunner, Result
-from comitia.checker.cli import main
+from comitia.checker.commands.cli import main
 from comitia.checker.conformance.mapping import Mapping
 from comitia.checker.conformance.mutation import mutants, mutation_score
 from comitia.checker.conformance.trace import Trace

@@ -12,7 +12,7 @@ from pathlib import Path
 
 import pytest
 from click.testing import CliRunner, Result
-from comitia.checker.cli import main
+from comitia.checker.commands.cli import main
 from comitia.checker.conformance import follow as follow_module
 from comitia.checker.conformance.validation import Validator
 from comitia.model.modules.loader import load_module

@@ -9,7 +9,7 @@ from random import Random
 
 import pytest
 from click.testing import CliRunner
-from comitia.checker.cli import main
+from comitia.checker.commands.cli import main
 from comitia.checker.conformance.validation import load_validator
 
 MODULE = r"""---- MODULE Tally ----

@@ -10,7 +10,7 @@ from typing import Any
 
 import pytest
 from click.testing import CliRunner
-from comitia.checker.conformance.commands import validate
+from comitia.checker.commands.validate import validate
 from comitia.checker.conformance.logs.formats import SECOND, nanoseconds
 from comitia.checker.conformance.logs.merging import Line, ordered
 from comitia.checker.conformance.logs.runs import read_run, runs

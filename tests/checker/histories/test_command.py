@@ -10,7 +10,7 @@ from pathlib import Path
 import comitia
 import pytest
 from click.testing import CliRunner
-from comitia.checker.cli import main
+from comitia.checker.commands.cli import main
 
 MANUAL = (Path(__file__).parents[3] / "docs" / "histories.md").read_text(encoding="utf-8")
 

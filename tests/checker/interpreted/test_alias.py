@@ -5,8 +5,8 @@ from __future__ import annotations
 from pathlib import Path
 
 import pytest
-from comitia.checker.engine import Options
-from comitia.checker.result import CheckResult, Verdict
+from comitia.checker.engine.interface import Options
+from comitia.checker.results.check_result import CheckResult, Verdict
 from comitia.model import values
 
 from .models import COUNTER, COUNTER_CONFIG, check, problem, simulate

@@ -5,8 +5,8 @@ from __future__ import annotations
 from pathlib import Path
 
 import pytest
-from comitia.checker.engine import Engine, Limits, Options
-from comitia.checker.result import CheckResult, Verdict
+from comitia.checker.engine.interface import Engine, Limits, Options
+from comitia.checker.results.check_result import CheckResult, Verdict
 
 from .harness import problem_of
 

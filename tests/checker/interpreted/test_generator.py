@@ -14,7 +14,7 @@ from comitia.checker.interpreted.generate.operands import TRUE, Walrus, with_tem
 from comitia.checker.interpreted.generate.printer import lines_of, source_of
 from comitia.checker.interpreted.generate.writer import Writer
 from comitia.checker.interpreted.program import Program
-from comitia.checker.result import Verdict
+from comitia.checker.results.check_result import Verdict
 from comitia.model.verifying import VERIFY_VARIABLE
 
 from .harness import check, problem_of

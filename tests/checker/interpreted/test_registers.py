@@ -5,9 +5,9 @@ from __future__ import annotations
 from pathlib import Path
 
 import pytest
-from comitia.checker.engine import Simulation
+from comitia.checker.engine.interface import Simulation
 from comitia.checker.interpreted.library import Registers
-from comitia.checker.result import Verdict
+from comitia.checker.results.check_result import Verdict
 from comitia.checker.runs.interpreted import InterpretedEngine
 from comitia.model.diagnostics import EvaluationError
 from comitia.model.values import FALSE, TRUE, Value, function, record, sequence, show

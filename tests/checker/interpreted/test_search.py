@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from pathlib import Path
 
-from comitia.checker.engine import Limits, Options
-from comitia.checker.result import CheckResult, Verdict
+from comitia.checker.engine.interface import Limits, Options
+from comitia.checker.results.check_result import CheckResult, Verdict
 
 from .models import COUNTER, COUNTER_CONFIG, check, problem
 

@@ -6,7 +6,7 @@ from pathlib import Path
 
 import pytest
 from comitia.checker.interpreted import simulation
-from comitia.checker.result import Verdict
+from comitia.checker.results.check_result import Verdict
 
 from .models import COUNTER, COUNTER_CONFIG, problem, simulate
 

@@ -6,7 +6,7 @@ from pathlib import Path
 
 import pytest
 from comitia.checker.interpreted import runtime
-from comitia.checker.result import Verdict
+from comitia.checker.results.check_result import Verdict
 from comitia.checker.runs.compiled import CompiledEngine
 from comitia.checker.runs.interpreted import InterpretedEngine
 

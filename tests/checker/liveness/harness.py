@@ -5,8 +5,8 @@ from __future__ import annotations
 from collections.abc import Sequence
 from pathlib import Path
 
-from comitia.checker.engine import Engine, Options
-from comitia.checker.result import CheckResult, Counterexample
+from comitia.checker.engine.interface import Engine, Options
+from comitia.checker.results.check_result import CheckResult, Counterexample
 from comitia.checker.runs.interpreted import InterpretedEngine
 from comitia.model.build import build_problem
 from comitia.model.config import read_config

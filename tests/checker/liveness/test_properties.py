@@ -5,10 +5,10 @@ from __future__ import annotations
 from pathlib import Path
 
 import pytest
-from comitia.checker.engine import Checkpointing, Limits, Options
-from comitia.checker.loading import load_problem
-from comitia.checker.result import CheckResult, Verdict
+from comitia.checker.engine.interface import Checkpointing, Limits, Options
+from comitia.checker.results.check_result import CheckResult, Verdict
 from comitia.checker.runs.interpreted import InterpretedEngine
+from comitia.checker.targets.loading import load_problem
 from comitia.model.diagnostics import EvaluationError
 
 from ..interpreted import models

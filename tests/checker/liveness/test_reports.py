@@ -15,7 +15,7 @@ from typing import Any
 
 import pytest
 from click.testing import CliRunner, Result
-from comitia.checker.cli import main
+from comitia.checker.commands.cli import main
 
 from ...archive import read_archive
 from .cases import lift
@@ -63,7 +63,10 @@ def test_the_state_graph_is_written_as_well(tmp_path: Path) -> None:
     assert len(steps) == 8, "stuttering steps are not among them"
 
 
-CHECK = "from comitia.checker.cli import main\nmain(standalone_mode=False)\nimport sys\nprint('numpy' in sys.modules)"
+CHECK = (
+    "from comitia.checker.commands.cli import main\n"
+    "main(standalone_mode=False)\nimport sys\nprint('numpy' in sys.modules)"
+)
 
 
 @pytest.mark.parametrize(("formula", "is_loaded"), [("[](floor < 3)", False), ("[]<>(floor = 1)", True)])

@@ -6,7 +6,7 @@ from pathlib import Path
 from random import Random
 
 import pytest
-from comitia.checker.result import CheckResult, Verdict
+from comitia.checker.results.check_result import CheckResult, Verdict
 from comitia.checker.runs.run import Run
 
 from ...differential.generator.systems import (

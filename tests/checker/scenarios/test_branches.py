@@ -7,7 +7,7 @@ from random import Random
 import comitia
 import pytest
 from click.testing import CliRunner
-from comitia.checker.cli import main
+from comitia.checker.commands.cli import main
 
 GUARDS = [
     r"x = {n} /\ {a}",

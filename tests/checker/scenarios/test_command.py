@@ -8,7 +8,7 @@ from typing import Any
 
 import pytest
 from click.testing import CliRunner, Result
-from comitia.checker.cli import main
+from comitia.checker.commands.cli import main
 
 from ..conformance.harness import COURIER, event, header
 

@@ -7,8 +7,8 @@ import sys
 
 import pytest
 from click.testing import CliRunner
-from comitia.checker.cli import main
-from comitia.checker.symbolic import commands
+from comitia.checker.commands import quorums as commands
+from comitia.checker.commands.cli import main
 from comitia.checker.symbolic.cardinality import Answer, Decision, Statement
 from comitia.checker.symbolic.quorums import SECTIONS, Claim
 
@@ -52,8 +52,6 @@ def test_an_undecided_claim_does_not_hide_a_failed_one() -> None:
 
 
 def test_importing_the_command_does_not_load_z3() -> None:
-    program = (
-        "import sys\nimport comitia.checker.symbolic.commands\nimport comitia.checker.cli\nprint('z3' in sys.modules)"
-    )
+    program = "import sys, comitia.checker.commands.quorums, comitia.checker.commands.cli\nprint('z3' in sys.modules)"
     done = subprocess.run([sys.executable, "-c", program], check=True, capture_output=True, text=True)
     assert done.stdout == "False\n"

@@ -3,8 +3,8 @@
 from collections import Counter
 
 import pytest
-from comitia.checker.catalog import catalog, find_target
-from comitia.checker.loading import load_problem
+from comitia.checker.targets.catalog import catalog, find_target
+from comitia.checker.targets.loading import load_problem
 
 from ...differential.merged_states import differences
 from ...differential.unknown_values import comparisons

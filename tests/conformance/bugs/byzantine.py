@@ -10,7 +10,7 @@ from dataclasses import replace
 from typing import Any
 
 from comitia.impl import pbft, tendermint
-from comitia.impl.encoding import digest_of
+from comitia.impl.common.encoding import digest_of
 from comitia.impl.hotstuff import HotStuffCore, Refusal
 from comitia.impl.hotstuff import core as hotstuff_module
 from comitia.impl.pbft import PbftCore

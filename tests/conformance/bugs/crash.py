@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Callable
 from typing import Any
 
+from comitia.impl.common.transfers import CatchUp
 from comitia.impl.epaxos import EPaxosCore as EPaxos
 from comitia.impl.epaxos.timers import Timers
 from comitia.impl.multipaxos import MultiPaxosCore as MultiPaxos
@@ -15,7 +16,6 @@ from comitia.impl.raft.flow import Flow
 from comitia.impl.raft.log import Log as RaftLog
 from comitia.impl.raft.replication import Replication
 from comitia.impl.raft.server import Server as RaftServer
-from comitia.impl.transfers import CatchUp
 from comitia.impl.zab import ZabCore as Zab
 from comitia.impl.zab.synchronisation import Follower
 

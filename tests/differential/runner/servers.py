@@ -11,7 +11,7 @@ import subprocess
 import time
 from pathlib import Path
 
-from comitia.checker import tlc
+from comitia.checker.commands import tlc_runner as tlc
 from comitia.model.diagnostics import InputError
 
 from .outcome import INTERNAL, TIMEOUT, Outcome

@@ -21,18 +21,18 @@ from random import Random
 from typing import Any
 from unittest import mock
 
-from comitia.checker.catalog import find_target
 from comitia.checker.codegen.optimisations import DISABLE_VARIABLE
 from comitia.checker.compiled.toolchain import build, translation
 from comitia.checker.conformance.trace import read_trace
 from comitia.checker.conformance.validation import Validator
-from comitia.checker.engine import Limits, Options
-from comitia.checker.loading import load_problem
-from comitia.checker.result import CheckResult, StateGraph, Verdict
+from comitia.checker.engine.interface import Limits, Options
+from comitia.checker.results.check_result import CheckResult, StateGraph, Verdict
 from comitia.checker.runs.compilation import Compilation
 from comitia.checker.runs.compiled import CompiledEngine
 from comitia.checker.runs.compiled import translation as translate
 from comitia.checker.runs.interpreted import InterpretedEngine
+from comitia.checker.targets.catalog import find_target
+from comitia.checker.targets.loading import load_problem
 from comitia.model.diagnostics import SpecError, UnsupportedModelError
 from comitia.model.modules.loader import load_module
 from comitia.model.problem import Problem

@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from typing import Any
 
-from comitia.impl.certificates import Certificate
-from comitia.impl.encoding import digest_of
+from comitia.impl.agreement.certificates import Certificate
+from comitia.impl.common.encoding import digest_of
 from comitia.impl.hotstuff import Block, Config, DurableState, HotStuffCore
 from comitia.impl.hotstuff.messages import GENESIS, GENESIS_CERTIFICATE, PREPARE, Header, Vote
 from comitia.impl.signing import make_votes

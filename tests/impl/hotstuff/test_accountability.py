@@ -6,7 +6,7 @@ from collections.abc import Iterable
 from dataclasses import replace
 
 import pytest
-from comitia.impl.encoding import digest_of
+from comitia.impl.common.encoding import digest_of
 from comitia.impl.hotstuff import BasicHotStuffCore, Block
 from comitia.impl.hotstuff.accountability import Amnesia, Commitment, evidence_of, is_committed, is_convincing
 from comitia.impl.hotstuff.messages import COMMIT, Chain, Proposal

@@ -7,7 +7,7 @@ from itertools import product
 from typing import Any
 
 import pytest
-from comitia.impl.encoding import Digest
+from comitia.impl.common.encoding import Digest
 from comitia.impl.hotstuff import Config, HotStuffCore, Refusal, Signed, is_convincing
 from comitia.impl.hotstuff.messages import (
     GENESIS,

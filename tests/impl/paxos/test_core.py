@@ -5,7 +5,7 @@ from __future__ import annotations
 from itertools import product
 
 import pytest
-from comitia.impl.ballots import MAX_BALLOT
+from comitia.impl.common.ballots import MAX_BALLOT
 from comitia.impl.paxos import Accept, Accepted, Chosen, DurableState, PaxosCore, Phase, Prepare, Promise, Refuse
 from comitia.impl.paxos.messages import NO_VOTE, Vote
 from hypothesis import given

@@ -13,7 +13,7 @@ from functools import partial
 from pathlib import Path
 
 from comitia.checker.start import main as run_comitia
-from comitia.impl.encoding import digest_of
+from comitia.impl.common.encoding import digest_of
 from comitia.impl.pbft.messages import Reply
 from comitia.impl.runtime import byzantine
 from comitia.impl.runtime.members.agreement_member import AgreementMember

@@ -8,7 +8,8 @@ from pathlib import Path
 import msgspec
 import pytest
 from click.testing import CliRunner
-from comitia.checker.cli import main
+from comitia.checker.commands.cli import main
+from comitia.impl.agreement.snapshots import CheckpointPolicy
 from comitia.impl.ed25519 import public_key_of
 from comitia.impl.pbft.messages import Request
 from comitia.impl.runtime import Recovered, ServiceError
@@ -19,7 +20,6 @@ from comitia.impl.runtime.members.agreements import Stored
 from comitia.impl.runtime.members.operations import COMMAND
 from comitia.impl.runtime.network.requests import Kind
 from comitia.impl.runtime.network.value_codec import CLIENT_CODEC
-from comitia.impl.snapshots import CheckpointPolicy
 
 from .harness import Counter
 

@@ -13,7 +13,7 @@ from dataclasses import dataclass, field
 import msgspec
 import pytest
 from click.testing import CliRunner
-from comitia.checker.cli import main as comitia
+from comitia.checker.commands.cli import main as comitia
 from comitia.impl.runtime import (
     ClusterReplaced,
     CommandFailed,

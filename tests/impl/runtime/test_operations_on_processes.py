@@ -14,7 +14,7 @@ from pathlib import Path
 
 import pytest
 from click.testing import CliRunner
-from comitia.checker.cli import main as comitia
+from comitia.checker.commands.cli import main as comitia
 from comitia.impl.runtime import ServiceError, open_client
 from comitia.impl.runtime.cluster import read_cluster
 from comitia.impl.runtime.keyvalue import KeyValueClient

@@ -8,7 +8,7 @@ from __future__ import annotations
 from collections.abc import Collection
 from typing import Any
 
-from comitia.impl.encoding import Digest
+from comitia.impl.common.encoding import Digest
 from comitia.impl.tendermint import DurableState, Signed, TendermintCore
 from comitia.impl.tendermint.effects import Choice
 from comitia.impl.tendermint.messages import Certificate, Prevote, Proposal

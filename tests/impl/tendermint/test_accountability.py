@@ -3,8 +3,8 @@
 from dataclasses import replace
 
 import pytest
-from comitia.impl.certificates import Certificate
-from comitia.impl.encoding import digest_of
+from comitia.impl.agreement.certificates import Certificate
+from comitia.impl.common.encoding import digest_of
 from comitia.impl.runtime.members.tendermint import TENDERMINT
 from comitia.impl.tendermint import Amnesia, Certified, Evidence, Refusal, investigate
 from comitia.impl.tendermint.messages import Precommit, Prevote

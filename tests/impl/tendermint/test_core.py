@@ -6,7 +6,7 @@ from dataclasses import replace
 from typing import Any
 
 import pytest
-from comitia.impl.encoding import digest_of
+from comitia.impl.common.encoding import digest_of
 from comitia.impl.signing import Votes, make_votes
 from comitia.impl.tendermint import Config, Refusal, Signed, TendermintCore, is_convincing
 from comitia.impl.tendermint.messages import (

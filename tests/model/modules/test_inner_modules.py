@@ -5,10 +5,10 @@ from __future__ import annotations
 from pathlib import Path
 
 import pytest
-from comitia.checker.catalog import find_target
-from comitia.checker.loading import load_problem
-from comitia.checker.result import Verdict
+from comitia.checker.results.check_result import Verdict
 from comitia.checker.runs.interpreted import InterpretedEngine
+from comitia.checker.targets.catalog import find_target
+from comitia.checker.targets.loading import load_problem
 from comitia.model.diagnostics import SemanticError
 from comitia.model.modules.loader import load_module
 

@@ -12,10 +12,10 @@ from pathlib import Path
 from random import Random
 
 import pytest
-from comitia.checker.catalog import CatalogModel, Target, catalog, find_target
 from comitia.checker.interpreted.interning import InternTable
 from comitia.checker.interpreted.program import FAILURES, Program
-from comitia.checker.loading import load_problem
+from comitia.checker.targets.catalog import CatalogModel, Target, catalog, find_target
+from comitia.checker.targets.loading import load_problem
 from comitia.model import values
 from comitia.model.build import build_problem
 from comitia.model.config import read_config

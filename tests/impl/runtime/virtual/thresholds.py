@@ -6,13 +6,13 @@ import random
 from dataclasses import replace
 
 from comitia.impl import raft
+from comitia.impl.agreement.snapshots import CheckpointPolicy
 from comitia.impl.multipaxos.core import MultiPaxosCore
 from comitia.impl.paxos.log import PaxosLog
 from comitia.impl.runtime import byzantine, cluster, replica
 from comitia.impl.runtime.members import hotstuff, tendermint
 from comitia.impl.runtime.snapshots import files, transfers
 from comitia.impl.runtime.storage.disk import DiskStorage
-from comitia.impl.snapshots import CheckpointPolicy
 from comitia.impl.zab.core import ZabCore
 
 

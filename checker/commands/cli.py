@@ -1,0 +1,106 @@
+"""The command `comitia`: finds the subcommand, imports only that one, and turns errors into exit codes.
+
+The exit codes are TLC's (see `results/`). Comitia adds four: 2 for a bad command line or a malformed trace, 3 if
+a limit stopped a search that found no violation, 130 if the user interrupted it, and 255 for a target that does not
+exist.
+"""
+
+from __future__ import annotations
+
+import importlib
+import os
+
+import click
+
+from ...model.diagnostics import InputError, InternalError, MemoryExhausted, SpecError
+from ..engine.interrupts import exit_code_of
+from .tlc_flags import refuse_tlc_flags
+
+SUBCOMMANDS = {
+    "check": ".check:check",
+    "eval": ".trying:evaluate",
+    "repl": ".trying:repl",
+    "parse": ".trying:parse",
+    "replay": ".trying:replay_saved",
+    "list": ".list_models:list_models",
+    "tlc": ".compare:tlc",
+    "vscode": ".compat.launcher:vscode",
+    "types": ".types:show_types",
+    "translate": ".translate:translate",
+    "export": ".export:export",
+    "explore": ".explore:explore",
+    "kills": ".kills:kills",
+    "mutate": ".mutate:mutate",
+    "prove": ".prove:prove",
+    "sweep": ".sweep:sweep",
+    "simulate": ".simulate:simulate",
+    "attack": "...impl.commands.simulation:attack",
+    "measure": "...impl.commands.simulation:measure",
+    "cluster": "...impl.commands.services:cluster",
+    "node": "...impl.commands.services:node",
+    "client": "...impl.commands.services:client",
+    "backup": "...impl.commands.operations:backup",
+    "restore": "...impl.commands.operations:restore",
+    "recover": "...impl.commands.operations:recover",
+    "replace": "...impl.commands.operations:replace",
+    "merge": "...impl.commands.services:merge",
+    "coverage": ".coverage:coverage",
+    "linearize": ".linearize:linearize",
+    "scenarios": ".scenarios:scenarios",
+    "validate": ".validate:validate",
+}
+"""For each subcommand, its module (relative to this package) and its name in that module."""
+
+
+class Commands(click.Group):
+    """The group of all subcommands, each imported on demand.
+
+    A SpecError, an error of the operating system or an internal error ends the command with a message and an exit code.
+    An interrupt ends it with an exit code only. The user never sees a raw traceback.
+    """
+
+    def list_commands(self, ctx: click.Context) -> list[str]:
+        return sorted(SUBCOMMANDS)
+
+    def get_command(self, ctx: click.Context, cmd_name: str) -> click.Command | None:
+        place = SUBCOMMANDS.get(cmd_name)
+        if place is None:
+            return None
+        module, _, attribute = place.partition(":")
+        command = getattr(importlib.import_module(module, __package__), attribute)
+        assert isinstance(command, click.Command)
+        return command
+
+    def parse_args(self, ctx: click.Context, args: list[str]) -> list[str]:
+        refuse_tlc_flags(args)
+        return super().parse_args(ctx, args)
+
+    def invoke(self, ctx: click.Context) -> object:
+        try:
+            return super().invoke(ctx)
+        except SpecError as error:
+            click.echo(str(error), err=True)
+            ctx.exit(error.exit_code)
+        except KeyboardInterrupt as interrupt:
+            ctx.exit(exit_code_of(interrupt))
+        except MemoryError:
+            failure: SpecError = MemoryExhausted()
+        except click.FileError as error:
+            failure = InputError(f"cannot open {error.ui_filename}: {error.message}")
+        except OSError as error:
+            if isinstance(error, BrokenPipeError):
+                raise
+            name = "" if error.filename is None else f"{os.fsdecode(error.filename)}: "
+            failure = InputError(f"{name}{error.strerror or error}")
+        except (click.ClickException, click.exceptions.Exit, click.Abort):
+            raise
+        except Exception as error:
+            failure = InternalError(error)
+        click.echo(str(failure), err=True)
+        ctx.exit(failure.exit_code)
+
+
+@click.group(cls=Commands, context_settings={"help_option_names": ["-h", "--help"]})
+@click.version_option(package_name="comitia", prog_name="comitia")
+def main() -> None:
+    """Consensus protocols specified in TLA+, model-checked, implemented, and held together by trace validation."""

@@ -1,0 +1,355 @@
+"""Runs a check for TLC's command line (the class tlc2.TLC)."""
+
+from __future__ import annotations
+
+import itertools
+import os
+import sys
+import time
+from collections.abc import Iterator, Sequence
+from contextlib import ExitStack, contextmanager, redirect_stderr
+from pathlib import Path
+from tempfile import TemporaryDirectory
+
+from ....model.config import read_config
+from ....model.diagnostics import InputError, InternalError, MemoryExhausted, ParseError, SpecError
+from ....model.files import is_file, is_folder, read_source
+from ....model.problem import Problem
+from ....model.structs import replace
+from ....model.writing import protect
+from ...api import Request, run_check, seeded_simulation
+from ...engine.interface import Checkpointing, Interrupted, Interruption, Options, Simulation
+from ...engine.interrupts import STOP_REQUESTS, TIME_IS_UP
+from ...results.check_result import CheckResult, Counterexample, StateGraph, Stats, Verdict
+from ...runs.temporal import TEMPORAL_EXIT_CODE
+from ...targets.catalog import Settings, Target, find_target
+from ..output import (
+    naming_errors,
+    protect_named_files,
+    require_distinct,
+    require_output,
+    require_output_folder,
+    write_output,
+)
+from ..streams import STANDARD_ERROR, STANDARD_OUTPUT
+from . import files, sany, traces
+from .flags import Flags, parse_flags
+from .jvm import Jvm, version_line
+from .messages import Code, Output, now
+from .report import Report
+
+ENDLESS = 1 << 62
+"""The number of behaviours of a simulation that runs until it is stopped."""
+DEFAULT_CHECKPOINT_MINUTES = 30
+SEED_BITS = (1 << 64) - 1
+
+
+def run(arguments: Sequence[str], jvm: Jvm) -> int:
+    """Check a model, print TLC's messages, and return TLC's exit code."""
+    try:
+        flags = parse_flags(arguments)
+        if flags.spec is None:
+            raise InputError("Missing input TLA+ module.", hint="`comitia-tlc -help` lists the options")
+        seconds = jvm.time_limit()
+    except InputError as error:
+        Output(sys.stdout, is_tool="-tool" in arguments).error(Code.BAD_COMMAND_LINE, sany.description(error))
+        return error.exit_code
+    check, started = Check(flags, flags.spec, jvm.library), time.monotonic()
+    with STOP_REQUESTS.stopping(check.interruption, seconds):
+        code = check.run()
+    elapsed = time.monotonic() - started
+    check.output.message(Code.FINISHED, f"Finished in {_duration(elapsed, flags.is_tool)} at ({now()})")
+    return code
+
+
+def _duration(seconds: float, is_tool: bool) -> str:
+    minutes, rest = divmod(int(seconds), 60)
+    if is_tool:
+        return f"{int(seconds * 1000)}ms"
+    if minutes >= 60:
+        return f"{minutes // 60:02}h {minutes % 60:02}min"
+    return f"{minutes:02}min {rest:02}s" if minutes else f"{rest:02}s"
+
+
+class Check:
+    """One check. It is the Observer of the search, and passes what it observes to a Report."""
+
+    def __init__(self, flags: Flags, spec: Path, library: tuple[Path, ...]) -> None:
+        self.output = Output(
+            sys.stdout, is_tool=flags.is_tool, warns=not flags.hides_warnings, suppressed=flags.suppressed
+        )
+        self.interruption = Interruption()
+        self._flags = flags
+        self._spec = spec if spec.suffix in (".tla", ".launch") else Path(f"{spec}.tla")
+        self._library = library
+        self._config: Path | None = None
+        self._trace: traces.SavedTrace | None = None
+        self._early_warnings: tuple[str, ...] = ()
+        self._numbers = itertools.count()
+        self._problem: Problem | None = None
+        self._report: Report | None = None
+
+    def run(self) -> int:
+        """Do the check, print its messages, and return the exit code."""
+        self.output.message(Code.VERSION, version_line())
+        result = self._result()
+        STOP_REQUESTS.report()
+        for warning in result.warnings:
+            if warning in result.unchecked and result.verdict is Verdict.INCOMPLETE:
+                self.output.error(Code.GENERAL, warning)
+            elif warning not in self._early_warnings and not (self._report and warning == self._report.last.hint):
+                self.output.warning(warning)
+        if self._report is None or self._problem is None:
+            return self._not_loaded(result.error)
+        shown = self._shown(self._problem, result)
+        self._report.outcome(shown)
+        code = result.exit_code
+        if result.verdict is Verdict.INCOMPLETE:
+            code = 0 if STOP_REQUESTS.exit_code in (None, TIME_IS_UP) else STOP_REQUESTS.exit_code
+            if result.unchecked and not code:
+                code = TEMPORAL_EXIT_CODE
+            if self._trace is not None and not code:
+                self.output.message(Code.GENERAL, f"Nothing is violated along the trace in {self._trace.path}.")
+            elif not self._flags.simulates:
+                self.output.warning("the search was stopped before its end")
+        try:
+            self._write_dump(self._problem, shown.graph)
+            if result.counterexample is not None:
+                self._write_traces(self._problem, result.counterexample)
+        except SpecError as error:
+            self.output.error(Code.GENERAL, str(error))
+            code = code or error.exit_code
+        if self._trace is None and (result.stats.generated or result.verdict is Verdict.PASS):
+            self._report.statistics(result)
+        return code
+
+    def _result(self) -> CheckResult:
+        """Run the check. Errors and interrupts become results."""
+        try:
+            with ExitStack() as stack:
+                target = self._target(stack)
+                request = self._request(target, stack)
+                result = run_check(target, request, self, self._loaded)
+            trace = self._trace
+            if trace is None or result.violations or trace.followed == len(trace.states):
+                return result
+            if result.error is not None and not isinstance(result.error, InputError):
+                return result
+            raise InputError(f"the model does not reach state {trace.followed + 1} of the trace in {trace.path}")
+        except Interrupted as interrupt:
+            return replace(interrupt.result, seed=self._flags.seed)
+        except KeyboardInterrupt:
+            return CheckResult(Verdict.INCOMPLETE, Stats(), "")
+        except SpecError as error:
+            failure = error
+        except MemoryError:
+            failure = MemoryExhausted()
+        except OSError as error:
+            failure = InputError(str(error))
+        except Exception as error:
+            failure = InternalError(error)
+        return CheckResult(Verdict.ERROR, self._report.last if self._report else Stats(), "", error=failure)
+
+    # --- before the search --------------------------------------------------------------------------------------------
+
+    def _target(self, stack: ExitStack) -> Target:
+        flags, spec = self._flags, self._spec
+        settings = Settings(invariants=tuple(flags.invariants), postconditions=tuple(flags.postconditions))
+        if spec.suffix == ".launch":
+            from ..toolbox import write_model
+
+            if flags.config or flags.writes_exploration:
+                raise InputError("-config, -generateSpecTE and -teSpecOutDir cannot be used with a Toolbox model")
+            folder = Path(stack.enter_context(TemporaryDirectory()))
+            return write_model(spec, folder, self._library, settings, simulates=flags.simulates)
+        if not is_file(spec):
+            raise ParseError(f"Cannot find source file {spec}")
+        config = None if flags.config is None else _config_file(flags.config, spec)
+        target = find_target(str(spec), config, self._library, settings)
+        if not is_file(target.config):
+            raise InputError(f"there is no configuration file {target.config}")
+        self._config = target.config
+        return target
+
+    def _request(self, target: Target, stack: ExitStack) -> Request:
+        """Check the output files, redirect what the specification prints, and announce the run."""
+        flags = self._flags
+        outputs = [flags.dump, flags.user_file, *(path for _, path in flags.traces)]
+        require_distinct(outputs)
+        protect_named_files(str(target.module))
+        earlier = [path for _, path in flags.traces if traces.is_trace_module(path)]
+        first_behaviour = Path(f"{flags.behaviour_files}_0_0") if flags.behaviour_files else None
+        for path in filter(None, [*outputs, first_behaviour]):
+            with naming_errors(path):
+                path.parent.mkdir(parents=True, exist_ok=True)
+            if path not in earlier:
+                require_output(path, filter(None, [self._spec, target.config, flags.loaded_trace]))
+        if flags.exploration_folder is not None:
+            require_output_folder(flags.exploration_folder)
+        simulation = self._simulation()
+        with naming_errors(flags.user_file or "-"):
+            printed = stack.enter_context(flags.user_file.open("wb")).fileno() if flags.user_file else STANDARD_OUTPUT
+        stack.enter_context(_printing_to(printed))
+        workers = f"with {flags.workers} worker{'' if flags.workers == 1 else 's'}"
+        if simulation is not None and flags.simulates:
+            self.output.message(Code.SIMULATION_MODE, f"Running Random Simulation with seed {flags.seed} {workers}.")
+        else:
+            self.output.message(Code.SEARCH_MODE, f"Running breadth-first search Model-Checking {workers} (Comitia).")
+        options = Options(
+            keep_going=flags.keeps_going,
+            vacuity=not flags.hides_warnings,
+            # Editors show only the counts of actions, which cost nothing. Counting expressions slows the search.
+            coverage=flags.coverage_minutes is not None and not flags.is_tool,
+            record_graph=flags.dump is not None,
+            checkpointing=None if simulation else self._checkpointing(),
+        )
+        engine = "interpreted" if self._trace or flags.behaviour_files else "auto"
+        return Request(
+            engine,
+            flags.workers,
+            options=options,
+            simulation=simulation,
+            no_deadlock=flags.ignores_deadlock,
+            seed=flags.seed and flags.seed & SEED_BITS,
+        )
+
+    def _simulation(self) -> Simulation | None:
+        flags = self._flags
+        if flags.coverage_minutes is not None and (flags.simulates or flags.loaded_trace):
+            self.output.warning("-coverage has no effect: only an exhaustive search has coverage statistics")
+        if flags.loaded_trace is not None:
+            self._trace = traces.SavedTrace(flags.loaded_trace)
+            return Simulation(1, len(self._trace.states), 0, allows=self._trace.allows)
+        if not flags.simulates:
+            return None
+        count = ENDLESS if flags.behaviours is None else min(ENDLESS, flags.behaviours * flags.workers)
+        simulation = seeded_simulation(count, flags.depth, None if flags.seed is None else flags.seed & SEED_BITS)
+        flags.seed = simulation.seed if flags.seed is None else flags.seed
+        return replace(simulation, record=self._write_behaviour if flags.behaviour_files else None)
+
+    def _checkpointing(self) -> Checkpointing | None:
+        flags = self._flags
+        if flags.recover is None and not flags.checkpoint_minutes:
+            return None
+        if flags.recover is not None and not is_folder(flags.recover):
+            raise InputError(f"there is no folder {flags.recover} to recover from")
+        folder = flags.recover or (flags.metadir or self._spec.parent / "states") / time.strftime("%y-%m-%d-%H-%M-%S")
+        require_output_folder(folder)
+        self.output.message(Code.GENERAL, f"Checkpoints are saved for `-recover {folder}`.")
+        minutes = flags.checkpoint_minutes or DEFAULT_CHECKPOINT_MINUTES
+        return Checkpointing(folder, minutes, flags.recover, self.interruption)
+
+    def _loaded(self, problem: Problem) -> None:
+        self._parsing(sany.parsing_lines(problem.module.sources))
+        self._problem, self._report = problem, Report(self.output, self._flags, problem)
+        if self._flags.simulates and problem.initial_properties:
+            # Smoke tests rely on this: they replace Init by random states, which a refined Init would reject.
+            names = ", ".join(dict.fromkeys(one.name for one in problem.initial_properties))
+            problem.warnings.append(
+                f"as in TLC, a simulation does not check the initial predicates of properties: {names}"
+            )
+            problem.initial_properties = []
+        self._early_warnings = tuple(problem.warnings)
+        for warning in self._early_warnings:
+            self.output.warning(warning)
+        for path in filter(None, (source.path for source in problem.module.sources)):
+            protect(path)  # it may be the file of an earlier `-dumpTrace`
+            if is_file(override := path.with_suffix(".class")):
+                self.output.warning(f"{override} is not used: the operators are evaluated as they are defined in TLA+")
+        if self._trace is not None:
+            self._trace.bind(problem)
+        self.output.message(Code.COMPUTING_INITIAL, "Computing initial states...")
+
+    def _parsing(self, lines: Iterator[str]) -> None:
+        if self.output.is_tool:
+            self.output.message(Code.PARSING_START, "Starting SANY...")
+        self.output.line("\n".join(lines))
+        if self.output.is_tool:
+            self.output.message(Code.PARSING_END, "SANY finished.")
+        self.output.message(Code.STARTING, f"Starting... ({now()})")
+
+    def _not_loaded(self, error: SpecError | None) -> int:
+        if error is None:
+            return STOP_REQUESTS.exit_code or TIME_IS_UP
+        # SANY's format has no excerpt, and the module that is generated for a Toolbox model is gone by now.
+        if error.exit_code == ParseError.exit_code and self._spec.suffix != ".launch":
+            self._parsing(sany.error_lines(self._spec, error))
+            self.output.error(Code.PARSING_FAILED, "Parsing or semantic analysis failed.")
+        else:
+            self._parsing(sany.file_lines([self._spec]))
+            self.output.error(Code.GENERAL, self.output.linked(str(error)))
+        return error.exit_code
+
+    # --- during and after the search ----------------------------------------------------------------------------------
+
+    def progress(self, stats: Stats) -> None:
+        assert self._report is not None
+        self._report.progress(stats)
+
+    def initial_states(self, generated: int, distinct: int) -> None:
+        assert self._report is not None
+        self._report.initial_states(generated, distinct)
+
+    def _write_behaviour(self, behaviour: Counterexample) -> None:
+        assert self._problem is not None and self._flags.behaviours is not None
+        worker, number = divmod(next(self._numbers), self._flags.behaviours)
+        path = Path(f"{self._flags.behaviour_files}_{worker}_{number}")
+        write_output(path, files.behaviour_module(self._problem, path.name, behaviour))
+
+    def _shown(self, problem: Problem, result: CheckResult) -> CheckResult:
+        if not self._flags.shows_view or problem.view is None:
+            return result
+        from .view import viewed
+
+        return viewed(problem, problem.view, result)
+
+    def _write_traces(self, problem: Problem, behaviour: Counterexample) -> None:
+        flags = self._flags
+        for kind, path in flags.traces:
+            write_output(str(path), [traces.trace_text(kind, path.stem, problem, behaviour)])
+            self.output.line(f'"CounterExample written: {path}"')
+            if kind == "tlc":
+                self.output.line("That file holds JSON and not TLC's binary format. `comitia-tlc -loadTrace` reads it.")
+        if self._config is not None and flags.writes_exploration:
+            folder = flags.exploration_folder or self._spec.parent
+            paths = (folder / f"{self._spec.stem}_TTrace_{second}.tla" for second in itertools.count(int(time.time())))
+            path = next(path for path in paths if not os.path.lexists(path))
+            text = traces.exploration_module(path.stem, problem, read_config(read_source(self._config)), behaviour)
+            with naming_errors(folder):
+                folder.mkdir(parents=True, exist_ok=True)
+            write_output(path, [text])
+            self.output.line(f"Trace exploration spec path: {path}")
+
+    def _write_dump(self, problem: Problem, graph: StateGraph | None) -> None:
+        flags = self._flags
+        if flags.dump is None:
+            return
+        if graph is None:
+            self.output.warning(f"there is no state graph: {flags.dump} is not written")
+        elif flags.dot_options is None:
+            write_output(flags.dump, files.state_dump(problem, graph))
+        else:
+            write_output(flags.dump, files.dot_dump(problem, graph, flags.dot_options))
+
+
+@contextmanager
+def _printing_to(descriptor: int) -> Iterator[None]:
+    """Redirect standard error, where Print writes. The descriptor is replaced because a compiled search inherits it."""
+    saved = os.dup(STANDARD_ERROR)
+    os.dup2(descriptor, STANDARD_ERROR)
+    try:
+        with open(STANDARD_ERROR, "w", 1, "utf-8", closefd=False) as stream, redirect_stderr(stream):
+            yield
+    finally:
+        os.dup2(saved, STANDARD_ERROR)
+        os.close(saved)
+
+
+def _config_file(given: Path, spec: Path) -> Path:
+    """Find the file of `-config` as TLC does: the suffix is optional, and the module's folder is searched too."""
+    name = given if given.suffix in (".cfg", ".tla") else Path(f"{given}.cfg")
+    places = [spec.parent / name, name] if spec.is_absolute() else [name, spec.parent / name]
+    found = next(filter(is_file, places), None)
+    if found is None:
+        raise InputError(f"there is no configuration file {name}")
+    return found

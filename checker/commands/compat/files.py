@@ -1,0 +1,51 @@
+"""Writes the files of `-dump` and `-simulate file=`."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Sequence
+
+from ....model.problem import Problem
+from ...results.check_result import Counterexample, StateGraph
+from .report import action_text, body_span, state_text
+
+COLOURS = 12
+"""The number of colours in Graphviz's scheme `paired12`."""
+
+
+def state_dump(problem: Problem, graph: StateGraph) -> Iterator[str]:
+    """Yield the text of `-dump FILE`."""
+    for number, state in enumerate(graph.states, 1):
+        yield f"State {number}:\n{state_text(problem, dict(zip(graph.variables, state, strict=True)))}\n"
+
+
+def dot_dump(problem: Problem, graph: StateGraph, options: Sequence[str]) -> Iterator[str]:
+    """Yield the lines of `-dump dot FILE`, in the layout that scripts for TLC's dump expect."""
+    initial, is_coloured = set(graph.initial), "colorize" in options
+    yield "strict digraph DiskGraph {\nnode [shape=box,style=rounded]\n"
+    yield 'edge [colorscheme="paired12"]\n' if is_coloured else ""
+    yield 'nodesep=0.35;\nsubgraph cluster_graph {\ncolor="white";\n'
+    for number, state in enumerate(graph.states):
+        label = dot_string(state_text(problem, dict(zip(graph.variables, state, strict=True))).rstrip("\n"))
+        yield f"{number} [label={label}" + (",style = filled]\n" if number in initial else f",tooltip={label}];\n")
+    colours = {action: number % COLOURS + 1 for number, action in enumerate(dict.fromkeys(graph.actions))}
+    for origin, target, action in graph.steps():
+        label, colour = (
+            dot_string(action if "actionlabels" in options else ""),
+            colours[action] if is_coloured else "black",
+        )
+        yield f'{origin} -> {target} [label={label},color="{colour}",fontcolor="{colour}"];\n'
+    yield "}\n}\n"
+
+
+def dot_string(text: str) -> str:
+    """Quote a text for Graphviz."""
+    return '"' + text.replace("\\", "\\\\").replace('"', '\\"').replace("\n", "\\n") + '"'
+
+
+def behaviour_module(problem: Problem, name: str, behaviour: Counterexample) -> Iterator[str]:
+    """Yield the text of one file of `-simulate file=`: a module with a definition for each state."""
+    yield f"---------------- MODULE {name} -----------------\n"
+    for number, step in enumerate(behaviour.steps, 1):
+        yield f"\\* {action_text(step.action, step.arguments, body_span(problem, step.action, step.span))}\n"
+        yield f"STATE_{number} == \n{state_text(problem, step.state)}\n\n"
+    yield "=" * 49 + "\n"

@@ -1,0 +1,68 @@
+"""`comitia vscode`: writes the program that the TLA+ extension of VS Code starts in place of Java."""
+
+from __future__ import annotations
+
+import json
+import os
+import shlex
+import sys
+from pathlib import Path
+
+import click
+
+from ....model.diagnostics import InputError
+from ..output import naming_errors, write_output
+from .main import JAVA_OPTION
+
+HEADER = "#!/bin/sh\n# Written by `comitia vscode`: runs TLC, SANY and the PlusCal translator with Comitia.\n"
+
+
+@click.command(short_help="Set up the TLA+ extension of VS Code.")
+@click.option(
+    "--folder",
+    type=click.Path(path_type=Path, file_okay=False),
+    metavar="DIR",
+    help="Where to write bin/java.  [default: ~/.local/share/comitia/vscode]",
+)
+@click.option(
+    "--java",
+    type=click.Path(path_type=Path, exists=True, dir_okay=False, executable=True),
+    metavar="PROGRAM",
+    help="The Java for the other tools, such as the debugger.  [default: from JAVA_HOME or PATH]",
+)
+def vscode(folder: Path | None, java: Path | None) -> None:
+    """Write a launcher that makes the TLA+ extension use Comitia, and print the setting to change."""
+    data = Path(os.environ.get("XDG_DATA_HOME") or Path.home() / ".local/share")
+    home = Path(os.path.abspath(folder or data / "comitia/vscode"))
+    launcher = home / "bin/java"
+    if os.path.lexists(launcher) and not _is_launcher(launcher):
+        raise InputError(f"will not overwrite {launcher}, which Comitia did not write", hint="name another --folder")
+    if java is not None and _is_launcher(java):
+        raise InputError(f"{java} is Comitia's launcher, not Java")
+    real = os.path.abspath(java) if java else _find_java()
+    # With -P, Python does not import from the working directory, which is the folder of the specification.
+    command = [sys.executable, "-P", "-c", "from comitia.checker.start import tlc; tlc()", JAVA_OPTION + real]
+    with naming_errors(launcher):
+        launcher.parent.mkdir(parents=True, exist_ok=True)
+        write_output(launcher, [HEADER, f'exec {shlex.join(command)} "$@"\n'])
+        launcher.chmod(0o755)
+    click.echo(f"Wrote {launcher}. Add this to the settings of VS Code:\n")
+    click.echo(f'    "tlaplus.java.home": {json.dumps(str(home), ensure_ascii=False)}\n')
+    others = "The debugger, the REPL, the formatter and the PDF export"
+    click.echo(f"{others} run with {real}." if real else f"{others} need Java, which was not found.")
+
+
+def _is_launcher(path: Path) -> bool:
+    if not (os.path.isfile(path) and os.access(path, os.R_OK)):
+        return False
+    with path.open("rb") as file:
+        return file.read(len(HEADER)) == HEADER.encode()
+
+
+def _find_java() -> str:
+    """Return the first Java in JAVA_HOME or on the PATH that is not a launcher, or "" if there is none."""
+    homes = [os.path.join(home, "bin")] if (home := os.environ.get("JAVA_HOME")) else []
+    for path in (Path(folder, "java") for folder in (*homes, *os.get_exec_path())):
+        if os.path.isfile(path) and os.access(path, os.X_OK) and not _is_launcher(path):
+            return os.path.abspath(path)
+    return ""

@@ -1,0 +1,169 @@
+"""Writes the files of `-dumpTrace` and `-generateSpecTE`, and reads the file of `-loadTrace`."""
+
+from __future__ import annotations
+
+import json
+import os
+from collections.abc import Callable, Iterator, Mapping
+from pathlib import Path
+from typing import Any
+
+from ....model.config import ModelConfig
+from ....model.diagnostics import InputError
+from ....model.files import read_data
+from ....model.problem import Problem
+from ....model.values import show
+from ....model.values.core import Value, record, sequence
+from ...interpreted.library.json_text import text_of
+from ...results.check_result import Counterexample, Step
+from .files import dot_string
+from .messages import module_of
+from .report import body_span, state_text
+
+HEADER = "\\* A counterexample, written by comitia-tlc. The next run may overwrite this file.\n"
+
+
+def is_trace_module(path: Path) -> bool:
+    """Test whether a file is a module that `-dumpTrace` wrote."""
+    if not (os.path.isfile(path) and os.access(path, os.R_OK)):
+        return False
+    with path.open("rb") as file:
+        return file.read(len(HEADER)) == HEADER.encode()
+
+
+def _transitions(behaviour: Counterexample) -> Iterator[tuple[int, Step, int]]:
+    """Yield each step after the first, between the numbers of its two states. States are numbered from 1."""
+    yield from ((number, step, number + 1) for number, step in enumerate(behaviour.steps[1:], 1))
+    if behaviour.loop is not None and behaviour.closing_step is not None:
+        yield len(behaviour.steps), behaviour.closing_step, behaviour.loop + 1
+
+
+def _action(problem: Problem, step: Step) -> Value:
+    action: dict[str, Value] = {"name": step.action or "Stuttering"}
+    if (span := body_span(problem, step.action, step.span)) is not None:
+        start = {"beginLine": span.line, "beginColumn": span.column}
+        end = {"endLine": span.end_line, "endColumn": span.end_column}
+        action["location"] = record({**start, **end, "module": module_of(span)})
+    if step.arguments:
+        action |= {"context": record(dict(step.arguments)), "parameters": sequence(step.arguments)}
+    return record(action)
+
+
+def _graph(problem: Problem, behaviour: Counterexample, collect: Callable[[list[Value]], Value]) -> Value:
+    """Return TLC's `CounterExample`: numbered states, and triples of a state, an action and its successor."""
+    states = [sequence((number, record(dict(step.state)))) for number, step in enumerate(behaviour.steps, 1)]
+    actions = [
+        sequence((states[origin - 1], _action(problem, step), states[target - 1]))
+        for origin, step, target in _transitions(behaviour)
+    ]
+    return record({"action": collect(actions), "state": collect(states)})
+
+
+def _data(values: Mapping[str, object]) -> dict[str, Any]:
+    return {name: json.loads(text_of(value)) for name, value in values.items()}
+
+
+def _states(behaviour: Counterexample) -> str:
+    return "<<\n" + ",\n".join(f"    {show(record(dict(step.state)))}" for step in behaviour.steps) + "\n>>"
+
+
+def trace_text(kind: str, name: str, problem: Problem, behaviour: Counterexample) -> str:
+    """Return the text of `-dumpTrace` in one of `flags.TRACE_FORMATS`. A module gets the name `name`."""
+    if kind in ("json", "tlc"):
+        saved = _data({"counterexample": _graph(problem, behaviour, sequence)})
+        saved["vars"] = list(dict.fromkeys(name for step in behaviour.steps for name in step.state))
+        return json.dumps(saved, ensure_ascii=False, indent=2) + "\n"
+    if kind == "dot":
+        labels = (dot_string(state_text(problem, step.state)) for step in behaviour.steps)
+        lines = [f"{number} [label={label}];" for number, label in enumerate(labels, 1)]
+        lines += [
+            f"{origin} -> {target} [label={dot_string(step.action or 'Stuttering')}];"
+            for origin, step, target in _transitions(behaviour)
+        ]
+        return "\n".join(["digraph MyGraph {", *lines, "}\n"])
+    is_graph = kind == "tla"
+    body = (
+        f"CounterExample ==\n{show(_graph(problem, behaviour, frozenset))}"
+        if is_graph
+        else f"Trace == {_states(behaviour)}"
+    )
+    return f"{HEADER}---- MODULE {name} ----\nLOCAL INSTANCE TLC\nLOCAL INSTANCE Integers\n\n{body}\n====\n"
+
+
+def exploration_module(name: str, problem: Problem, config: ModelConfig, behaviour: Counterexample) -> str:
+    """Return a module with an embedded configuration, whose check shows `behaviour` again.
+
+    Raise InputError if the states lack a variable, which an ALIAS can cause.
+    """
+    module, last = problem.module, len(behaviour.steps)
+    variables = [variable.name for variable in module.variables]
+    if any(variable not in step.state for step in behaviour.steps for variable in variables):
+        raise InputError(f"{name}.tla is not written, because the ALIAS hides a variable")
+    values = sorted(problem.model_values - {*module.constants, *module.definitions})
+    pairs = ", ".join(f"<<{origin}, {target}>>" for origin, _, target in _transitions(behaviour))
+    replaced = [one.span.to(one.definition_span or one.span) for one in config.replacements]
+    constants = [span.text for span in (*(one.span for one in config.assignments), *replaced)]
+    is_finite = behaviour.loop is None
+    lines = [
+        f"---- MODULE {name} ----",
+        f"EXTENDS {module.name}, Integers, TLC",
+        *(f"CONSTANT {value}" for value in values),
+        "VARIABLE _position",
+        f"_trace == {_states(behaviour)}",
+        "_init ==\n    /\\ _position = 1",
+        *(f"    /\\ {variable} = _trace[1].{variable}" for variable in variables),
+        f"_next ==\n    /\\ \\E _step \\in {{{pairs}}} : _position = _step[1] /\\ _position' = _step[2]",
+        *(f"    /\\ {variable}' = _trace[_position'].{variable}" for variable in variables),
+        f"_spec == _init /\\ [][_next]_<<_position, {', '.join(variables)}>> /\\ WF__position(_next)",
+        f"_inv == _position # {last}" if is_finite else f"_prop == <>[](_position # {last})",
+        "\\* Add fields to this record to evaluate expressions along the trace.",
+        f"_expression == [{', '.join(f'{variable} |-> {variable}' for variable in variables)}]",
+        f"====\n\n---- CONFIG {name} ----",
+        *(f"CONSTANT {text}" for text in (*constants, *(f"{value} = {value}" for value in values))),
+        "SPECIFICATION _spec\nALIAS _expression\nCHECK_DEADLOCK FALSE",
+        "INVARIANT _inv" if is_finite else "PROPERTY _prop",
+        "====\n",
+    ]
+    return "\n".join(lines)
+
+
+class SavedTrace:
+    """The states in a file of `-dumpTrace json`. If it ends in a loop, the loop's first state is repeated at the end.
+
+    The constructor raises InputError if the file has another form.
+    """
+
+    def __init__(self, path: Path) -> None:
+        self.path = path
+        self.followed = 0
+        """The number of states that have been found in the model."""
+        self._variables: list[str] = []
+        try:
+            saved = json.loads(read_data(path))["counterexample"]
+            numbered = {int(number): dict(state) for number, state in saved["state"]}
+            self.states = [numbered[number] for number in range(1, max(numbered) + 1)]
+            self.states += [numbered[to] for (origin, _), _, (to, _) in saved["action"] if to < origin]
+        except (ValueError, TypeError, KeyError, OverflowError, RecursionError):
+            hint = "Comitia cannot read TLC's binary traces; save the trace with `-dumpTrace json FILE`"
+            raise InputError(f"{path} is not a trace in JSON", hint=hint) from None
+
+    def bind(self, problem: Problem) -> None:
+        """Take the variables of a model. Raise InputError if a saved state lacks one."""
+        self._variables = [variable.name for variable in problem.module.variables]
+        for number, state in enumerate(self.states, 1):
+            if missing := [name for name in self._variables if name not in state]:
+                raise InputError(f"state {number} of {self.path} has no value for {', '.join(missing)}")
+
+    def allows(self, index: int, state: tuple[object, ...]) -> bool:
+        """Test whether a state of the model is the saved state with this index."""
+        if index >= len(self.states):
+            return False
+        values = _data(dict(zip(self._variables, state, strict=True)))
+        is_same = all(_same(self.states[index][name], value) for name, value in values.items())
+        self.followed = max(self.followed, index + 1) if is_same else self.followed
+        return is_same
+
+
+def _same(one: object, other: object) -> bool:
+    """Compare JSON data. Python's `==` would take `true` for 1."""
+    return json.dumps(one, sort_keys=True) == json.dumps(other, sort_keys=True)

@@ -1,0 +1,40 @@
+"""The `comitia coverage` command: merges the coverage files of several validation runs."""
+
+from __future__ import annotations
+
+from pathlib import Path
+
+import click
+
+from ..conformance.replay.coverage import coverage_lines, coverage_object, merged, percentage, read_coverage
+from .output import require_output, write_json
+
+BELOW_MINIMUM = 2
+"""Exit code for a total coverage below `--min-coverage`."""
+
+
+@click.command(short_help="Merge files written by `comitia validate --coverage`.")
+@click.argument("files", metavar="FILE…", nargs=-1, required=True, type=click.Path(path_type=Path, dir_okay=False))
+@click.option("--out", "out", metavar="FILE|-", help="Write the merged coverage as JSON to FILE.")
+@click.option(
+    "--min-coverage", type=click.FloatRange(0, 100), metavar="PERCENT", help="Exit with 2 if coverage is below PERCENT."
+)
+@click.pass_context
+def coverage(ctx: click.Context, files: tuple[Path, ...], out: str | None, min_coverage: float | None) -> None:
+    """Merge coverage files and show how much of the specification the traces cover."""
+    require_output(out)
+    modules = merged(read_coverage(file) for file in files)
+    if out is not None:
+        write_json(out, coverage_object(modules))
+    if out != "-":
+        for line in coverage_lines(modules):
+            click.echo(line)
+    ctx.exit(BELOW_MINIMUM if is_too_low(percentage(modules), min_coverage) else 0)
+
+
+def is_too_low(percent: float, minimum: float | None) -> bool:
+    """Print a message and return True if `percent` is below `minimum`."""
+    if minimum is None or percent >= minimum:
+        return False
+    click.echo(f"the coverage is {percent:.1f} %, less than the required {minimum:g} %", err=True)
+    return True

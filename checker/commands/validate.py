@@ -1,0 +1,197 @@
+"""The `comitia validate` command: prints a verdict for each trace and exits with the most severe code."""
+
+from __future__ import annotations
+
+import os
+import sys
+from dataclasses import replace
+from pathlib import Path
+from typing import Any
+
+import click
+
+from ...model.diagnostics import SpecError
+from ..conformance.batch import MAX_PAGE_TRACES, Judge, Judgement, followed, judgements, traces_of
+from ..conformance.logs.files import STANDARD_INPUT
+from ..conformance.replay.coverage import coverage_object, merged, percentage
+from ..conformance.reports.github import workflow_commands
+from ..conformance.validation import HINT_SECONDS, MAX_STEPS
+from ..engine import interrupts
+from .coverage import BELOW_MINIMUM, is_too_low
+from .output import STANDARD_OUTPUT, require_distinct, require_report, write_json, write_output
+from .page_options import diagram_options, html_option, parse_diagram_options, write_page
+from .target_options import library_option
+from .validation_summary import Summary
+from .workers_option import workers_option_with
+
+MOST_SEVERE_FIRST = (1, 2)
+INCONCLUSIVE = 3
+"""The exit code for a trace whose search hit a limit. Any other non-zero exit code takes priority over it."""
+
+
+@click.command()
+@click.argument("traces", metavar="TRACE…", nargs=-1, required=True)
+@click.option("--spec", "target", required=True, metavar="TARGET", help="A .tla file, or a protocol (`raft`).")
+@click.option(
+    "--mapping",
+    type=click.Path(path_type=Path, dir_okay=False),
+    metavar="FILE",
+    help="How events map to actions and variables.  [default: <Spec>.trace.toml beside the specification]",
+)
+@library_option
+@click.option(
+    "--strict", is_flag=True, help="Refuse traces that leave a variable, an argument or a suspicious line unchecked."
+)
+@click.option(
+    "--json", "json_file", metavar="FILE|-", help="Write the results as JSON to FILE. With `-`, print only that."
+)
+@click.option("--junit", "junit_file", metavar="FILE", help="Write the results as JUnit XML to FILE.")
+@click.option(
+    "--github/--no-github",
+    default=None,
+    help="Print a GitHub Actions annotation for each failing trace.  [default: on if GITHUB_ACTIONS is set]",
+)
+@click.option(
+    "--coverage", "coverage_file", metavar="FILE", help="Write the traces' coverage of the specification to FILE."
+)
+@click.option(
+    "--min-coverage", type=click.FloatRange(0, 100), metavar="PERCENT", help="Exit with 2 if coverage is below PERCENT."
+)
+@click.option(
+    "--mutations",
+    type=click.IntRange(min=0),
+    default=0,
+    metavar="N",
+    help="Make N small changes to each conforming trace, one at a time, and list those that still conform.",
+)
+@click.option(
+    "--follow", is_flag=True, help="Validate traces while they are written, until they end or an event fails."
+)
+@workers_option_with("Number of traces replayed at the same time.")
+@click.option(
+    "--max-steps",
+    type=click.IntRange(min=1),
+    default=MAX_STEPS,
+    show_default=True,
+    metavar="N",
+    help="Maximum number of search steps for a trace. Beyond it the verdict is `inconclusive`.",
+)
+@click.option(
+    "--hint-seconds",
+    type=click.FloatRange(min=0),
+    default=HINT_SECONDS,
+    show_default=True,
+    metavar="S",
+    help="CPU time for finding hints about a refused trace. 0 turns them off.",
+)
+@html_option
+@diagram_options
+@click.pass_context
+def validate(
+    ctx: click.Context,
+    traces: tuple[str, ...],
+    target: str,
+    mapping: Path | None,
+    library: tuple[Path, ...],
+    strict: bool,
+    json_file: str | None,
+    junit_file: str | None,
+    github: bool | None,
+    coverage_file: str | None,
+    min_coverage: float | None,
+    mutations: int,
+    follow: bool,
+    workers: int,
+    max_steps: int,
+    hint_seconds: float,
+    **page: Any,
+) -> None:
+    """Replay recorded runs against a specification.
+
+    A TRACE is a file, a folder of traces, or a quoted pattern such as 'runs/**/*.ndjson'.
+
+    The exit code is 0 if every trace conforms, 1 if one does not, 2 if one is malformed, empty or checks nothing, and 3
+    if a limit stopped the search. If several apply, 1 wins, then 2, then other errors, then 3.
+    """
+    html_file, diagram = (
+        page["html_file"],
+        parse_diagram_options(page["html_file"], page["processes"], page["messages"]),
+    )
+    _require_reports((json_file, junit_file, coverage_file), html_file, traces, mapping)
+    is_covering = coverage_file is not None or min_coverage is not None
+    judge = Judge(target, mapping, library, max_steps, strict, is_covering, mutations, hint_seconds, diagram)
+    if follow:
+        _require_followable(judge, traces)
+    paths = list(map(Path, traces)) if follow else list(traces_of(traces, judge.log()))
+    summary = Summary(len(paths), is_quiet=json_file == STANDARD_OUTPUT)
+    found: list[Judgement] = []
+    coverage: dict[str, Any] = {}
+    codes: list[int] = []
+    try:
+        for judgement in followed(judge, paths) if follow else judgements(judge, paths, workers, summary.announce):
+            found.append(replace(judgement, coverage={}))
+            coverage = merged([coverage, judgement.coverage])
+            summary.add(judgement)
+        summary.finish(coverage)
+        if is_covering and is_too_low(percentage(coverage), min_coverage):
+            codes.append(BELOW_MINIMUM)
+    except KeyboardInterrupt as interrupt:
+        codes.append(interrupts.exit_code_of(interrupt))
+        summary.finish(coverage)
+        raise
+    except BaseException:
+        codes.append(SpecError.exit_code)
+        raise
+    finally:
+        code = exit_code_of([*codes, *(judgement.exit_code for judgement in found)])
+        _write_reports(found, code, json_file, junit_file, github)
+    if coverage_file is not None:
+        write_json(coverage_file, coverage_object(coverage))
+    if html_file is not None:
+        pages = [one.page for one in sorted(found, key=lambda one: not one.exit_code) if one.page][:MAX_PAGE_TRACES]
+        if len(pages) < len(found):
+            click.echo(f"warning: the page shows {len(pages)} of {len(found)} traces, failing ones first", err=True)
+        write_page(html_file, pages)
+    ctx.exit(code)
+
+
+def _require_reports(
+    reports: tuple[str | None, ...], html_file: str | None, traces: tuple[str, ...], mapping: Path | None
+) -> None:
+    for file in reports:
+        require_report(file, traces, mapping)
+        require_distinct([file, html_file])
+    require_report(html_file, traces, mapping)
+
+
+def _require_followable(judge: Judge, traces: tuple[str, ...]) -> None:
+    if judge.covering or judge.mutations:
+        raise click.UsageError("--follow cannot be combined with --coverage, --min-coverage or --mutations")
+    if judge.diagram is not None:
+        raise click.UsageError("--follow cannot be combined with --html, as it keeps no earlier states")
+    if len(traces) > 1 and STANDARD_INPUT in traces:
+        raise click.UsageError("--follow cannot read standard input together with other traces")
+    if len(traces) > 1 and (log := judge.log()) is not None and log.is_folder:
+        raise click.UsageError("--follow takes each file for a run, but the mapping says that a folder is one run")
+
+
+def _write_reports(
+    found: list[Judgement], code: int, json_file: str | None, junit_file: str | None, github: bool | None
+) -> None:
+    if json_file is not None:
+        write_json(json_file, {"exit_code": code, "traces": [judgement.data for judgement in found]})
+    if junit_file is not None:
+        from ..conformance.reports.junit import junit_report
+
+        write_output(junit_file, [junit_report(found)])
+    if github or (github is None and os.environ.get("GITHUB_ACTIONS")):
+        sys.stdout.flush()
+        for command in workflow_commands(found):
+            click.echo(command, err=True)
+
+
+def exit_code_of(codes: list[int]) -> int:
+    """Return the most severe of the traces' exit codes."""
+    bad = {code for code in codes if code}
+    severe = next((code for code in MOST_SEVERE_FIRST if code in bad), None)
+    return severe or max(bad - {INCONCLUSIVE}, default=INCONCLUSIVE if bad else 0)

@@ -1,0 +1,130 @@
+"""Prints the output of `comitia validate`: failures in full, successes in one line, and each warning once."""
+
+from __future__ import annotations
+
+import re
+import sys
+from collections import Counter
+from collections.abc import Iterator
+from dataclasses import dataclass, field
+from typing import Any
+
+import click
+
+from ..conformance.batch import Judgement
+from ..conformance.mutation import score_lines
+from ..conformance.replay.coverage import coverage_lines
+from ..conformance.reports.text import printable
+from ..conformance.validation import Verdict
+
+MAX_LINES = 10
+"""Conforming traces are listed individually only if there are at most this many traces."""
+MAX_REPORTS = 5
+"""Maximum number of failing traces whose reports are printed in full."""
+MAX_WARNINGS = 10
+MAX_NAMES = 12
+"""Maximum number of names in one line of the summary."""
+ERRORS = (Verdict.MALFORMED, Verdict.ERROR)
+WORDS = {Verdict.CONFORMS: ("conforms", "conform"), Verdict.DOES_NOT_CONFORM: ("does not conform", "do not conform")}
+"""The singular and plural wording of a verdict, for those verdicts where the two differ."""
+NUMBER = re.compile(r"\d+")
+
+
+@dataclass(slots=True)
+class Summary:
+    """Prints judgements as they arrive. With `is_quiet`, nothing goes to standard output."""
+
+    total: int
+    is_quiet: bool = False
+    _verdicts: Counter[Verdict] = field(default_factory=Counter)
+    _scores: list[dict[str, Any]] = field(default_factory=list)
+    _warnings: dict[str, list[tuple[str, str]]] = field(default_factory=dict)
+    """(trace name, warning) pairs, grouped so that warnings which differ only in their numbers are printed once."""
+    _ignored: Counter[str] = field(default_factory=Counter)
+    _absent: list[str] | None = None
+    """The events of the mapping that none of the traces contains."""
+    _checks: dict[str, None] = field(default_factory=dict)
+    """The distinct lines that say which invariants and properties were checked."""
+    _announced: str = ""
+    """The start of the next report, which is already printed."""
+
+    def announce(self, text: str) -> None:
+        """Print the verdict on a refused trace while its diagnosis is still being computed."""
+        if self._failed < MAX_REPORTS:
+            self._print(text)
+            self._announced = f"{text}\n"
+
+    @property
+    def _failed(self) -> int:
+        return self._verdicts.total() - self._verdicts[Verdict.CONFORMS]
+
+    def add(self, judgement: Judgement) -> None:
+        """Count one judgement, and print as much of its report as the output limits allow."""
+        verdict = judgement.verdict
+        self._verdicts[verdict] += 1
+        announced, self._announced = self._announced, ""
+        if "checked" in judgement.data:
+            self._add_scope(judgement.data)
+        if "mutations" in judgement.data:
+            self._scores.append(judgement.data["mutations"])
+        for text in judgement.warnings:
+            self._warnings.setdefault(NUMBER.sub("#", text), []).append((judgement.name, text))
+        if verdict is Verdict.CONFORMS:
+            if self.total <= MAX_LINES:
+                self._print(judgement.title)
+            return
+        text = judgement.text if self._failed <= MAX_REPORTS else judgement.title
+        if verdict in ERRORS:
+            sys.stdout.flush()
+            click.echo(text, err=True)
+        elif f"{text}\n" != announced:
+            self._print(text.removeprefix(announced))
+
+    def _add_scope(self, data: dict[str, Any]) -> None:
+        self._ignored.update(data["ignored_names"])
+        absent = data["absent_events"]
+        self._absent = absent if self._absent is None else [name for name in self._absent if name in absent]
+        if data["checked"]:
+            self._checks[f"checked: {', '.join(data['checked'])}"] = None
+        if data["not_checked"]:
+            names = f"{_listed(data['not_checked'])} of {data['configuration']}"
+            self._checks[f"not checked: {names} (name them in the mapping's `invariants` or `properties`)"] = None
+
+    def _scope_lines(self) -> Iterator[str]:
+        yield from self._checks
+        if self._ignored:
+            yield f"ignored lines: {_listed([f'{count} × {name}' for name, count in self._ignored.most_common()])}"
+        if self._absent:
+            yield f"events that never occur: {_listed(self._absent)}"
+
+    def finish(self, coverage: dict[str, Any]) -> None:
+        """Print the warnings, what was checked and ignored, the mutation score, the coverage and the totals."""
+        sys.stdout.flush()
+        groups = sorted(self._warnings.values(), key=len, reverse=True)
+        for group in groups[:MAX_WARNINGS]:
+            name, text = group[0]
+            others = len(group) - 1
+            more = f" (and {others} more trace{'s' if others > 1 else ''})" if others else ""
+            click.echo(printable(f"{name}: warning: {text}{more}"), err=True)
+        if len(groups) > MAX_WARNINGS:
+            more = len(groups) - MAX_WARNINGS
+            click.echo(f"and {more} more warning{'s' if more > 1 else ''}; `--json` shows all", err=True)
+        for line in (*self._scope_lines(), *score_lines(self._scores), *coverage_lines(coverage)):
+            self._print(printable(line))
+        if self.total > 1:
+            parts = [self._count(verdict) for verdict in Verdict if self._verdicts[verdict]]
+            self._print(f"{self.total} traces: {', '.join(parts)}")
+
+    def _count(self, verdict: Verdict) -> str:
+        count = self._verdicts[verdict]
+        one, several = WORDS.get(verdict, (str(verdict), str(verdict)))
+        return f"{count} {one if count == 1 else several}"
+
+    def _print(self, text: str) -> None:
+        if not self.is_quiet:
+            click.echo(text)
+
+
+def _listed(names: list[str]) -> str:
+    more = f", and {len(names) - MAX_NAMES} more" if len(names) > MAX_NAMES else ""
+    return ", ".join(names[:MAX_NAMES]) + more

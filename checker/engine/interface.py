@@ -1,0 +1,141 @@
+"""The interface of the engines, and the parameters of a check."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterator
+from contextlib import contextmanager
+from pathlib import Path
+from typing import Protocol, runtime_checkable
+
+from ...model.diagnostics import InputError
+from ...model.problem import Problem
+from ...model.structs import Struct, field
+from ..results.check_result import CheckResult, Counterexample, Stats
+
+
+class Limits(Struct, eq=True):
+    """Bounds on a search; None means unbounded. Reaching one with nothing violated gives the verdict `incomplete`."""
+
+    max_states: int | None = None
+    max_depth: int | None = None
+
+
+class Interruption(Struct, frozen=False):
+    """A request to stop a search, set by a signal handler.
+
+    While `is_polled` is set, the search checks `is_requested` regularly and stops after the current state. At other
+    times nothing checks it, so the signal handler must raise an exception instead.
+    """
+
+    is_requested: bool = False
+    is_polled: bool = False
+
+    @contextmanager
+    def polled(self, *, is_polled: bool = True) -> Iterator[None]:
+        """Set `is_polled` for the duration of a `with` block."""
+        before, self.is_polled = self.is_polled, is_polled
+        try:
+            yield
+        finally:
+            self.is_polled = before
+
+
+class Interrupted(KeyboardInterrupt):
+    """Raised when a check is interrupted. `result` holds what it had found so far."""
+
+    def __init__(self, result: CheckResult) -> None:
+        super().__init__()
+        self.result = result
+
+
+class Checkpointing(Struct, eq=True):
+    """The checkpoint settings: where to write checkpoints, how often, and the folder to resume from, if any."""
+
+    folder: Path
+    minutes: float = 10.0
+    resume: Path | None = None
+    interruption: Interruption = field(default_factory=Interruption)
+
+
+def damaged_checkpoint(path: Path) -> InputError:
+    """Return the error for a checkpoint whose checksum is wrong."""
+    return InputError(f"the checkpoint {path} is damaged", expected="the file as it was written")
+
+
+FINGERPRINTS = ("64", "128", "exact")
+"""The choices for storing a seen state: a fingerprint of that many bits, or `exact` for the whole state."""
+
+
+class Options(Struct, eq=True):
+    """The options of an exhaustive search.
+
+    keep_going: continue after a violated invariant or action property, and report each one once.
+    counterexamples: with `keep_going`, the most violations to report for each. Only the interpreter gives several.
+    vacuity: if nothing is violated, warn about actions that were never enabled and conditions never TRUE.
+    coverage: count how often each conjunct and branch was evaluated, and how often it was true.
+    why: the name of an action whose guards are evaluated separately in every state found.
+    record_graph: keep the steps between states.
+    edge_arguments: with `record_graph`, also find the arguments of each step's action.
+    fingerprint: how the compiled engine stores seen states; one of FINGERPRINTS.
+    queue_megabytes: the memory for the compiled engine's queue, beyond which it spills to files. None means a quarter
+    of `memory_bytes`.
+    memory_bytes: the most memory for a compiled search. None means most of what the machine allows.
+    spill: the folder for the states that do not fit in memory.
+    all_warnings: give every vacuity warning, even if they fill more than a screen.
+    """
+
+    keep_going: bool = False
+    vacuity: bool = True
+    coverage: bool = False
+    why: str | None = None
+    record_graph: bool = False
+    checkpointing: Checkpointing | None = None
+    fingerprint: str = "64"
+    queue_megabytes: float | None = None
+    counterexamples: int = 1
+    edge_arguments: bool = False
+    memory_bytes: int | None = None
+    spill: Path | None = None
+    all_warnings: bool = False
+
+
+class Simulation(Struct, eq=True):
+    """The parameters of a simulation: the number of behaviours, the most steps in each, and the random seed."""
+
+    behaviours: int
+    depth: int
+    seed: int
+    shows_behaviour: bool = False
+    """True to return the first behaviour in place of a counterexample, if nothing is violated."""
+    allows: Callable[[int, tuple[object, ...]], bool] | None = None
+    """Restricts the behaviours, by testing whether a state may stand at an index. It needs the interpreted engine."""
+    record: Callable[[Counterexample], None] | None = None
+    """Receives each behaviour that ends without a violation. It needs the interpreted engine."""
+
+
+class Observer(Protocol):
+    """Receives the statistics of a running search, at most a few times a second."""
+
+    def progress(self, stats: Stats) -> None: ...
+
+
+@runtime_checkable
+class InitialObserver(Protocol):
+    """An Observer that is also told the number of initial states, if the interpreter computes them."""
+
+    def initial_states(self, generated: int, distinct: int) -> None: ...
+
+
+class Engine(Protocol):
+    """Checks the assumptions of a model, and then all its behaviours (`check`) or random ones (`simulate`).
+
+    Errors in the specification are returned in the result, not raised. A keyboard interrupt raises Interrupted.
+    """
+
+    name: str
+
+    def check(
+        self, problem: Problem, limits: Limits = ..., observer: Observer | None = None, options: Options = ...
+    ) -> CheckResult: ...
+
+    def simulate(self, problem: Problem, simulation: Simulation, observer: Observer | None = None) -> CheckResult: ...

@@ -1,0 +1,111 @@
+"""Handles requests to stop: Ctrl-C, SIGTERM, SIGHUP, and the time limit of `--stop-after`.
+
+All four have the same effect. A search that regularly checks for a stop request (`Interruption`) stops between two
+states and writes its checkpoint. Any other work is ended by an exception. A signal that was ignored when the command
+started, as under `nohup`, stays ignored.
+"""
+
+from __future__ import annotations
+
+import os
+import signal
+import time
+from collections.abc import Iterator
+from contextlib import contextmanager, suppress
+from typing import TYPE_CHECKING
+
+if TYPE_CHECKING:
+    from .interface import Interruption
+
+SIGNALS = (signal.SIGINT, signal.SIGTERM, signal.SIGHUP)
+TIME_IS_UP = 3
+"""The exit code when the time limit ends a search, the same as for any other limit."""
+REPEAT_SECONDS = 1.0
+"""Two SIGTERM or SIGHUP signals within this time count as one request to stop.
+
+The command `timeout` sends its signal twice: to the process, and then to its process group.
+"""
+NOTICE = b"stopping after the current state; press Ctrl-C to stop at once\n"
+
+
+class Stopped(KeyboardInterrupt):
+    """Raised by the signal handler to stop the command, which then exits with `exit_code`."""
+
+    def __init__(self, exit_code: int) -> None:
+        super().__init__()
+        self.exit_code = exit_code
+
+
+def exit_code_of(interrupt: KeyboardInterrupt) -> int:
+    """Return the exit code of an interrupted command: 128 plus the signal's number, or 3 if `--stop-after` expired."""
+    return interrupt.exit_code if isinstance(interrupt, Stopped) else 128 + signal.SIGINT
+
+
+class StopRequests:
+    """Handles the signals that ask this process to stop, and remembers the first such request."""
+
+    def __init__(self) -> None:
+        self.exit_code: int | None = None
+        """The exit code that belongs to the first request to stop; None until there is such a request."""
+        self._interruption: Interruption | None = None
+        self._is_reporting = False
+        self._last = float("-inf")
+
+    def listen(self) -> None:
+        """Install the signal handlers."""
+        for number in SIGNALS:
+            if signal.getsignal(number) is not signal.SIG_IGN:
+                signal.signal(number, self._request)
+
+    @contextmanager
+    def stopping(self, interruption: Interruption, seconds: float | None = None) -> Iterator[None]:
+        """Within a `with` block, record each request to stop, such as Ctrl-C, in `interruption` for the search to see.
+
+        If `seconds` is given, also request a stop after that time.
+        """
+        before = {number: signal.getsignal(number) for number in (*SIGNALS, signal.SIGALRM)}
+        self.exit_code, self._interruption, self._is_reporting = None, interruption, False
+        self.listen()
+        if seconds is not None:
+            signal.signal(signal.SIGALRM, self._request)
+            signal.setitimer(signal.ITIMER_REAL, seconds)
+        try:
+            yield
+        finally:
+            signal.setitimer(signal.ITIMER_REAL, 0)
+            self._interruption = None
+            for number, handler in before.items():
+                signal.signal(number, handler)
+
+    def report(self) -> None:
+        """Record that the search is over and its result is being printed.
+
+        From now on the first request to stop is ignored, so that the result is still printed.
+        """
+        signal.setitimer(signal.ITIMER_REAL, 0)
+        self._is_reporting = True
+
+    def _request(self, number: int, _frame: object) -> None:
+        now = time.monotonic()
+        is_same = number != signal.SIGINT and now - self._last < REPEAT_SECONDS
+        self._last = now
+        if is_same:
+            return
+        is_first = self.exit_code is None
+        if self.exit_code is None:
+            self.exit_code = TIME_IS_UP if number == signal.SIGALRM else 128 + number
+        if self._interruption is not None:
+            self._interruption.is_requested = True
+            if is_first and self._is_reporting:
+                return
+            if is_first and self._interruption.is_polled:
+                if number == signal.SIGINT:
+                    with suppress(OSError):
+                        # bypass sys.stderr, which the signal may have interrupted in the middle of a write
+                        os.write(2, NOTICE)
+                return
+        raise Stopped(self.exit_code)
+
+
+STOP_REQUESTS = StopRequests()
+"""The only instance, because a process has one handler for each signal."""

@@ -1,0 +1,227 @@
+"""Answers the commands of the explorer's page.
+
+The page holds the current path: the index of an initial state, then the index of each successor taken. The server keeps
+only caches, so several pages can use it at once.
+"""
+
+from __future__ import annotations
+
+import json
+from collections.abc import Callable
+from functools import cached_property, lru_cache
+from typing import Any
+
+from ...model.diagnostics import InputError
+from ...model.values import brief
+from ..explain.violations import why_disabled, why_false
+from ..interpreted.program import State
+from ..page.data import Data, Encoder, run_data
+from ..page.options import DiagramOptions
+from ..page.run import MAX_FRAMES, Run
+from ..report.explanation_text import action_lines, reason_lines
+from ..report.itf import typed_itf
+from ..report.page import conjunct_marks, guard_marks, next_as_test, plain_text, step_frames
+from ..results.check_result import Counterexample
+from ..results.difference import state_changes
+from .prefix import Prefix
+from .saved import STUTTERING, parse_trace, replay
+from .session import Session
+
+MAX_CHOICES = 300
+MAX_REFUSED_CHOICES = 5
+MAX_GRAPH_STATES = 300
+MAX_SEARCHED_STATES = 100_000
+
+
+class Explorer:
+    """The commands on one open model."""
+
+    def __init__(self, session: Session, diagram: DiagramOptions) -> None:
+        self._session, self._diagram = session, diagram
+        self._successors = lru_cache(maxsize=2 * MAX_FRAMES)(session.successors)
+        with session.active():
+            session.require_assumptions()
+            self._initial = session.initial_states()
+            self._allows = next_as_test(session.problem)
+
+    def answer(self, command: str, request: Any) -> Data:
+        """Run a command. Raise SpecError if the request is invalid or an evaluation fails."""
+        commands: dict[str, Callable[[list[int], str], Data]] = {
+            "start": lambda _path, _text: self._show([0] if len(self._initial) == 1 else []),
+            "path": lambda path, _text: self._show(path),
+            "choices": lambda path, _text: self._choices(path),
+            "graph": lambda _path, _text: self._graph_data(),
+            "save": lambda path, _text: self._save(path),
+            "load": lambda _path, text: self._load(text),
+            "evaluate": self._evaluate,
+            "find": self._find,
+            "why": self._why,
+        }
+        path, text = (request.get("path", []), request.get("text", "")) if isinstance(request, dict) else (None, None)
+        if command not in commands or not isinstance(path, list) or not isinstance(text, str):
+            raise InputError("this is not a request of the explorer")
+        with self._session.active():
+            return commands[command](path, text)
+
+    def _after(self, last: Prefix | None) -> list[Prefix]:
+        """Return the ways to extend a behaviour by one step, or the initial states if there is none yet."""
+        return self._initial if last is None else self._successors(last)
+
+    def _follow(self, path: list[int]) -> Prefix | None:
+        """Return the behaviour that a path selects, or None if the path is empty."""
+        if len(path) > MAX_FRAMES:
+            raise InputError(f"a path may have at most {MAX_FRAMES:,} states")
+        last: Prefix | None = None
+        for index in path:
+            options = self._after(last)
+            if type(index) is not int or not 0 <= index < len(options):
+                raise InputError("this path is not one of the model")
+            last = options[index]
+        return last
+
+    def _path_to(self, last: Prefix) -> list[int]:
+        """Return the path that selects a behaviour, up to its first step outside the constraints."""
+        path: list[int] = []
+        current: Prefix | None = None
+        for step in (step for step in last if step.action != STUTTERING or step.span is not None):
+            options = self._after(current)
+            index = next((index for index, one in enumerate(options) if one.step == step), None)
+            if index is None:
+                break
+            path.append(index)
+            current = options[index]
+        return path
+
+    def _show(self, path: list[int], note: str = "") -> Data:
+        session, last = self._session, self._follow(path)
+        steps = tuple(last or ())
+        violated = session.violated(last) if last else []
+        verdict = f"invariant {violated[0].name} is violated" if violated else "exploring"
+        reasons = why_false(session.program, violated[0].expr, steps) if violated else ()
+        run = Run(
+            session.name,
+            verdict if steps else "choose an initial state",
+            "fail" if violated else "open",
+            session.problem,
+            step_frames(steps, self._allows),
+            statistics="keys: a actions, b back, e evaluate, f find, g graph",
+            explanation=plain_text(reason_lines(reasons)),
+            marks=conjunct_marks(reasons),
+        )
+        return {"path": path, "run": run_data(run, self._diagram), "note": note}
+
+    def _choices(self, path: list[int]) -> Data:
+        last, encoder = self._follow(path), Encoder()
+        steps, options = tuple(last or ()), [one.step for one in self._after(last)]
+        enabled = {step.action for step in options}
+        before = steps[-1].state if steps else None
+        graph, states = self.__dict__.get("_graph"), [tuple(step.state.values()) for step in steps]
+        return {
+            "path": path,
+            "steps": [encoder.step(before, frame) for frame in step_frames(options[:MAX_CHOICES], None)],
+            "more": max(0, len(options) - MAX_CHOICES),
+            "disabled": [name for name in self._session.actions() if name not in enabled] if steps else [],
+            "visited": graph and [list(graph).index(state) for state in states if state in graph],
+            **encoder.tables(),
+        }
+
+    def _why(self, path: list[int], action: str) -> Data:
+        """Explain why the last state of the path has no step of an action."""
+        last, encoder = self._follow(path), Encoder()
+        everything = why_disabled(self._session.program, tuple(last), MAX_REFUSED_CHOICES) if last else ()
+        found = [status for status in everything if status.name == action]
+        text = plain_text(action_lines(found)) or f"No guard was found that disables {action}."
+        if any(status.is_enabled for status in found):
+            text = f"{action} is enabled, but its steps leave the constraints of the model."
+        marks = [{"label": mark.label, "place": encoder.place(mark.span)} for mark in guard_marks(found)]
+        return {"text": text, "marks": marks, **encoder.tables()}
+
+    def _evaluate(self, path: list[int], text: str) -> Data:
+        """Evaluate an expression in the last state. One with primes is evaluated on the last step."""
+        session, encoder = self._session, Encoder()
+        last = self._follow(path)
+        states = [one for one in (last and last.before, last) if one]
+        expr = session.expression(text)
+        has_primes = session.program.analysis.facts(expr).primed
+        value = encoder.values.index(session.value(expr, *states[-2 if has_primes else -1 :]))
+        return {"value": value, **encoder.tables()}
+
+    def _find(self, path: list[int], text: str) -> Data:
+        """Extend the path by a shortest way to a state that satisfies a predicate."""
+        last = self._follow(path)
+        found = self._session.find(
+            self._session.predicate(text), [last] if last else self._initial, MAX_SEARCHED_STATES
+        )
+        if found.path is None:
+            which = "all" if found.is_complete else "the first"
+            return self._show(path, f"Not found in {which} {found.distinct:,} states that are reachable from here.")
+        return self._show(self._path_to(found.path), f"Found after searching {found.distinct:,} states.")
+
+    def _save(self, path: list[int]) -> Data:
+        trace = typed_itf(Counterexample(tuple(self._follow(path) or ())), self._session.name)
+        return {"text": json.dumps(trace, indent=2) + "\n"}
+
+    def _load(self, text: str) -> Data:
+        """Follow a behaviour in the Informal Trace Format for as long as the model allows it."""
+        trace = parse_trace(text.removeprefix("\ufeff"), "the file")
+        replayed, note = replay(self._session, trace), ""
+        states = replayed.states
+        if outside := next((one for one in states if not self._session.is_inside(one)), None):
+            note = f"State {len(outside)} of the file is outside the constraints of the model."
+        elif len(states) < len(trace.states):
+            note = f"State {len(states) + 1} of the file is not possible in this model."
+        elif trace.loop is not None and replayed.behaviour.loop is None:
+            note = f"The file's last step, back to state {trace.loop + 1}, is not possible in this model."
+        elif trace.loop is not None:
+            note = f"The behaviour of the file repeats from state {trace.loop + 1} for ever."
+        return self._show(self._path_to(states[-1]) if states else [], note)
+
+    @cached_property
+    def _graph(self) -> dict[State, tuple[list[int], list[Prefix], Prefix]]:
+        """All reachable states in breadth-first order, each with a shortest path, its successors and its behaviour."""
+        graph: dict[State, tuple[list[int], list[Prefix], Prefix]] = {}
+        queue = [([index], start) for index, start in enumerate(self._initial)]
+        for path, last in queue:
+            if last.state in graph:
+                continue
+            if len(graph) == MAX_GRAPH_STATES:
+                raise InputError(
+                    f"the graph has more than {MAX_GRAPH_STATES} states",
+                    hint="use smaller constants, or write it with `comitia check --dump graph.dot`",
+                )
+            successors = self._successors(last)
+            graph[last.state] = path, successors, last
+            queue += [([*path, index], one) for index, one in enumerate(successors) if one.state not in graph]
+        if not graph:
+            raise InputError("the model has no states")
+        return graph
+
+    def _differences(self, state: Prefix) -> list[str]:
+        """Describe a state by the entries in which it differs from the first initial state."""
+        changes, _ = state_changes(self._initial[0].step.state, state.step.state)
+        return [
+            f"{change.path} − {brief(change.before)}"
+            if change.after is None
+            else f"{change.path} {'+' if change.before is None else '='} {brief(change.after)}"
+            for change in changes
+        ]
+
+    def _graph_data(self) -> Data:
+        session, encoder = self._session, Encoder()
+        numbers = {state: number for number, state in enumerate(self._graph)}
+        nodes = [
+            {
+                "state": encoder.named(state.step.state),
+                "label": self._differences(state),
+                "path": path,
+                "violated": bool(session.violated(state)),
+            }
+            for path, _, state in self._graph.values()
+        ]
+        edges = {
+            (numbers[state], numbers[one.state]): one.step.action
+            for state, (_, successors, _) in self._graph.items()
+            for one in successors
+            if one.state != state
+        }
+        return {"nodes": nodes, "edges": [(*ends, action) for ends, action in edges.items()], **encoder.tables()}

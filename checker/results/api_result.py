@@ -1,0 +1,173 @@
+"""The result that the Python API returns. It holds only plain Python values, so it stays valid after later checks."""
+
+from __future__ import annotations
+
+from typing import Any
+
+from ...model.source import Span
+from ...model.structs import Struct, field
+from . import notebook
+from .check_result import CheckResult, Step, Verdict
+from .plain_values import Converter
+
+
+class Place(Struct, eq=True):
+    """A range of a source file. Lines and columns count from 1, and the end is inclusive."""
+
+    file: str
+    line: int
+    column: int
+    end_line: int
+    end_column: int
+
+    @staticmethod
+    def of(span: Span) -> Place:
+        return Place(span.source.name, span.line, span.column, span.end_line, span.end_column)
+
+    def __str__(self) -> str:
+        return f"{self.file}:{self.line}:{self.column}"
+
+
+class TraceStep(Struct, eq=True):
+    """One state of a behaviour, with the action that led to it and that action's arguments.
+
+    `action` is None for the initial state.
+    """
+
+    action: str | None
+    arguments: dict[str, Any]
+    state: dict[str, Any]
+    place: Place | None = None
+    """The place of the action's definition."""
+    watched: dict[str, Any] = field(default_factory=dict)
+
+    __iter__ = None  # without this, `__getitem__` would make a step look like a sequence
+
+    def __getitem__(self, variable: str) -> Any:
+        """Return the value of a variable in the state."""
+        return self.state[variable]
+
+
+class Result(Struct, eq=True):
+    """The outcome of `check` or `simulate`. docs/python.md describes the fields."""
+
+    verdict: str
+    violated: str | None
+    generated: int
+    distinct: int
+    depth: int
+    seconds: float
+    engine: str
+    trace: tuple[TraceStep, ...]
+    loop: int | None
+    error: str | None
+    warnings: tuple[str, ...]
+    behaviours: int | None
+    seed: int | None
+    exit_code: int
+    explanation: dict[str, Any] | None = None
+    report: str = ""
+    """The text that `comitia check` prints."""
+    loop_step: TraceStep | None = None
+    """The step from the last state of the trace back to `trace[loop]`. Its `action` is None if it stutters."""
+
+    @property
+    def passed(self) -> bool:
+        """True if the search was complete and found nothing wrong."""
+        return self.verdict == Verdict.PASS
+
+    def __bool__(self) -> bool:
+        """Return `passed`, so that `assert comitia.check(...)` fails unless the check passed."""
+        return self.passed
+
+    def _repr_html_(self) -> str:
+        return notebook.preformatted(self.report)
+
+
+class Validation(Struct, eq=True):
+    """The outcome of `validate`. It is truthy only if the trace conforms."""
+
+    verdict: str
+    report: str
+    warnings: tuple[str, ...]
+    details: dict[str, Any]
+    exit_code: int
+
+    def __bool__(self) -> bool:
+        return self.exit_code == 0
+
+    def _repr_html_(self) -> str:
+        return notebook.preformatted(self.report)
+
+
+class Proof(Struct, eq=True):
+    """The outcome of `prove_inductive`. It is truthy only if the invariant is proved. docs/proofs.md has the fields."""
+
+    verdict: str
+    bounds: tuple[str, ...]
+    assumptions: tuple[str, ...]
+    trace: tuple[TraceStep, ...]
+    report: str
+    warnings: tuple[str, ...]
+    details: dict[str, Any]
+    exit_code: int
+
+    def __bool__(self) -> bool:
+        return self.exit_code == 0
+
+    def _repr_html_(self) -> str:
+        return notebook.preformatted(self.report)
+
+
+class InferredProof(Proof, eq=True):
+    """The outcome of `prove_infer`."""
+
+    text: str | None
+    """The lemmas and the inductive invariant, as TLA+ definitions."""
+
+
+class Sweep(list[tuple[dict[str, Any], Result]]):
+    """The outcome of `sweep`: each combination of constants, with its result."""
+
+    def rows(self) -> list[dict[str, Any]]:
+        """Return a table with the constants and the main figures, such as `pandas.DataFrame` accepts."""
+        figures = ("verdict", "violated", "distinct", "depth", "seconds")
+        return [{**values, **{name: getattr(result, name) for name in figures}} for values, result in self]
+
+    def _repr_html_(self) -> str:
+        return notebook.table(self.rows())
+
+
+def plain_step(step: Step, converter: Converter) -> TraceStep:
+    """Convert an engine's step to plain Python values."""
+    place = None if step.span is None else Place.of(step.span)
+    arguments, state, watched = map(converter.plain_fields, (step.arguments, step.state, step.watched))
+    return TraceStep(step.action, arguments, state, place, watched)
+
+
+def plain_result(result: CheckResult, converter: Converter) -> Result:
+    """Convert an engine's result to plain Python values.
+
+    Call this before the next check starts. TLA+ values depend on the order in which strings compare, and each check
+    resets that order for the whole process.
+    """
+    stats, counterexample = result.stats, result.counterexample
+    steps = () if counterexample is None else counterexample.steps
+    closing = None if counterexample is None else counterexample.closing_step
+    return Result(
+        verdict=str(result.verdict),
+        violated=result.violated,
+        generated=stats.generated,
+        distinct=stats.distinct,
+        depth=stats.depth,
+        seconds=stats.seconds,
+        engine=result.engine,
+        trace=tuple(plain_step(step, converter) for step in steps),
+        loop=None if counterexample is None else counterexample.loop,
+        error=None if result.error is None else str(result.error),
+        warnings=result.warnings,
+        behaviours=stats.behaviours,
+        seed=result.seed,
+        exit_code=result.exit_code,
+        loop_step=None if closing is None else plain_step(closing, converter),
+    )

@@ -1,0 +1,286 @@
+"""The result of a check: verdict, statistics and counterexample. Engines return it and reports read it."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Mapping, Sequence
+from enum import StrEnum
+from typing import TYPE_CHECKING
+
+from ...model.diagnostics import SpecError
+from ...model.source import Span
+from ...model.structs import Struct, field
+
+if TYPE_CHECKING:
+    from .explanation import Explanation
+
+
+class Verdict(StrEnum):
+    PASS = "pass"
+    ASSUMPTION = "assumption"
+    DEADLOCK = "deadlock"
+    INVARIANT = "invariant"
+    ACTION = "action"
+    PROPERTY = "property"
+    ASSERT = "assert"
+    ERROR = "error"
+    INCOMPLETE = "incomplete"
+
+
+EXIT_CODES: dict[Verdict, int] = {
+    Verdict.PASS: 0,
+    Verdict.INCOMPLETE: 3,
+    Verdict.ASSUMPTION: 10,
+    Verdict.DEADLOCK: 11,
+    Verdict.INVARIANT: 12,
+    Verdict.ACTION: 13,
+    Verdict.PROPERTY: 13,
+    Verdict.ASSERT: 14,
+}
+"""The exit code for each verdict. The codes are TLC's (tlc2/output/EC.java), except 3 for an incomplete search.
+
+A result that holds an error exits with that error's code instead.
+"""
+
+
+class Step(Struct, eq=True):
+    """One state of a behaviour, as a map from variable names to TLA+ values, and the action that led to it.
+
+    `action` is None for an initial state.
+    """
+
+    state: dict[str, object]
+    action: str | None = None
+    span: Span | None = None
+    arguments: dict[str, object] = field(default_factory=dict)
+    """The arguments of the action, by parameter name."""
+    watched: dict[str, object] = field(default_factory=dict)
+    """The value of each `--watch` expression, by its text."""
+
+
+class Counterexample(Struct, eq=True):
+    """A behaviour from an initial state. If `loop` is set, its last states repeat for ever; otherwise it is finite."""
+
+    steps: tuple[Step, ...]
+    loop: int | None = None
+    """The index in `steps` to which the behaviour returns after its last state.
+
+    If the behaviour ends by stuttering for ever, this is the index of the last state.
+    """
+    closing_action: str | None = None
+    """The action that leads from the last state back to `steps[loop]`; None if the behaviour ends in stuttering."""
+    closing_span: Span | None = None
+    closing_arguments: dict[str, object] = field(default_factory=dict)
+    closing_watched: dict[str, object] = field(default_factory=dict)
+    """The value of each `--watch` expression with primes on the step from the last state back to `steps[loop]`."""
+
+    @property
+    def closing_step(self) -> Step | None:
+        """The step from the last state back to `steps[loop]`, or None if the behaviour is finite."""
+        if self.loop is None:
+            return None
+        target = self.steps[self.loop]
+        watched = {**target.watched, **self.closing_watched}
+        return Step(target.state, self.closing_action, self.closing_span, self.closing_arguments, watched)
+
+    @property
+    def is_stuttering(self) -> bool:
+        """True if the behaviour stays in its last state for ever."""
+        return self.loop is not None and self.closing_action is None
+
+
+class Stats(Struct, eq=True, frozen=False):
+    """The statistics of a search. The counts follow TLC; `checker.interpreted.search` defines them."""
+
+    generated: int = 0
+    distinct: int = 0
+    depth: int = 0
+    queue: int = 0
+    seconds: float = 0.0
+    actions: dict[str, tuple[int, int]] = field(default_factory=dict)
+    """For each action of Next, in order: how many states it generated, and how many of them were new.
+
+    It is filled in when a search ends.
+    """
+    behaviours: int | None = None
+    """The number of behaviours that a simulation has started; None for an exhaustive search."""
+    fingerprints: Fingerprints | None = None
+    """Statistics of the fingerprint table. None if the engine compares whole states, as the interpreter does."""
+    hint: str | None = None
+    """In a progress report of a long search: why the search may never end."""
+    queries: int | None = None
+    """The number of solver queries of the symbolic engine, which counts no states. None for the other engines."""
+    usage: Usage | None = None
+    """The memory and disk use of a compiled search."""
+
+
+class Usage(Struct, eq=True):
+    """The peak resident memory of Python and the compiled search together, and the peak size of its files."""
+
+    memory_bytes: int
+    disk_bytes: int
+
+
+class Fingerprints(Struct, eq=True):
+    """The fingerprint table of a search, and the chance that a collision made the search miss a state.
+
+    `bits` is the width of a fingerprint, or None if whole states were compared. `table_bytes` is the size of the table.
+    `calculated` and `observed` are two estimates of the chance. `calculated` assumes that fingerprints are random.
+    `observed` is derived from the two closest fingerprints; it is None for 128-bit fingerprints, because only 64 of
+    their bits are examined. TLC reports the same two estimates (tlc2/tool/fp/FPSet, `checkFPs`).
+    """
+
+    bits: int | None
+    table_bytes: int
+    calculated: float
+    observed: float | None
+
+
+class Violation(Struct, eq=True):
+    """A violated property or a deadlock, with a behaviour that shows it."""
+
+    verdict: Verdict
+    violated: str | None
+    counterexample: Counterexample
+    is_of_prefix: bool = False
+    """True if this finite behaviour violates a temporal property, however it continues."""
+    explanation: Explanation | None = None
+
+
+class Count(Struct, eq=True):
+    """The number of times an expression evaluated to TRUE and to FALSE. A non-Boolean value counts as TRUE."""
+
+    span: Span
+    true: int
+    false: int
+
+    @property
+    def evaluated(self) -> int:
+        return self.true + self.false
+
+
+class Guard(Struct, eq=True):
+    """How often a guard (an enabling condition) of an action was TRUE, and how often FALSE.
+
+    `alone` counts the states in which this guard was the only obstacle: for some values of the action's bound
+    variables, no other guard in the same disjunct was FALSE.
+    """
+
+    span: Span
+    true: int
+    false: int
+    alone: int
+
+    @property
+    def evaluated(self) -> int:
+        return self.true + self.false
+
+
+class ActionReport(Struct, eq=True):
+    """The `--why` report on an action: the states it generated, the distinct ones, and the counts of its guards."""
+
+    name: str
+    span: Span | None
+    generated: int
+    distinct: int
+    guards: tuple[Guard, ...]
+
+    @property
+    def blocking(self) -> Guard | None:
+        """The guard that most likely disabled the action; None if the action was enabled or no guard was FALSE.
+
+        If some guards were never TRUE, only those are considered. The guard chosen is the one that was most often FALSE
+        while no other guard was.
+        """
+        if self.generated:
+            return None
+        never = [guard for guard in self.guards if guard.false and not guard.true]
+        most = max(never or self.guards, key=lambda guard: (guard.alone, guard.false), default=None)
+        return most if most is not None and most.false else None
+
+
+class StateGraph(Struct, eq=True):
+    """The states of a search in order of discovery, and the steps between them that satisfy the constraints."""
+
+    variables: tuple[str, ...]
+    states: Sequence[tuple[object, ...]]
+    initial: Sequence[int]
+    """The indices of the initial states."""
+    actions: Sequence[str]
+    origins: Sequence[int]
+    targets: Sequence[int]
+    labels: Sequence[int]
+    """For each step, the index of its action in `actions`. The same step may be listed twice.
+
+    `origins` and `targets` are parallel lists with the indices of each step's two states.
+    """
+    arguments: Mapping[tuple[int, int, str], Sequence[Mapping[str, object]]] = field(default_factory=dict)
+    """For each (origin, target, action): the choices of arguments that give the step, if they were requested."""
+
+    def steps(self) -> Iterator[tuple[int, int, str]]:
+        """Yield (origin, target, action) for each distinct step, in order of discovery."""
+        seen: set[tuple[int, str]] = set()
+        expanded = -1
+        for origin, target, label in zip(self.origins, self.targets, self.labels, strict=True):
+            if origin != expanded:
+                # Steps are grouped by origin, so duplicates need to be looked for only within one group.
+                expanded = origin
+                seen.clear()
+            action = self.actions[label]
+            if (target, action) not in seen:
+                seen.add((target, action))
+                yield origin, target, action
+
+
+class CheckResult(Struct, eq=True):
+    """The outcome of a check.
+
+    `violations` holds every violation; `violated` and `counterexample` describe the first. `coverage`, `why` and
+    `graph` are None unless they were requested.
+    """
+
+    verdict: Verdict
+    stats: Stats
+    engine: str
+    violated: str | None = None
+    counterexample: Counterexample | None = None
+    error: SpecError | None = None
+    warnings: tuple[str, ...] = ()
+    violations: tuple[Violation, ...] = ()
+    violated_at: Span | None = None
+    """The source location of a violated assumption."""
+    is_postcondition: bool = False
+    """True if the FALSE formula is a POSTCONDITION and not an ASSUME. Both give the verdict `assumption`."""
+    possible: tuple[tuple[str, bool], ...] = ()
+    """Each predicate that the configuration lists under _POSSIBLE (it must be reachable), and whether it was ever TRUE.
+
+    `violated` may name a predicate that was never TRUE.
+    """
+    coverage: tuple[Count, ...] | None = None
+    why: ActionReport | None = None
+    graph: StateGraph | None = None
+    seed: int | None = None
+    """The random seed of a simulation."""
+    bounds: tuple[str, ...] = ()
+    """The limits of a symbolic check other than its depth, each as a phrase."""
+    unchecked: tuple[str, ...] = ()
+    """Those of `warnings` that say that a temporal property was skipped. The verdict is then never `pass`."""
+    expected_warnings: tuple[str, ...] = ()
+    """Those of `warnings` that the entry of a bundled model expects."""
+
+    @property
+    def unexpected_warnings(self) -> tuple[str, ...]:
+        return tuple(warning for warning in self.warnings if warning not in self.expected_warnings)
+
+    @property
+    def explanation(self) -> Explanation | None:
+        """The explanation of `counterexample`, or None if there is none."""
+        return self.violations[0].explanation if self.violations and self.error is None else None
+
+    @property
+    def exit_code(self) -> int:
+        if self.error is not None:
+            return self.error.exit_code
+        if self.violations and self.violations[0].is_of_prefix:
+            # If a finite behaviour violates a temporal property, TLC uses the exit code of a violated invariant.
+            return EXIT_CODES[Verdict.INVARIANT]
+        return EXIT_CODES[self.verdict]

@@ -1,0 +1,117 @@
+"""Computes the differences between two values, down to single function entries and set elements."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Mapping, Sequence
+
+from ...model import values
+from ...model.structs import Struct
+from ...model.values import Value
+from ...model.values.persistent_sets import written_out
+
+MAX_ELEMENTS = 8
+"""If more than this many elements are added to or removed from a set, its whole old and new values are shown."""
+
+
+class Change(Struct, eq=True):
+    """One difference between two values, at a `path` such as `log[n1].term`.
+
+    `before` is None for an addition, and `after` is None for a removal. If `is_element` is True, an element was added
+    to or removed from the set at `path`. Otherwise the function entry at `path` changed. `moves_rest` is True if a
+    sequence entry was inserted or removed, so that the later entries moved.
+    """
+
+    path: str
+    before: Value | None
+    after: Value | None
+    is_element: bool = False
+    moves_rest: bool = False
+
+
+def state_changes(before: Mapping[str, Value], after: Mapping[str, Value]) -> tuple[list[Change], list[str]]:
+    """Return the changes between two states, and the names of the unchanged variables, in the order of variables."""
+    changed: list[Change] = []
+    unchanged: list[str] = []
+    for name, value in after.items():
+        found = (
+            list(changes(name, before[name], value, finds_moves=True))
+            if name in before
+            else [Change(name, None, value)]
+        )
+        changed.extend(found)
+        if not found:
+            unchanged.append(name)
+    return changed, unchanged
+
+
+def changes(path: str, before: Value, after: Value, *, finds_moves: bool = False) -> Iterator[Change]:
+    """Yield the differences between two values, each with its path.
+
+    With `finds_moves`, an insertion into or removal from a sequence is one change, although later entries shift.
+    """
+    if before == after:
+        return
+    before, after = written_out(before), written_out(after)
+    if values.is_function(before) and values.is_function(after) and len(before) > 1 and len(after) > 1:
+        yield from _function_changes(path, before, after, finds_moves)
+    elif type(before) is frozenset and type(after) is frozenset and len(before ^ after) <= MAX_ELEMENTS:
+        yield from (Change(path, element, None, True) for element in values.ordered(before - after))
+        yield from (Change(path, None, element, True) for element in values.ordered(after - before))
+    else:
+        yield Change(path, before, after)
+
+
+def _function_changes(path: str, before: Value, after: Value, finds_moves: bool) -> Iterator[Change]:
+    """Compare two functions entry by entry. If their domains are disjoint, yield one replacement of the whole."""
+    old, new = before[0], after[0]
+    if finds_moves and old.is_sequence and new.is_sequence and len(old) != len(new):
+        moved = _moving_changes(path, before[1:], after[1:])
+        if moved:
+            yield from moved
+            return
+    if old.as_set.isdisjoint(new.as_set):
+        yield Change(path, before, after)
+        return
+    for key, position in old.items():
+        here = path + step(key)
+        if key in new:
+            yield from changes(here, before[position], after[new[key]], finds_moves=finds_moves)
+        else:
+            yield Change(here, before[position], None)
+    for key, position in new.items():
+        if key not in old:
+            yield Change(path + step(key), None, after[position])
+
+
+def _moving_changes(path: str, before: Sequence[Value], after: Sequence[Value]) -> list[Change]:
+    """Describe the difference between two sequences as a few insertions or removals that shift the later entries.
+
+    Return [] if the sequences have no common suffix, or if more than MAX_ELEMENTS entries were inserted or removed.
+    """
+    short = min(len(before), len(after))
+    first = next((i for i in range(short) if before[i] != after[i]), short)
+    behind = next((i for i in range(short - first) if before[-1 - i] != after[-1 - i]), short - first)
+    lost, gained = before[first : len(before) - behind], after[first : len(after) - behind]
+    if not behind or len(lost) + len(gained) > MAX_ELEMENTS:
+        return []
+    return [
+        *(Change(path + step(first + i), value, None, moves_rest=True) for i, value in enumerate(lost, 1)),
+        *(Change(path + step(first + i), None, value, moves_rest=True) for i, value in enumerate(gained, 1)),
+    ]
+
+
+def step(key: Value) -> str:
+    """Return the path suffix that selects the entry at `key`: `.field` or `[key]`."""
+    return f".{key}" if type(key) is str and key.isidentifier() else f"[{values.show(key)}]"
+
+
+def nearest_element(item: Value, elements: frozenset[Value]) -> Value | None:
+    """Return the function in a set that has the domain of `item` and differs from it in the fewest entries."""
+    alike = [element for element in elements if values.is_function(element) and element[0] is item[0]]
+    least = min((distance(element, item) for element in alike), default=None)
+    return min((element for element in alike if distance(element, item) == least), key=values.show, default=None)
+
+
+def distance(a: Value, b: Value) -> int:
+    """Count the entries in which two functions with the same domain differ."""
+    return sum(x != y for x, y in zip(a[1:], b[1:], strict=True))

@@ -1,0 +1,148 @@
+"""The explanation of a violation. The package `explain` computes it, and the reports print it.
+
+States are identified by their index in the counterexample, starting at 0. The text report numbers them from 1.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+
+from ...model.source import Span
+from ...model.structs import Struct
+
+DROPPED = ("DroppedGuards", "DroppedRules")
+"""The constants by which a bundled model drops guards of its specification."""
+
+
+class Binding(Struct, eq=True):
+    """The value of a bound variable, a parameter or a subexpression. `name` is its source text.
+
+    `text` is the value in TLA+ notation, truncated if it is long.
+    """
+
+    name: str
+    value: object
+    text: str
+    since: int | None = None
+    """The state in which the expression took this value, or in which the value entered the quantifier's set.
+
+    It is None if that is unknown or the initial state.
+    """
+
+
+class Reason(Struct, eq=True):
+    """A formula with its truth value, and the subformulas that decide it (`because`).
+
+    `bindings` holds the names that the formula binds for `because`: a quantifier's variables or a call's parameters.
+    `values` holds its operands and the parts of the state that it reads.
+    """
+
+    span: Span
+    text: str
+    holds: bool
+    bindings: tuple[Binding, ...] = ()
+    values: tuple[Binding, ...] = ()
+    because: tuple[Reason, ...] = ()
+    note: str | None = None
+    """A further fact, such as the element that is missing from a set."""
+    comment: str | None = None
+    """The comment above the definition that the formula calls."""
+    state: int | None = None
+    """The state in which a part of a temporal formula is evaluated; None if it is that of the enclosing formula."""
+
+    def walk(self) -> Iterator[Reason]:
+        """Yield this reason and all reasons below it, parents first."""
+        yield self
+        for reason in self.because:
+            yield from reason.walk()
+
+    @property
+    def conjunct(self) -> Reason:
+        """The innermost formula that alone gives this one its truth value, apart from conditions that select it."""
+        same = [reason for reason in self.because if reason.holds == self.holds]
+        return same[0].conjunct if len(same) == 1 else self
+
+
+class ActionStatus(Struct, eq=True):
+    r"""An action for one choice of its arguments, and the conjuncts that refuse it.
+
+    `bindings` holds the action's parameters, or the variables of the enclosing `\E` if it has no name. `is_enabled` is
+    None if the action could not be evaluated.
+    """
+
+    name: str
+    span: Span
+    bindings: tuple[Binding, ...]
+    is_enabled: bool | None
+    reasons: tuple[Reason, ...] = ()
+    others: int = 0
+    """The number of other choices of arguments that are refused too, and are not listed."""
+    waits: str | None = None
+    """At a deadlock, if the action is a PlusCal label: who is at that label, such as "process 2"."""
+
+
+class MappedVariable(Struct, eq=True):
+    """A variable of an instanced module, with its values under the refinement mapping.
+
+    `before` is None if the violation is in an initial state.
+    """
+
+    name: str
+    before: Binding | None
+    after: Binding
+
+
+class FairnessNote(Struct, eq=True):
+    """An action or fairness condition, and why the loop of a counterexample need not take its steps.
+
+    `kind` is one of:
+
+    unfair: the action is enabled in the loop, and no WF or SF condition covers its step. If `span` is set, that
+        condition would cover the step, but the step leaves its subscript unchanged.
+    weak: the action is only weakly fair, and its condition is disabled somewhere in the loop.
+    shared: other steps of the loop satisfy the fairness condition that covers the action.
+    disabled: the fairness condition is not enabled in any state of the loop.
+    """
+
+    kind: str
+    name: str
+    span: Span | None
+    text: str
+    reasons: tuple[Reason, ...] = ()
+
+
+class Departure(Struct, eq=True):
+    """The step to `state`, which the intact protocol cannot take: it needs a guard that a seeded bug drops.
+
+    `reason` is evaluated in the intact protocol.
+    """
+
+    state: int
+    action: str
+    bindings: tuple[Binding, ...]
+    reason: Reason
+    comment: str | None = None
+    """The comment above the definition that holds the guard."""
+
+
+class Explanation(Struct, eq=True):
+    """Why a counterexample is a violation. Parts that do not apply to the verdict are empty.
+
+    `state` is where `reasons` and `actions` are evaluated. For an action property, it is the state before the step.
+    """
+
+    state: int
+    reasons: tuple[Reason, ...] = ()
+    actions: tuple[ActionStatus, ...] = ()
+    """The actions of Next at a deadlock, or the abstract actions that refuse a step."""
+    mapping: tuple[MappedVariable, ...] = ()
+    fairness: tuple[FairnessNote, ...] = ()
+    departures: tuple[Departure, ...] = ()
+    hints: tuple[str, ...] = ()
+    is_complete: bool = True
+    """False if a limit on time or size was reached, or a formula could not be evaluated. The rest is still true."""
+
+    @property
+    def conjunct(self) -> Reason | None:
+        """The innermost FALSE formula of a violated property."""
+        return next((reason.conjunct for reason in reversed(self.reasons) if not reason.holds), None)

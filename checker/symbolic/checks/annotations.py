@@ -1,0 +1,117 @@
+"""Reads Apalache's type annotations, such as `\\* @type: Set(Int);`. Only `Gen` needs them."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Sequence
+from typing import NamedTuple
+
+from ....model.diagnostics import UnsupportedError
+from ....model.source import Source, Span
+
+TOKEN = re.compile(r"->|=>|<<|>>|\$?\w+|\S")
+NOISE = re.compile(r"//.*|\\\*|^\s*\*", re.MULTILINE)
+"""Matches the comments within a type, and the comment marks at the start of its lines."""
+ALIAS = re.compile(r"@typeAlias:\s*(\w+)\s*=([^;]*);")
+ANNOTATION = re.compile(r"@type:([^;]*);")
+ONLY_COMMENTS = re.compile(r"(?:(?:[^*]|\*(?!\)))*\*\)|.*)(?:\s|\\\*.*+|\(\*(?:[^*]|\*(?!\)))*\*\))*")
+"""Matches the rest of a comment, and any further comments and white space."""
+RECORD_BRACKETS = {"{": "}", "[": "]"}
+
+
+class Type(NamedTuple):
+    """A type. `kind` is Set, Seq, function, tuple, record or variant, or else the name of a type without parts."""
+
+    kind: str
+    parts: tuple[Type, ...] = ()
+    labels: tuple[str, ...] = ()
+    """The fields of a record, or the tags of a variant."""
+
+
+def declared_type(span: Span, sources: Sequence[Source]) -> Type | None:
+    """Return the type in the comment before the declaration at `span`. Aliases are looked up in `sources`."""
+    before = "\n".join([*span.source.lines[: span.line - 1], span.source.line(span.line)[: span.column - 1]])
+    found = ANNOTATION.match(before, max(before.rfind("@type:"), 0))
+    if found is None or not ONLY_COMMENTS.fullmatch(
+        re.sub(r"\b(?:VARIABLE|CONSTANT)S?\s*$", "", before[found.end() :])
+    ):
+        return None
+    aliases = {name: text for source in sources for name, text in ALIAS.findall(source.text)}
+    return _Parser(found[1], aliases, span.source.place(found.start())).whole()
+
+
+class _Parser:
+    def __init__(self, text: str, aliases: dict[str, str], span: Span) -> None:
+        self._tokens: list[str] = TOKEN.findall(NOISE.sub("", text))[::-1]
+        self._aliases, self._span = aliases, span
+
+    def whole(self) -> Type:
+        found = self._function()
+        if self._tokens:
+            raise self._error("the end of the type")
+        return found
+
+    def _error(self, expected: str) -> UnsupportedError:
+        got = f"`{self._tokens[-1]}`" if self._tokens else "the end of the type"
+        return UnsupportedError("Gen cannot use this type annotation", self._span, expected=expected, got=got)
+
+    def _accept(self, token: str) -> bool:
+        return bool(self._tokens) and self._tokens[-1] == token and bool(self._tokens.pop())
+
+    def _expect(self, token: str) -> None:
+        if not self._accept(token):
+            raise self._error(f"`{token}`")
+
+    def _name(self) -> str:
+        if not self._tokens or not self._tokens[-1].lstrip("$").isidentifier():
+            raise self._error("a name")
+        return self._tokens.pop()
+
+    def _function(self) -> Type:
+        left = self._simple()
+        return Type("function", (left, self._function())) if self._accept("->") else left
+
+    def _until(self, closing: str) -> Type:
+        found = self._function()
+        self._expect(closing)
+        return found
+
+    def _simple(self) -> Type:
+        if self._accept("("):
+            return self._until(")")
+        if self._accept("<<"):
+            parts = [self._function()]
+            while self._accept(","):
+                parts.append(self._function())
+            self._expect(">>")
+            return Type("tuple", tuple(parts))
+        for opening, closing in RECORD_BRACKETS.items():
+            if self._accept(opening):
+                return self._record(closing)
+        name = self._name()
+        if self._accept("("):
+            return Type(name, (self._until(")"),)) if name in ("Set", "Seq") else self._variant(name)
+        if (alias := name.lstrip("$")) in self._aliases:
+            others = {key: text for key, text in self._aliases.items() if key != alias}  # a cycle must not recurse
+            return _Parser(self._aliases[alias], others, self._span).whole()
+        if name not in ("Int", "Bool", "Str") and not re.fullmatch(r"[A-Z_][A-Z0-9_]*", name):
+            self._tokens.append(name)
+            raise self._error("a type without variables or unknown aliases")
+        return Type(name)
+
+    def _record(self, closing: str) -> Type:
+        fields: dict[str, Type] = {}
+        while not fields or self._accept(","):
+            name = self._name()
+            self._expect(":")
+            fields[name] = self._function()
+        self._expect(closing)
+        return Type("record", tuple(fields.values()), tuple(fields))
+
+    def _variant(self, first: str) -> Type:
+        options = {first: self._until(")")}
+        while self._accept("|"):
+            tag = self._name()
+            self._expect("(")
+            options[tag] = self._until(")")
+        return Type("variant", tuple(options.values()), tuple(options))

@@ -1,0 +1,348 @@
+"""The symbolic engine: bounded model checking with z3.
+
+Next is unrolled one step at a time. At each depth the solver is asked for an evaluation error and for a violation, so a
+counterexample is a shortest one. The checks are those of the explicit search (`interpreted.search`): invariants and
+action properties apply outside the constraints too, and a deadlock is a state without any successor. A temporal
+property is violated by a path that ends in a loop; see `lassos`.
+"""
+
+from __future__ import annotations
+
+import time
+from collections.abc import Callable, Iterator, Sequence
+from contextlib import contextmanager, suppress
+
+from ....model.diagnostics import EvaluationError, SpecError, UnsupportedError
+from ....model.problem import NamedExpr, Possible, Problem
+from ....model.semantics import ir
+from ....model.structs import replace
+from ...engine.interface import Interrupted, Limits, Observer, Options, Simulation
+from ...explain.evaluator import MAX_SECONDS, Scope
+from ...explain.temporal import Behaviour
+from ...interpreted.deadline import DeadlineExceeded, deadline
+from ...interpreted.failures import false_assumption
+from ...interpreted.program import NO_VALUES, Program, Values
+from ...liveness.formula import Atom, Formula
+from ...results.check_result import CheckResult, Counterexample, Stats, Step, Verdict, Violation
+from ...runs.errors import PROPERTY_EXIT_CODE, verdict_of
+from ...runs.run import Run, check_with
+from ...runs.temporal import TEMPORAL_EXIT_CODE
+from ..circuit import YES, Assignment, Circuit, Lit
+from ..finite import Bounds, Encoder, Fault, State, Transition
+from ..finite.shrinking import small_assignment
+from ..replay import Replay, confirm, failure_of
+from ..solver import QuantifiedSolver, Solver, SolverOptions
+from .generators import expand_generators
+from .lassos import Lasso, violations_of
+
+NAME = "symbolic"
+LAST_STATE, LAST_STEP = (-1,), (-2, -1)
+DEADLOCK_RESOURCES = 20_000_000
+"""The solver's limit for a deadlock query with a quantifier, which it may be unable to decide."""
+Evaluation = Callable[[Program, Sequence[State]], None]
+"""Repeats an evaluation in the interpreter, given the states of a behaviour."""
+
+
+def check_bounded(
+    problem: Problem, limits: Limits, observer: Observer | None, options: SolverOptions | None = None
+) -> CheckResult:
+    """Check all behaviours of at most `limits.max_depth` states. Errors in the specification are in the result."""
+    skipped = dict.fromkeys(one.name for one in (*problem.possible, *problem.postconditions))
+    bounds = [f"{name} is not checked, because it needs an explicit engine" for name in skipped]
+    supported = replace(
+        problem,
+        constraints=[one for one in problem.constraints if not isinstance(one, Possible)],
+        action_constraints=[one for one in problem.action_constraints if not isinstance(one, Possible)],
+        possible=[],
+        postconditions=[],
+        symmetry=None,
+        view=None,
+    )
+    stats = Stats(queries=0)
+    try:
+        result = check_with(
+            lambda run: _Search(run, stats, bounds, observer, options), supported, limits, None, Options(vacuity=False)
+        )
+    except Interrupted as interrupt:
+        warnings = (*interrupt.result.warnings, f"the check was stopped before depth {limits.max_depth}")
+        raise Interrupted(
+            replace(interrupt.result, stats=stats, bounds=tuple(bounds), warnings=warnings)
+        ) from interrupt
+    return replace(result, stats=stats, bounds=() if result.violations else tuple(bounds))
+
+
+def with_only_invariants(problem: Problem, invariants: Sequence[NamedExpr]) -> Problem:
+    """Return the model as a proof sees it: without its constraints, and with no check but that of `invariants`."""
+    return replace(
+        problem,
+        invariants=list(invariants),
+        action_properties=[],
+        initial_properties=[],
+        temporal_properties=[],
+        constraints=[],
+        action_constraints=[],
+        alias=None,
+        check_deadlock=False,
+    )
+
+
+class _Ended(Exception):
+    """Raised to end the unrolling with a result."""
+
+    def __init__(self, result: CheckResult) -> None:
+        super().__init__(result.verdict)
+        self.result = result
+
+
+class _Search:
+    """Implements `run.EngineSearch`. It keeps `stats` up to date, and adds to `bounds`."""
+
+    name = NAME
+
+    def __init__(
+        self, run: Run, stats: Stats, bounds: list[str], observer: Observer | None, options: SolverOptions | None
+    ) -> None:
+        self._program, self._problem = run.program, run.problem
+        self._warnings = run.warnings
+        self._stats, self._bounds, self._observer = stats, bounds, observer
+        self._started = time.monotonic()
+        self._encoder = Encoder(run.program, Bounds())
+        self._solver = Solver(self._encoder.circuit, options)
+        self._path: list[Transition] = []
+        """The choice of an initial state, and the steps that follow it."""
+        self._assumed: list[Lit] = []
+        """The literals that make the path a behaviour within the constraints."""
+        self._violations: list[Formula] = []
+        """The negation of each temporal property, with the fairness conditions."""
+        self._atoms: dict[tuple[Atom, tuple[int, ...], Lit], Lit] = {}
+        self._checks_deadlock = run.problem.check_deadlock
+
+    def prepare(self) -> None:
+        self._bounds += expand_generators(self._program)
+
+    def false_assumption(self) -> ir.Assumption | None:
+        return false_assumption(self._program)
+
+    def simulate(self, simulation: Simulation) -> CheckResult:
+        raise AssertionError("the symbolic engine does not simulate")
+
+    def check(self, limits: Limits) -> CheckResult:
+        assert limits.max_depth is not None
+        self._violations = violations_of(self._program)
+        try:
+            while len(self._path) < limits.max_depth:
+                if not (self._extend() and self._examine()):
+                    return self._exhausted()
+            return self._result(Verdict.INCOMPLETE)
+        except _Ended as ended:
+            return ended.result
+        finally:
+            self._bounds += self._encoder.bounds_used
+            self._stats.seconds = time.monotonic() - self._started
+
+    def _result(self, verdict: Verdict, *warnings: str) -> CheckResult:
+        return CheckResult(verdict, self._stats, NAME, warnings=(*self._warnings, *warnings))
+
+    def _exhausted(self) -> CheckResult:
+        """Build the result for a model in which every behaviour has ended before the depth limit."""
+        verdict = Verdict.INCOMPLETE if self._bounds or self._encoder.bounds_used else Verdict.PASS
+        if self._stats.depth:
+            return self._result(verdict)
+        reason = (
+            "the constraints exclude all initial states" if self._path else "no state satisfies the initial predicate"
+        )
+        return self._result(verdict, f"nothing was checked: {reason}")
+
+    def _is_possible(self, lit: Lit) -> bool:
+        """Test whether some behaviour of the current length makes `lit` true."""
+        answer = self._solver.check(lit)
+        self._stats.queries = self._solver.queries
+        self._stats.seconds = time.monotonic() - self._started
+        if answer is None:
+            warning = f"the solver gave up at depth {self._stats.depth + 1}"
+            raise _Ended(self._result(Verdict.INCOMPLETE, warning))
+        return answer
+
+    def _assume(self, lit: Lit) -> None:
+        self._solver.add(lit)
+        self._assumed.append(lit)
+
+    def _states(self) -> list[State]:
+        return [step.state or () for step in self._path]
+
+    # --- one depth ----------------------------------------------------------------------------------------------------
+
+    def _extend(self) -> bool:
+        """Add the initial state or one step to the path. Return False if no behaviour is that long."""
+        init, relation = self._problem.init, self._problem.next
+        assert init is not None and relation is not None
+        last_free = self._encoder.circuit.size
+        step = self._encoder.successor(relation, self._states()[-1]) if self._path else self._encoder.initial(init)
+
+        def enumerate_states(checked: Program, states: Sequence[State]) -> None:
+            if states:
+                checked.compile_next(relation)(states[-1], lambda _: None)
+            else:
+                checked.compile_init(init)(lambda _: None)
+
+        self._rule_out(step.fault, enumerate_states if step.is_enumerable else None)
+        if self._path and self._checks_deadlock:
+            self._check_deadlock(relation, step, last_free)
+        if step.state is None or not self._is_possible(step.holds):
+            return False
+        self._assume(step.holds)
+        self._path.append(step)
+        return True
+
+    def _examine(self) -> bool:
+        """Check the last state and step of the path. Return False if the constraints let no behaviour continue."""
+        problem, circuit, is_initial = self._problem, self._encoder.circuit, len(self._path) == 1
+        inside = YES
+        for constraint in problem.constraints:
+            inside = circuit.both(inside, self._truth(constraint.expr, LAST_STATE, inside))
+        for constraint in () if is_initial else problem.action_constraints:
+            inside = circuit.both(inside, self._truth(constraint.expr, LAST_STEP, inside))
+        self._require(problem.invariants, Verdict.INVARIANT)
+        if is_initial:
+            self._require(problem.initial_properties, Verdict.PROPERTY)
+        else:
+            self._require(problem.action_properties, Verdict.ACTION)
+        if inside != YES and not self._is_possible(inside):
+            return False
+        self._assume(inside)
+        if self._violations:
+            self._check_lassos()
+        self._stats.depth = len(self._path)
+        if self._observer is not None:
+            self._observer.progress(self._stats)
+        return True
+
+    def _truth(
+        self,
+        expr: ir.Expr,
+        positions: Sequence[int],
+        reached: Lit = YES,
+        exit_code: int | None = None,
+        values: Values = NO_VALUES,
+    ) -> Lit:
+        """Encode a formula on one or two states of the path, after ruling out an error wherever it is `reached`."""
+        state, *successor = (self._states()[index] for index in positions)
+        formula = self._encoder.formula(expr, state, successor[0] if successor else None, values)
+
+        def evaluate(checked: Program, states: Sequence[State]) -> None:
+            checked.compile_test(expr, action=bool(successor), values=values)(*(states[index] for index in positions))
+
+        self._rule_out(formula.fault, evaluate, reached, exit_code)
+        return formula.holds
+
+    def _require(self, predicates: Sequence[NamedExpr], verdict: Verdict) -> None:
+        is_action = verdict is Verdict.ACTION
+        positions = LAST_STEP if is_action else LAST_STATE
+        for predicate in predicates:
+            holds = self._truth(predicate.expr, positions, YES, PROPERTY_EXIT_CODE if len(self._path) > 1 else None)
+            if self._is_possible(-holds):
+                states = tuple(value for state in self._states() for value in state)
+                steps = self._replayed(small_assignment(self._encoder.space, self._solver, [-holds], states))
+                test = self._program.compile_test(predicate.expr, action=is_action)
+                confirm(not test(*(_values(steps[index]) for index in positions)), "the violation")
+                raise self._violation(verdict, predicate.name, Counterexample(tuple(steps)))
+            self._solver.add(holds)  # this is implied, and helps the solver at the next depth
+
+    def _check_deadlock(self, relation: ir.Expr, step: Transition, last_free: int) -> None:
+        """Look for a last state that has no `step`. The unknowns that choose the step are those above `last_free`."""
+        circuit, enabled = self._encoder.circuit, ir.Enabled(relation.span, relation)
+        if step.is_enumerable and not _has_integer_inputs(circuit, last_free):
+            solver, is_stuck = self._solver, self._is_possible(-self._truth(enabled, LAST_STATE))
+        else:
+            solver = QuantifiedSolver(circuit, SolverOptions(resources=DEADLOCK_RESOURCES))
+            solver.add(*self._assumed)
+            solver.add_never(step.holds, last_free)
+            is_stuck = solver.check()
+            if is_stuck and self._encoder.bounds_used:
+                is_stuck = None  # there may be a step beyond the bounds
+        if is_stuck is None:
+            self._bounds.append(f"deadlock is undecided at depth {len(self._path)}, and not checked after it")
+            self._checks_deadlock = False
+        elif is_stuck:
+            steps = self._replayed(solver.assignment())
+            with _briefly():
+                is_enabled = step.is_enumerable and Replay(self._program, {}).truth(enabled, Scope.at(steps))
+                confirm(not is_enabled, "the deadlock")
+            raise self._violation(Verdict.DEADLOCK, None, Counterexample(tuple(steps)))
+
+    def _check_lassos(self) -> None:
+        """Look for a fair behaviour that follows the path, then loops, and violates a temporal property."""
+        lasso = Lasso(self._encoder, self._states(), self._atom)
+        for claim, violation in zip(self._problem.temporal_properties, self._violations, strict=True):
+            if not self._is_possible(self._encoder.circuit.both(lasso.is_closed, lasso.truths(violation)[0])):
+                continue
+            assignment = self._solver.assignment()
+            steps, loop = self._replayed(assignment), lasso.start(assignment)
+            states = list(map(_values, steps))
+            behaviour, start = Behaviour(Replay(self._program, {}), states, loop), Scope(states[0])
+            confirm(states[loop] == states[-1] and not behaviour.truth(claim.expr, start, 0), "the violation")
+            confirm(all(behaviour.truth(one, start, 0) is not False for one in self._problem.fairness), "the fairness")
+            *before, last = steps
+            closed = Counterexample(tuple(before), loop, last.action, last.span, last.arguments)
+            found = closed if loop < len(before) else Counterexample(tuple(steps), loop)
+            raise self._violation(Verdict.PROPERTY, claim.name, found)
+
+    def _atom(self, expr: ir.Expr, atom: Atom, positions: Sequence[int], reached: Lit) -> Lit:
+        key = (atom, tuple(positions), reached)
+        if key not in self._atoms:
+            self._atoms[key] = self._truth(expr, positions, reached, TEMPORAL_EXIT_CODE, atom.values)
+        return self._atoms[key]
+
+    # --- counterexamples ----------------------------------------------------------------------------------------------
+
+    def _replayed(self, assignment: Assignment) -> list[Step]:
+        """Decode the path, and let the interpreter confirm and name each step."""
+        init, relation = self._problem.init, self._problem.next
+        assert init is not None and relation is not None
+        steps: list[Step] = []
+        for transition in self._path:
+            replay = Replay(self._program, transition.witnesses(assignment))
+            state = self._encoder.decode(transition.state or (), assignment)
+            steps.append(replay.next_step(relation, steps, state) if steps else replay.first_step(init, state))
+        self._stats.depth = len(steps)
+        return steps
+
+    def _violation(self, verdict: Verdict, name: str | None, counterexample: Counterexample) -> _Ended:
+        found = Violation(verdict, name, counterexample)
+        return _Ended(replace(self._result(verdict), violated=name, counterexample=counterexample, violations=(found,)))
+
+    def _rule_out(
+        self, fault: Fault, evaluate: Evaluation | None, reached: Lit = YES, exit_code: int | None = None
+    ) -> None:
+        """End the check if an evaluation can fail where it is `reached`. Without `evaluate`, it is not repeated."""
+        if not self._is_possible(self._encoder.circuit.both(reached, fault.lit)):
+            return
+        assignment = self._solver.assignment()
+        cause, steps = fault.cause(assignment), self._replayed(assignment)
+        error: SpecError | None = EvaluationError(cause.message, cause.span)
+        if evaluate is not None and not cause.is_limit:
+            with _briefly():
+                error = failure_of(self._program, lambda checked: evaluate(checked, list(map(_values, steps))))
+        if error is None or cause.is_limit:
+            raise UnsupportedError(f"the symbolic evaluator gives up: {cause.message}", cause.span)
+        if exit_code is not None and isinstance(error, EvaluationError):
+            error.exit_code = exit_code
+        trace = Counterexample(tuple(steps)) if steps else None
+        raise _Ended(replace(self._result(verdict_of(error)), counterexample=trace, error=error))
+
+
+@contextmanager
+def _briefly() -> Iterator[None]:
+    """Abandon a block in which the interpreter enumerates steps, if they are so many that it takes long."""
+    with suppress(DeadlineExceeded), deadline(MAX_SECONDS):
+        yield
+
+
+def _has_integer_inputs(circuit: Circuit, last_free: int) -> bool:
+    """Test whether an integer above node `last_free` is left to the solver. Listing its values could take very long."""
+    terms = (term for term in circuit.ranges if term > last_free and term not in circuit.operations)
+    return any(circuit.ranges[term][0] < circuit.ranges[term][1] for term in terms)
+
+
+def _values(step: Step) -> State:
+    return tuple(step.state.values())

@@ -1,0 +1,65 @@
+"""Runs `comitia prove infer` on a loaded model: the search for lemmas, and after a failure a search for a violation."""
+
+from __future__ import annotations
+
+import dataclasses
+import math
+import time
+from collections.abc import Sequence
+
+from ....model.diagnostics import EvaluationError, SpecError
+from ....model.problem import NamedExpr, Problem
+from ....model.structs import replace
+from ...engine.interface import Limits
+from ...explain.violations import explain_violation
+from ...interpreted.program import Program
+from ...results.check_result import Counterexample
+from ..finite import Bounds
+from ..inference.given import GivenAtom
+from ..inference.infer import Inference, infer_lemmas
+from ..results import Answer, Goal, Obligation
+from ..solver import SolverOptions
+from .bounded import check_bounded, with_only_invariants
+
+DEPTH = 12
+"""The depth of the bounded check, which can find a violation that random walks miss."""
+RESOURCES = 10_000_000
+"""The solver's limit for each query of the bounded check."""
+
+
+def infer(
+    problem: Problem,
+    invariants: Sequence[NamedExpr],
+    atoms: Sequence[GivenAtom],
+    bounds: Bounds,
+    options: SolverOptions,
+) -> Inference:
+    """Find lemmas that make the invariants inductive, or a violation or an evaluation error in a reachable state.
+
+    Raise SpecError for a construct that cannot be encoded.
+    """
+    started = time.monotonic()
+    try:
+        found = infer_lemmas(problem, invariants, atoms=atoms, bounds=bounds, options=options)
+    except EvaluationError as error:
+        found = _failed(Inference(Answer.ERROR, " /\\ ".join(one.name for one in invariants), tuple(invariants)), error)
+    safety = with_only_invariants(problem, found.goals)
+    violation = found.violation
+    if violation is not None:
+        violation = replace(violation, explanation=explain_violation(Program(safety), violation))
+    elif found.answer in (Answer.UNDECIDED, Answer.ERROR) and time.monotonic() < (options.deadline or math.inf):
+        result = check_bounded(safety, Limits(max_depth=DEPTH), None, dataclasses.replace(options, resources=RESOURCES))
+        violation = next(iter(result.violations), None)
+        if result.error is not None and result.counterexample is not None:
+            found = _failed(found, result.error, result.counterexample)
+    if violation is not None:
+        found = dataclasses.replace(
+            found, answer=Answer.REFUTED, violation=violation, text=None, proof=None, reason=None, obstacle=None
+        )
+    return dataclasses.replace(found, warnings=(*problem.warnings, *found.warnings), seconds=time.monotonic() - started)
+
+
+def _failed(found: Inference, error: SpecError, behaviour: Counterexample | None = None) -> Inference:
+    obstacle = Obligation(Goal.EVALUATION, None, None, Answer.ERROR, behaviour, error=error)
+    reason = "an expression cannot be evaluated"
+    return dataclasses.replace(found, answer=Answer.ERROR, text=None, proof=None, reason=reason, obstacle=obstacle)

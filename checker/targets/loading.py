@@ -1,0 +1,110 @@
+"""Loads the TLA+ module and the configuration of the model to check, and combines them into a `Problem`."""
+
+from __future__ import annotations
+
+from ...model.build import build_problem
+from ...model.config import read_config
+from ...model.diagnostics import SemanticError, SpecError, UnknownName
+from ...model.files import is_file, read_source
+from ...model.gc_pause import gc_paused
+from ...model.modules.loader import load_module
+from ...model.problem import Problem
+from ...model.semantics.resolved import ResolvedModule
+from ...model.source import Source
+from ..engine.interface import Simulation
+from .catalog import NO_SETTINGS, Target, find_target
+
+DEFAULT = "<default configuration>"
+
+
+def load_problem(target: Target) -> Problem:
+    """Read the module and the configuration of a target. Raise SpecError if either is invalid."""
+    with gc_paused():
+        module = load_root_module(target)
+        text = configuration(target, module)
+        problem = build_problem(module, read_config(text)) if is_plain(target) else _adjusted(target, module, text)
+        problem.sources = [*module.sources, text, *problem.sources]
+    if "Termination" in module.definitions and problem.next is not None:
+        problem.warnings += _termination_warnings(problem, text)
+    if target.model is not None and target == find_target(target.model.name):
+        problem.bundled = (target.model.name, target.model.generated)
+    if not target.check_deadlock:
+        problem.check_deadlock = False
+    return problem
+
+
+def catalog_simulation(target: Target, seed: int | None) -> Simulation | None:
+    """Return the simulation that the entry of a bundled model asks for, if any."""
+    if target.model is None or target.model.simulate is None:
+        return None
+    given = target.model.simulate
+    return Simulation(given["num"], given["depth"], given["seed"] if seed is None else seed)
+
+
+def _termination_warnings(problem: Problem, config: Source) -> list[str]:
+    """Warn if a PlusCal algorithm has the option `termination`, but the configuration does not check it."""
+    from ...model.pluscal.options import asks_for_termination
+
+    is_checked = any(one.name == "Termination" for one in read_config(config).properties)
+    if is_checked or not asks_for_termination(problem.module.definitions["Termination"].span):
+        return []
+    return [f"the PlusCal option `termination` is not checked: add `PROPERTY Termination` to {config.name}"]
+
+
+def is_plain(target: Target) -> bool:
+    """Test whether the configuration of a target is a file, without changes."""
+    return target.settings == NO_SETTINGS and is_file(target.config)
+
+
+def load_root_module(target: Target) -> ResolvedModule:
+    """Load the module of a target. If it uses a model value of the configuration as a name, say so in the error."""
+    extends = [text.partition("!")[0] for text in target.settings.postconditions]
+    try:
+        return load_module(
+            target.module, target.library, prefers_algorithm=target.settings.retranslates, extends=extends
+        )
+    except SemanticError as error:
+        unknown = [one for one in (error, *error.others) if isinstance(one, UnknownName)]
+        model_values = _model_values(target) if unknown else ()
+        for one in unknown:
+            if one.name in model_values:
+                one.hint = (
+                    f"`{one.name}` is a model value of the configuration: declare `CONSTANT {one.name}` here, "
+                    f"and add `{one.name} = {one.name}` there"
+                )
+        raise
+
+
+def _model_values(target: Target) -> list[str]:
+    """List the model values of a target's configuration file; none if it cannot be read, which is reported later."""
+    try:
+        return read_config(read_source(target.config)).model_values
+    except SpecError:
+        return []
+
+
+def configuration(target: Target, module: ResolvedModule) -> Source:
+    """Return the text of the model's configuration, with changes such as `--constant` applied."""
+    if is_plain(target):
+        return read_source(target.config)
+    from .settings import configured, default_configuration, require_default
+
+    if is_file(target.config):
+        return configured(read_source(target.config), target.settings, module)
+    require_default(target, module)
+    return configured(default_configuration(str(target.config), module), target.settings, module)
+
+
+def _adjusted(target: Target, module: ResolvedModule, text: Source) -> Problem:
+    """Build the problem of a target that has settings, or no configuration file. `text` is its `configuration`."""
+    from .settings import add_checks, default_configuration, default_notice, option_name, with_true_places
+
+    settings, has_file = target.settings, is_file(target.config)
+    original = read_source(target.config) if has_file else default_configuration(DEFAULT, module)
+    config = with_true_places(text, original, settings, module)
+    cinit = None if settings.cinit is None else option_name("--cinit", settings.cinit)
+    problem = build_problem(module, config, cinit=cinit, action_invariants=settings.action_invariants)
+    add_checks(problem, settings)
+    if not (has_file or settings.invariants or settings.properties):
+        problem.warnings.append(default_notice(target, config))
+    return problem

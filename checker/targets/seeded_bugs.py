@@ -1,0 +1,82 @@
+"""Relates the seeded bugs of the catalog to the guards that they drop, and to the models that pass with those guards.
+
+A violation proves that a guard is needed only if the same model passes once the guard is restored. That passing model
+is the bug's twin.
+"""
+
+from __future__ import annotations
+
+import re
+from functools import cache
+
+from ...model.config import read_config
+from ...model.files import read_source
+from ..results.check_result import Verdict
+from ..results.explanation import DROPPED
+from .catalog import CatalogModel, catalog, specs_folder
+
+PASSING = (Verdict.PASS, Verdict.INCOMPLETE)
+GUARD_SET = re.compile(r"^\w*(?:Guards|Rules) ==.*?(?=^\s*$)", re.MULTILINE | re.DOTALL)
+"""Matches a definition that lists the guards of a module, up to the next blank line."""
+COMMENT = re.compile(r"\\\*.*")
+STRING = re.compile(r'"(\w+)"')
+
+
+def guards(protocol: str) -> list[str]:
+    """Return the names of the guards that a protocol's modules declare, in definitions named `…Guards` or `…Rules`."""
+    texts = (read_source(path).text for path in sorted((specs_folder() / protocol).glob("*.tla")))
+    definitions = (COMMENT.sub("", found) for text in texts for found in GUARD_SET.findall(text))
+    return list(dict.fromkeys(name for definition in definitions for name in STRING.findall(definition)))
+
+
+def seeded_bugs(protocol: str) -> list[CatalogModel]:
+    """Return the models of a protocol that drop a guard and are expected to violate a property."""
+    return [model for model in catalog() if model.protocol == protocol and model.bug and model.verdict not in PASSING]
+
+
+def dropped_guards(model: CatalogModel) -> frozenset[str]:
+    """Return the guards that a model drops."""
+    return frozenset(guard for name in DROPPED for guard in STRING.findall(model.constants.get(name, "")))
+
+
+def twin(bug: CatalogModel, dropped: frozenset[str] = frozenset()) -> CatalogModel | None:
+    """Return a passing model that has the bounds of `bug` and checks the property that `bug` violates, or None.
+
+    The model drops exactly the guards in `dropped`.
+    """
+    for model in catalog():
+        is_candidate = model.verdict in PASSING and model.module == bug.module and dropped_guards(model) == dropped
+        if is_candidate and _bounds(model) == _bounds(bug) and _checks(model, bug.violated):
+            return model
+    return None
+
+
+def shows_need_for(bug: CatalogModel, guard: str) -> bool:
+    """Return whether `bug` drops `guard`, and a model that differs from it only by keeping `guard` passes."""
+    return guard in dropped_guards(bug) and twin(bug, dropped_guards(bug) - {guard}) is not None
+
+
+def _bounds(model: CatalogModel) -> tuple[object, ...]:
+    """Return everything that determines the states of a model, except the dropped guards."""
+    constants, statements, _ = _configuration(model.config)
+    values = {name: "".join(text.split()) for name, text in {**constants, **model.constants}.items()}
+    return {name: text for name, text in values.items() if name not in DROPPED}, statements
+
+
+def _checks(model: CatalogModel, name: str | None) -> bool:
+    """Return whether a passing model checks the invariant or property `name`. None stands for deadlock."""
+    if name is None:
+        return model.deadlock
+    return name in (model.invariant, model.temporal_property, *_configuration(model.config)[2])
+
+
+@cache
+def _configuration(path: str) -> tuple[dict[str, str], tuple[str, ...], tuple[str, ...]]:
+    """Read a bundled configuration. Return its constants, the formulas that select its states, and those it checks."""
+    source = read_source(specs_folder() / path)
+    config = read_config(source)
+    constants = {one.name: f"<- {one.definition}" for one in config.replacements}
+    constants |= {one.name: one.value_span.text for one in config.assignments if one.value_span is not None}
+    selecting = (config.specification, config.init, config.next, *config.constraints, *config.action_constraints)
+    checked = (*config.invariants, *config.properties)
+    return constants, tuple(one.name for one in selecting if one is not None), tuple(one.name for one in checked)

@@ -1,0 +1,247 @@
+"""Applies `--constant`, `--invariant` and `--property` to a configuration."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterator, Sequence
+from typing import TypeVar
+
+from ...model.build import define
+from ...model.config import Assignment, ConfigName, Expression, ModelConfig, Replacement, read_config, read_constants
+from ...model.config.statements import LIST_STATEMENTS, SINGLE_STATEMENTS
+from ...model.diagnostics import ConfigError, InputError, did_you_mean
+from ...model.pluscal.algorithm import DEFAULT_VALUE
+from ...model.pluscal.options import asks_for_termination
+from ...model.problem import NamedExpr, Problem
+from ...model.properties import add_invariant, add_property
+from ...model.semantics import ir
+from ...model.semantics.ir import Level
+from ...model.semantics.levels import LEVEL_NAMES, LEVELS_UP_TO
+from ...model.semantics.resolved import ResolvedModule
+from ...model.source import Source, Span
+from ...model.structs import replace
+from ...model.syntax.parser import parse_expression
+from .catalog import CONSTANT, NO_SETTINGS, Settings, Target
+
+NAME = re.compile(r"(?!(?:TRUE|FALSE)$)[A-Za-z0-9_!]*[A-Za-z][A-Za-z0-9_!]*")
+Part = TypeVar("Part", Assignment, Replacement, ConfigName)
+
+
+def configured(source: Source, settings: Settings, module: ResolvedModule) -> Source:
+    """Return the configuration text with `settings` applied: new constant values, invariants and properties.
+
+    A configuration file accepts only names, so an invariant or property given as an expression is left to `add_checks`.
+    Raise ConfigError if the module lacks one of the constants.
+    """
+    config = read_config(source)
+    _require_definitions("--invariant", settings.invariants, module)
+    _require_definitions("--property", settings.properties, module)
+    postconditions = [text.partition("!")[2] for text in settings.postconditions]
+    _require_definitions("-postCondition", postconditions, module)
+    texts = _assignments(settings.constants, module)
+    given = [(name, span) for name, span in _given(config) if name in texts]
+    edits = [(span, texts[name]) for name, span in given]
+    if settings.is_alone:
+        edits += [(span, "") for span in config.checks]
+    added = [f"CONSTANT {text}" for name, text in texts.items() if name not in dict(given)]
+    for keyword, names, present in (
+        ("INVARIANT", settings.invariants, config.invariants),
+        ("PROPERTY", settings.properties, config.properties),
+        ("POSTCONDITION", postconditions, config.postconditions),
+    ):
+        checked = set() if settings.is_alone else {one.name for one in present}
+        added += [f"{keyword} {name}" for name in names if NAME.fullmatch(name) and name not in checked]
+    text = "\n".join([config.source.edited(edits).rstrip(), *added, ""])
+    return Source(re.sub(r"\.tla$", ".cfg", source.name), text, source.path)
+
+
+def _require_definitions(option: str, texts: Sequence[str], module: ResolvedModule) -> None:
+    """Raise ConfigError if `--invariant` or `--property` names a definition that the module lacks.
+
+    The error points to the option and not to the configuration file, because the user's file does not contain the name.
+    """
+    for name in filter(NAME.fullmatch, texts):
+        if name not in module.definitions:
+            hint = did_you_mean(name, module.definitions)
+            raise ConfigError(
+                f"module {module.name} has no definition `{name}`", option_name(option, name).span, hint=hint
+            )
+
+
+def _assignments(constants: Sequence[str], module: ResolvedModule) -> dict[str, str]:
+    """Map each constant to the text of its assignment. If it has several, the last one wins."""
+    texts: dict[str, str] = {}
+    for text in constants:
+        match = CONSTANT.match(text)
+        assert match is not None  # the caller has checked that the text has the form NAME=VALUE
+        name = match[1]
+        if name not in module.constants and name not in module.definitions and name not in module.operators:
+            hint = did_you_mean(name, module.constants)
+            raise ConfigError(
+                f"module {module.name} has no constant `{name}`", Source("--constant", text).place(0), hint=hint
+            )
+        # Without a space, `X=<<1>>` would begin with the token `=<`.
+        texts[name] = re.sub(r"^(\w+\s*)=<", r"\1= <", text.strip())
+    return texts
+
+
+def expressions(texts: Sequence[str]) -> list[str]:
+    """Return those of `texts` that are expressions and not plain names. A configuration file accepts only names."""
+    return [text for text in texts if not NAME.fullmatch(text)]
+
+
+def _given(config: ModelConfig) -> Iterator[tuple[str, Span]]:
+    """Yield each constant that the configuration assigns or replaces, with the span of that statement."""
+    for assignment in config.assignments:
+        if assignment.module is None:
+            yield assignment.name, assignment.span
+    for replacement in config.replacements:
+        if replacement.module is None and replacement.definition_span is not None:
+            yield replacement.name, replacement.span.to(replacement.definition_span)
+
+
+def default_configuration(name: str, module: ResolvedModule) -> Source:
+    """Return the configuration for a module that has no .cfg file: `Spec`, or else `Init` and `Next`.
+
+    It is empty if the module has no variables, so that only its assumptions are checked.
+    """
+    if not module.variables:
+        return Source(name, "")
+    termination = module.definitions.get("Termination")
+    if termination is not None and asks_for_termination(termination.span):
+        return Source(name, "SPECIFICATION Spec\nPROPERTY Termination\n")
+    return Source(name, "SPECIFICATION Spec\n" if "Spec" in module.definitions else "INIT Init\nNEXT Next\n")
+
+
+def require_default(target: Target, module: ResolvedModule) -> None:
+    """Raise InputError if a module cannot be checked without a configuration."""
+    given = {DEFAULT_VALUE, *_assignments(target.settings.constants, module)}
+    missing = [name for name in module.constants if name not in given]
+    if module.variables and "Spec" not in module.definitions and not {"Init", "Next"} <= module.definitions.keys():
+        hint = "define `Spec`, or `Init` and `Next`, or name a configuration with --config FILE"
+    elif missing and target.settings == NO_SETTINGS:
+        hint = f"give {', '.join(missing)} a value with --constant, or name a configuration with --config FILE"
+    else:
+        return
+    raise InputError(
+        f"{target.module} has no configuration", expected=f"a file {target.config}", got="no such file", hint=hint
+    )
+
+
+def default_notice(target: Target, config: ModelConfig) -> str:
+    """Say what is checked of a module that has neither a configuration nor properties from the command line."""
+    if config.specification is None and config.init is None:
+        return f"there is no {target.config}: only the assumptions are checked"
+    used = "Spec" if config.specification else "Init and Next"
+    used += " and Termination" if config.properties else ""
+    return f"there is no {target.config}: using {used}, and checking no invariant; name one with --invariant"
+
+
+def with_true_places(edited: Source, original: Source, settings: Settings, module: ResolvedModule) -> ModelConfig:
+    """Parse a configuration that `configured` has edited, so that each part points to where the user wrote it.
+
+    The edited text exists in no file, so a message must not quote it.
+    """
+    written = read_config(original)
+    options = [read_constants(Source("--constant", text)) for text in _assignments(settings.constants, module).values()]
+    config = read_config(edited)
+    assignments = [one for option in options for one in option.assignments]
+    replacements = [one for option in options for one in option.replacements]
+    invariants = [option_name("--invariant", name) for name in settings.invariants]
+    properties = [option_name("--property", name) for name in settings.properties]
+    placed = {
+        "assignments": _twins(config.assignments, written.assignments, assignments),
+        "replacements": _twins(config.replacements, written.replacements, replacements),
+        "invariants": _twins(config.invariants, written.invariants, invariants),
+        "properties": _twins(config.properties, written.properties, properties),
+        "warnings": [*written.warnings, *(warning for option in options for warning in option.warnings)],
+        "end": written.end,
+    }
+    for attribute in {*LIST_STATEMENTS.values()} - placed.keys():
+        placed[attribute] = _twins(getattr(config, attribute), getattr(written, attribute), [])
+    for attribute in SINGLE_STATEMENTS.values():
+        placed[attribute] = getattr(written, attribute) or getattr(config, attribute)
+    return replace(config, **placed)
+
+
+def option_name(option: str, name: str) -> ConfigName:
+    """Return a name that the user gave with `option`, located so that an error points to the option."""
+    return ConfigName(name, Span(Source(option, name), 1, 1, 1, len(name)))
+
+
+def _twins(parts: Sequence[Part], written: Sequence[Part], options: Sequence[Part]) -> list[Part]:
+    """Replace each part of an edited configuration by the same part of an option, or else of the original file."""
+
+    def key(part: Part) -> tuple[str, str | None]:
+        return part.name, getattr(part, "module", None)
+
+    overridden = set(map(key, options))
+    pools: dict[tuple[str, str | None], list[Part]] = {}
+    for part in (*options, *(one for one in written if key(one) not in overridden)):
+        pools.setdefault(key(part), []).append(part)
+    found = [(pools.get(key(part)) or [part]) for part in parts]
+    return [pool.pop(0) if len(pool) > 1 else pool[0] for pool in found]
+
+
+def add_checks(problem: Problem, settings: Settings) -> None:
+    """Add to `problem` the `--invariant` and `--property` values that are expressions and not plain names.
+
+    Raise SpecError if one is invalid.
+    """
+    for text in expressions(settings.invariants):
+        most = Level.ACTION if settings.action_invariants else Level.STATE
+        definition, name = defined_by_option(problem, "--invariant", text, most)
+        add_invariant(problem, NamedExpr(text, ir.Call(name.span, definition), name.span))
+    for text in expressions(settings.properties):
+        definition, name = defined_by_option(problem, "--property", text, Level.TEMPORAL)
+        add_property(problem, ir.Call(name.span, definition), name)
+        if problem.levels.definition_level(definition) == Level.STATE:
+            problem.warnings.append(
+                f"the property {text} is checked in initial states only; use --invariant to check it in all states"
+            )
+
+
+def state_predicates(problem: Problem, option: str, texts: Sequence[str]) -> list[NamedExpr]:
+    """Resolve the names or expressions that the user gave with `option`. Raise SpecError if one is invalid."""
+    _require_definitions(option, texts, problem.module)
+    defined = (defined_by_option(problem, option, text, Level.STATE) for text in dict.fromkeys(texts))
+    return [NamedExpr(name.name, definition.body, name.span) for definition, name in defined]
+
+
+def add_watches(problem: Problem, texts: Sequence[str]) -> None:
+    """Add the `--watch` expressions to `problem`. Raise SpecError if one is invalid."""
+    for text in dict.fromkeys(texts):
+        tree = parse_expression(Source("--watch", text))
+        definition = define(problem, text, Expression(tree, tree.span), with_standard=True)
+        if problem.levels.definition_level(definition) is Level.TEMPORAL:
+            raise ConfigError("a temporal formula cannot be watched", tree.span, expected=LEVELS_UP_TO[Level.ACTION])
+        problem.watches.append(NamedExpr(text, ir.Call(tree.span, definition), tree.span))
+
+
+def defined_by_option(problem: Problem, option: str, text: str, most: Level) -> tuple[ir.Definition, ConfigName]:
+    """Resolve the expression `text`, which the user gave with `option`. Its level may be at most `most`."""
+    source = Source(option, text)
+    tree = parse_expression(source)
+    definition = define(problem, text, Expression(tree, tree.span), with_standard=True)
+    level = problem.levels.definition_level(definition)
+    if level > most:
+        raise ConfigError(
+            f"`{text}` cannot be an invariant" if option == "--invariant" else f"{option} cannot take `{text}`",
+            tree.span,
+            expected=LEVELS_UP_TO[most],
+            got=LEVEL_NAMES[level],
+            hint="`comitia check --property` checks such a formula" if most is Level.STATE else None,
+        )
+    problem.sources.append(source)
+    problem.strings += [string for string in strings_in(definition.body) if string not in problem.strings]
+    return definition, ConfigName(text, tree.span)
+
+
+def strings_in(node: ir.Node) -> Iterator[str]:
+    """Yield the string literals and field names of an expression, in source order."""
+    if isinstance(node, ir.Literal) and isinstance(node.value, str):
+        yield node.value
+    if isinstance(node, ir.Record | ir.RecordSet):
+        yield from (name for name, _ in node.fields)
+    for child in ir.children(node):
+        yield from strings_in(child)

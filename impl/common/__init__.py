@@ -1,0 +1,1 @@
+"""Private parts that several protocol cores share."""
