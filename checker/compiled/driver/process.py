@@ -165,12 +165,26 @@ class SearchProcess:
         """For each attempt to write a checkpoint, the reason why it failed, or "" if it succeeded."""
         self.has_printed = False
         """True once the child has printed a line, which shows that it can run on this machine."""
-        switches = map(int, (check_deadlock, records_graph and 1 + keeps_all_steps, keeps_going, is_exiting))
-        arguments = [workers, limits.max_states or 0, limits.max_depth or 0, *switches]
-        arguments = [*arguments, pause_at, f"fingerprint={fingerprint}", memory.queue, memory.limit, memory.spill_at]
+        arguments = {
+            "mode": "search",
+            "workers": workers,
+            "max_states": limits.max_states or 0,
+            "max_depth": limits.max_depth or 0,
+            "check_deadlock": check_deadlock,
+            "records_graph": records_graph,
+            "keeps_all_steps": keeps_all_steps,
+            "keeps_going": keeps_going,
+            "is_exiting": is_exiting,
+            "pause_at": pause_at,
+            "fingerprint": fingerprint,
+            "queue_bytes": memory.queue,
+            "memory_bytes": memory.limit,
+            "spill_bytes": memory.spill_at,
+            "checkpoint": saving.folder if saving else "",
+        }
         if saving is not None:
-            milliseconds = int(saving.minutes * MILLISECONDS_PER_MINUTE)
-            arguments = [*arguments, saving.folder, milliseconds, saving.resume or "", len(saving.line)]
+            arguments["interval_milliseconds"] = int(saving.minutes * MILLISECONDS_PER_MINUTE)
+            arguments |= {"resume": saving.resume or "", "header_bytes": len(saving.line)}
         has_input = records_graph or answering is not None or saving is not None
         self._process = start_child(executable, arguments, has_input=has_input, folder=memory.folder)
         if saving is not None:
@@ -346,8 +360,16 @@ class SimulationProcess(SearchProcess):
     ) -> None:
         self.records_graph, self.saving, self.has_printed = False, None, False
         self.answering = answering
-        count, seed = simulation.behaviours - first, simulation.seed & WORD
-        arguments = ["simulate", workers, first, count, simulation.depth, seed, int(check_deadlock), int(is_exiting)]
+        arguments = {
+            "mode": "simulate",
+            "workers": workers,
+            "first_behaviour": first,
+            "behaviours": simulation.behaviours - first,
+            "depth": simulation.depth,
+            "seed": simulation.seed & WORD,
+            "check_deadlock": check_deadlock,
+            "is_exiting": is_exiting,
+        }
         self._process = start_child(executable, arguments, has_input=answering is not None)
 
 
@@ -373,13 +395,14 @@ def _environment(folder: Path | None) -> dict[str, str]:
 
 
 def start_child(
-    executable: Path, arguments: Sequence[object], *, has_input: bool = False, folder: Path | None = None
+    executable: Path, arguments: Mapping[str, object], *, has_input: bool = False, folder: Path | None = None
 ) -> subprocess.Popen[bytes]:
+    named = [f"{name}={int(value) if isinstance(value, bool) else value}" for name, value in arguments.items()]
     try:
         # The child gets its own session, so that Ctrl-C in the terminal does not reach it. This process decides when to
         # forward the interrupt.
         return subprocess.Popen(
-            [str(executable), *map(str, arguments)],
+            [str(executable), *named],
             stdin=subprocess.PIPE if has_input else subprocess.DEVNULL,
             stdout=subprocess.PIPE,
             start_new_session=True,

@@ -411,8 +411,9 @@ class ExternalSearch:
     def _running(self) -> SliceProcess:
         if self._child is None:
             job, own = self._job, self._own
-            arguments = [own.workers, int(job.check_deadlock), f"fingerprint={job.fingerprint}", self._child_limit]
-            self._child = SliceProcess(own.executable, [*arguments, job.block_states], self._relay.answer)
+            arguments = {"workers": own.workers, "check_deadlock": job.check_deadlock, "fingerprint": job.fingerprint}
+            sizes = {"memory_bytes": self._child_limit, "block_states": job.block_states}
+            self._child = SliceProcess(own.executable, arguments | sizes, self._relay.answer)
             self._child.prepare((one["found"], one["index"]) for one in self.position.violations)
         return self._child
 

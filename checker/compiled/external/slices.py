@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import json
 from array import array
-from collections.abc import Iterable, Iterator, Sequence
+from collections.abc import Iterable, Iterator, Mapping, Sequence
 from pathlib import Path
 from typing import Any
 
@@ -29,10 +29,10 @@ Reply = dict[str, Any]
 class SliceProcess(SearchProcess):
     """A child process. For each slice, call `expand`, `check`, `counts` and `new_states`, in this order."""
 
-    def __init__(self, executable: Path, arguments: Sequence[object], answering: Answering | None) -> None:
+    def __init__(self, executable: Path, arguments: Mapping[str, object], answering: Answering | None) -> None:
         self.records_graph, self.saving, self.has_printed = False, None, False
         self.answering = answering
-        self._process = start_child(executable, ["slices", *arguments], has_input=True)
+        self._process = start_child(executable, {"mode": "slices", **arguments}, has_input=True)
         self.expanded = self.initial_bytes = self.memory_bytes = 0
 
     def prepare(self, skipped: Iterable[tuple[str, int]]) -> None:

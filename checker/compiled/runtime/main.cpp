@@ -288,49 +288,61 @@ static void* first_worker(void*) {
     return nullptr;
 }
 
-bool set_identity(const char* name) {
-    static const char* const names[] = {"fingerprint=64", "fingerprint=128", "fingerprint=exact"};
-    for (u8 i = 0; i < 3; i++) {
-        if (std::strcmp(name, names[i]) != 0) continue;
-        identity = Identity(i);
-        return true;
-    }
-    return false;
+static char** arguments;
+
+[[noreturn]] static void reject_argument(const char* name) {
+    std::fprintf(stderr, "the argument %s is missing or invalid\n", name);
+    _exit(2);
 }
 
-// Run a search. The arguments are: the number of workers; the state limit and the depth limit (0 for none); whether to
-// check for deadlock; whether to record the behaviour graph (the value 2 also records duplicate steps and self-loops);
-// whether to continue after a violation; whether to end once the initial states are found; the number of states at
-// which to pause (0 for never); `fingerprint=…`; the queue's memory limit in bytes; and the two limits of
-// `start_budget`.
-//
-// With checkpoints, four more arguments follow: the checkpoint folder; the interval in milliseconds; the file to
-// resume, or ""; and the length of the checkpoint's header line. That line comes first on standard input. When
-// resuming, it is followed by the mapping from the checkpoint's action labels and coverage counters to the current ones
-// (`Renumbering`).
-int main(int count, char** arguments) {
-    if (count > 1 && std::strcmp(arguments[1], "simulate") == 0) return simulation_main(count, arguments);
-    if (count > 1 && std::strcmp(arguments[1], "slices") == 0) return slices_main(count, arguments);
-    if ((count != 13 && count != 17) || !set_identity(arguments[9])) return 2;
-    if (count == 17) {
-        std::string line(std::strtoull(arguments[16], nullptr, 10), 0);
+static const char* text_argument(const char* name) {
+    const u64 size = std::strlen(name);
+    for (char** one = arguments; *one != nullptr; one++)
+        if (std::strncmp(*one, name, size) == 0 && (*one)[size] == '=') return *one + size + 1;
+    reject_argument(name);
+}
+
+u64 number_argument(const char* name) { return std::strtoull(text_argument(name), nullptr, 10); }
+
+static Identity chosen_identity() {
+    static const char* const names[] = {"64", "128", "exact"};
+    for (u8 i = 0; i < 3; i++)
+        if (std::strcmp(text_argument("fingerprint"), names[i]) == 0) return Identity(i);
+    reject_argument("fingerprint");
+}
+
+// Run a search in memory. With checkpoints, standard input begins with their header line. When resuming, that is
+// followed by the mapping from the checkpoint's action labels and coverage counters to the current ones.
+static int search_main() {
+    if (const char* folder = text_argument("checkpoint"); *folder != 0) {
+        std::string line(number_argument("header_bytes"), 0);
         if (std::fread(&line[0], 1, line.size(), stdin) != line.size()) return 2;
-        if (*arguments[15] != 0 && !read_renumbering()) return 2;
-        start_checkpoints(arguments[13], std::strtoull(arguments[14], nullptr, 10), line, arguments[15]);
+        if (*text_argument("resume") != 0 && !read_renumbering()) return 2;
+        start_checkpoints(folder, number_argument("interval_milliseconds"), line, text_argument("resume"));
     }
-    start_budget(std::strtoull(arguments[11], nullptr, 10), std::strtoull(arguments[12], nullptr, 10));
-    limit_queue(std::strtoull(arguments[10], nullptr, 10));
-    options = Options{u32(std::atoi(arguments[1])), std::strtoull(arguments[2], nullptr, 10),
-                      std::strtoull(arguments[3], nullptr, 10), std::atoi(arguments[4]) != 0,
-                      std::strtoull(arguments[8], nullptr, 10)};
-    if (std::atoi(arguments[6]) != 0) start_violations();
-    if (int recording = std::atoi(arguments[5])) start_graph(recording > 1);
-    start_names(SPECIFICATION.names, SPECIFICATION.name_count, SPECIFICATION.types);
-    start_host_callbacks(RunAccess{search_statistics, write_behaviour_of_search}, std::atoi(arguments[7]) != 0);
-    generated_by.assign(SPECIFICATION.labels, 0);
-    found_by.assign(SPECIFICATION.labels, 0);
-    all_hits = no_hits();
+    start_budget(number_argument("memory_bytes"), number_argument("spill_bytes"));
+    limit_queue(number_argument("queue_bytes"));
+    options.max_states = number_argument("max_states");
+    options.max_depth = number_argument("max_depth");
+    options.pause_at = number_argument("pause_at");
+    if (number_argument("keeps_going")) start_violations();
+    if (number_argument("records_graph")) start_graph(number_argument("keeps_all_steps"));
+    start_host_callbacks(RunAccess{search_statistics, write_behaviour_of_search}, number_argument("is_exiting"));
     start_helpers(options.workers);
     pthread_join(start_thread(first_worker, nullptr), nullptr);
     _exit(0);
+}
+
+// Each argument has the form NAME=VALUE. compiled/driver/process.py passes them.
+int main(int, char** command) {
+    arguments = command + 1;
+    const std::string mode = text_argument("mode");
+    options.workers = u32(number_argument("workers"));
+    options.check_deadlock = number_argument("check_deadlock");
+    start_names(SPECIFICATION.names, SPECIFICATION.name_count, SPECIFICATION.types);
+    all_hits = no_hits();
+    if (mode == "simulate") return simulation_main();
+    identity = chosen_identity();
+    generated_by = found_by = std::vector<u64>(SPECIFICATION.labels);
+    return mode == "slices" ? slices_main() : search_main();
 }

@@ -8,3 +8,5 @@
 #include "search/workers.cpp"
 #include "search/successor_checks.cpp"
 #include "search/search.cpp"
+#include "search/first_level.cpp"
+#include "search/boundary.cpp"

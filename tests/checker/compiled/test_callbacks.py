@@ -287,9 +287,8 @@ def test_a_search_ends_if_its_callback_gets_no_reply(tmp_path: Path) -> None:
         pytest.raises(ZeroDivisionError),
     ):
         running.answer(lambda *_figures: None)
-    arguments = ["2", "0", "0", "1", "0", "0", "0", "0", "fingerprint=64", "1000000", "0", "0"]
     ended = subprocess.run(
-        [executable, *arguments], stdin=subprocess.DEVNULL, capture_output=True, timeout=60, check=False
+        running._process.args, stdin=subprocess.DEVNULL, capture_output=True, timeout=60, check=False
     )
     assert ended.returncode == 1
     assert b"verdict" not in ended.stdout

@@ -46,14 +46,15 @@ def test_checkpoint_paths_are_passed_and_checkpoint_events_are_read(tmp_path: Pa
     with SearchProcess(executable(tmp_path, told), 1, Limits(), True, saving=saving) as process:
         assert process.answer(lambda *figures: None).verdict == "pass"
         assert (process.seconds_before, process.not_saved) == (1.5, ["", "full"])
-    assert (tmp_path / "told").read_text().split()[-5:] == [f"{tmp_path}/to", "30000", f"{tmp_path}/from", "5", "line"]
+    expected = f"checkpoint={tmp_path}/to interval_milliseconds=30000 resume={tmp_path}/from header_bytes=5 line\n"
+    assert (tmp_path / "told").read_text().endswith(expected)
 
 
 def test_limits_are_passed_as_arguments(tmp_path: Path) -> None:
     file = executable(tmp_path, f"echo \"$@\" > {tmp_path}/told\necho '{ANSWER}'")
     run(file, 3, Limits(max_states=7, max_depth=9), False, lambda *figures: None)
     told = (tmp_path / "told").read_text().split()
-    assert told == ["3", "7", "9", "0", "0", "0", "0", "0", "fingerprint=64", str(2**64 - 1), "0", "0"]
+    assert {"workers=3", "max_states=7", "max_depth=9", "check_deadlock=0", "fingerprint=64"} <= set(told)
 
 
 @pytest.mark.parametrize(

@@ -5,6 +5,9 @@
 #include <pthread.h>
 #include <sys/resource.h>
 #include <unistd.h>
+#ifdef __APPLE__
+#include <libproc.h>
+#endif
 
 #include <atomic>
 #include <cstdio>
@@ -18,6 +21,11 @@ static std::atomic<u64> most_resident;
 static std::atomic<bool> has_outgrown;
 
 static u64 resident_bytes() {
+#ifdef __APPLE__
+    proc_taskinfo task{};
+    proc_pidinfo(getpid(), PROC_PIDTASKINFO, 0, &task, sizeof task);
+    return task.pti_resident_size;
+#else
     // On Linux, `getrusage` would include the memory of the parent process at the time of `exec`.
     static const int file = open("/proc/self/statm", O_RDONLY | O_CLOEXEC);
     char text[128] = {};
@@ -26,9 +34,6 @@ static u64 resident_bytes() {
         return pages * u64(sysconf(_SC_PAGESIZE));
     rusage usage;
     getrusage(RUSAGE_SELF, &usage);
-#ifdef __APPLE__
-    return u64(usage.ru_maxrss);
-#else
     return u64(usage.ru_maxrss) << 10;
 #endif
 }

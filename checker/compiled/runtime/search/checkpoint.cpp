@@ -236,7 +236,7 @@ void Loader::get_objects() {
 // --- scheduling ------------------------------------------------------------------------------------------------------
 
 bool is_saved;
-volatile bool interrupted;
+std::atomic<bool> interrupted;
 static std::string folder, header;
 static const char* resumed_file;
 // The checkpoint interval, the time of the last checkpoint, and the start time, all in milliseconds.

@@ -5,6 +5,7 @@
 // States found since then are in separate tables, and are found again after resuming.
 #pragma once
 
+#include <atomic>
 #include <string>
 #include <vector>
 
@@ -106,8 +107,8 @@ extern bool is_saved;  // true if checkpoints are enabled
 // Enable checkpoints in `folder`, with the given interval and header line. `resumed` is the file to resume, or "".
 void start_checkpoints(const char* folder, u64 milliseconds, const std::string& header, const char* resumed);
 
-extern volatile bool interrupted;
-inline bool is_interrupted() { return interrupted; }  // true after SIGINT: save a checkpoint and stop
+extern std::atomic<bool> interrupted;  // true after SIGINT: save a checkpoint and stop
+inline bool is_interrupted() { return interrupted.load(std::memory_order_relaxed); }
 
 // Open the checkpoint to resume, and read its header, time and strings. Return null for a new search.
 Loader* resumed_from();

@@ -50,6 +50,7 @@ inline bool freeing_memory(Test test, Arguments... arguments) {
     bool holds = test(arguments...);
     if (is_permanent) return holds;
     arena = Arena{before.bump, before.end, arena.first, before.current, arena.reserved};
+    poison_unused(arena);
     epoch++;
     return holds;
 }

@@ -213,7 +213,7 @@ bool answer_bytes(const void* bytes, u64 size) {
     update_host();
     flockfile(stdout);  // another thread may report a failure at any time
     std::printf("{\"bytes\":%llu}\n", (unsigned long long)size);
-    std::fwrite(bytes, 1, size, stdout);
+    if (size != 0) std::fwrite(bytes, 1, size, stdout);
     funlockfile(stdout);
     return std::fflush(stdout) == 0;
 }

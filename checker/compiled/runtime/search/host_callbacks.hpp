@@ -25,7 +25,7 @@ V or_host(const HostCall& call, F fast_path) {
     try {
         value = fast_path();
     } catch (const Fault& fault) {
-        if (fault.kind != FaultKind::EVALUATION && fault.kind != FaultKind::OVERFLOW) throw;
+        if (fault.kind != FaultKind::EVALUATION && fault.kind != FaultKind::INTEGER_OVERFLOW) throw;
     }
     return is_unset(value) ? call_host(call) : value;
 }

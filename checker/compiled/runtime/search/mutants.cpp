@@ -93,7 +93,7 @@ static u32 flags_in(const V* state, const Entry& entry) {
     if (mutated.words == original.words) return 0;
     if (!has_all_original) all_original.find(state, 0, 0);
     has_all_original = true;
-    u32 flags = mutated.words.empty() && original.words.size() == all_original.words.size() ? DEADLOCKS : 0;
+    u32 flags = mutated.words.empty() && original.words.size() == all_original.words.size() ? u32(DEADLOCKS) : 0;
     for (const V* next : mutated.sorted()) {
         if (compare(next, state) == 0 || all_original.has(next)) continue;
         if (matters(state, next, true)) return DIFFERS | NEEDS_SEARCH;

@@ -1,4 +1,5 @@
-// The options, the shared state and the result of a breadth-first search.
+// The options, the shared state and the result of a breadth-first search. docs/architecture.md says which thread owns
+// which global.
 #pragma once
 
 #include <vector>
@@ -16,6 +17,7 @@ struct Options {
 };
 
 extern Options options;
+u64 number_argument(const char* name);  // Return the value of the process's argument NAME=VALUE, which must exist.
 
 // The step by which a state was first reached.
 struct Link {
@@ -75,7 +77,6 @@ u32 expand(u64 position, const V* queued);
 void follow_path(const std::vector<u64>& ordinals, const std::function<void(u64 ordinal, const V* state)>& take);
 void write_actions(Text& text);
 void write_finding(Text& text, const Finding& finding);
-bool set_identity(const char* argument);  // Apply the argument `fingerprint=…`. Return false if it is invalid.
 
 void restore_search(Loader& loader);
 Result search();

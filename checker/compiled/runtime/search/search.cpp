@@ -11,13 +11,11 @@
 #include <utility>
 
 #include "../values/closures.hpp"
-#include "audit.hpp"
 #include "budget.hpp"
-#include "checkpoint.hpp"
 #include "fingerprints.hpp"
 #include "graph.hpp"
 #include "host_callbacks.hpp"
-#include "initial.hpp"
+#include "level.hpp"
 #include "output.hpp"
 #include "states.hpp"
 #include "violations.hpp"
@@ -63,14 +61,13 @@ u64 current_position;
 ProgressBase progress_base;
 WorkerProgress done[MAX_WORKERS];
 
-static u64 next_position;  // the position in the level of the next state that a worker can claim
-static u64 taken_before;   // states before this position were already claimed in an earlier pass over this level
-static u64 level_count;    // the number of states in the level being expanded
-static Rows<u32> generated_from;  // the number of successors of each state of the level
+u64 next_position, level_count, generated_before;
+Rows<u32> generated_from;
+
+static u64 taken_before;  // states before this position were already claimed in an earlier pass over this level
 // How many successors each action generated, counted separately for each chunk of the level's states.
 static Rows<u32> chunk_labels;
-static u64 chunk_size, generated_before;
-constexpr u32 NOT_EXPANDED = ~u32(0);
+static u64 chunk_size;
 
 // --- expanding -------------------------------------------------------------------------------------------------------
 
@@ -114,7 +111,7 @@ u32 expand(u64 position, const V* queued) {
     return u32(count) + composed;
 }
 
-static void add_progress(u64 generated, u64 expanded) {
+void add_progress(u64 generated, u64 expanded) {
     WorkerProgress& own = done[worker_index];
     __atomic_store_n(&own.generated, own.generated + generated, __ATOMIC_RELAXED);
     __atomic_store_n(&own.expanded, own.expanded + expanded, __ATOMIC_RELAXED);
@@ -167,7 +164,7 @@ static std::pair<u64, u64> claimed() {
     return {start, end};
 }
 
-static bool is_limit_reached() { return options.max_states != 0 && distinct + level_size() >= options.max_states; }
+bool is_limit_reached() { return options.max_states != 0 && distinct + level_size() >= options.max_states; }
 
 static void expand_level() {
     join_round();
@@ -219,7 +216,7 @@ static void begin_exploring() {
 }
 
 // Return the search-order position (rank) of the last state that `max_states` allows.
-static u64 last_rank_wanted() {
+u64 last_rank_wanted() {
     u64 wanted = options.max_states - distinct;
     std::vector<u64> ranks;
     collect_ranks(ranks);
@@ -249,11 +246,11 @@ static u64 generated_before_position(u64 position) {
     return total;
 }
 
-static bool is_expanded(u64 position) {
+bool is_expanded(u64 position) {
     return position < generated_from.size() && generated_from[position] != NOT_EXPANDED;
 }
 
-static bool are_expanded_before(u64 end) {
+bool are_expanded_before(u64 end) {
     for (u64 position = 0; position < end; position++)
         if (!is_expanded(position)) return false;
     return true;
@@ -279,126 +276,10 @@ static Finding explore_level() {
     }
 }
 
-// --- the first level -------------------------------------------------------------------------------------------------
-
-// The units of work (chunks) of Init that one worker enumerates.
-struct alignas(64) InitialShare {
-    u64 next, end;                              // the chunks of Init that this worker has claimed but not started
-    // For each finished chunk of Init: its number, and how many states it generated.
-    std::vector<std::pair<u64, u64>> finished;
-};
-
-static InitialShare initial_shares[MAX_WORKERS];
-static std::vector<u64> initial_before;  // for each chunk of Init, how many initial states the earlier chunks generated
-static bool was_cut;                     // true if a worker may have stopped before the end of Init
-
-constexpr u64 MAX_CHUNKS_TOGETHER = 256;
-// Limits how much of Init a worker claims at once. If n chunks of Init have been claimed so far, the next claim is for
-// about n / (PARTS_OF_CLAIMED * workers) chunks.
-constexpr u64 PARTS_OF_CLAIMED = 256;
-// The maximum number of work chunks that Init can be split into. A state's rank (its place in the search order) has a
-// field for its parent's position. An initial state stores its chunk number in that field, so the number must fit.
-constexpr u64 MAX_CHUNKS = ~u32(0);
-static const Fault TOO_MANY_INITIAL{FaultKind::MEMORY, "too many initial states"};
-
-// Claim the next units of work (chunks) of Init. The total number of chunks is unknown, so claims start small and grow.
-// If Init is enumerated again, it is divided into the same ranges.
-static void claim_chunks(InitialShare& own) {
-    u64 start = __atomic_load_n(&next_position, __ATOMIC_RELAXED), size;
-    do {
-        size = std::max<u64>(1, std::min(MAX_CHUNKS_TOGETHER, start / (u64(options.workers) * PARTS_OF_CLAIMED)));
-    } while (
-        !__atomic_compare_exchange_n(&next_position, &start, start + size, true, __ATOMIC_RELAXED, __ATOMIC_RELAXED));
-    own.next = start;
-    own.end = start + size;
-    begin_segment();
-}
-
-static u64 claim_initial() {
-    InitialShare& own = initial_shares[worker_index];
-    for (;;) {
-        if (own.next == own.end) claim_chunks(own);
-        u64 chunk = own.next++;
-        if (chunk >= MAX_CHUNKS) exit_with_fault(TOO_MANY_INITIAL);
-        if (chunk > __atomic_load_n(&stop_position, __ATOMIC_RELAXED) || is_interrupted()) return NO_CHUNK;
-        if (!is_expanded(chunk)) return chunk;
-    }
-}
-
-// Check a batch of initial states. Allocate from a separate memory arena, because the enumeration of Init is still
-// running and its values are in the usual arena.
-static void check_initial(u64 chunk, u64 ordinal) {
-    if (ordinal + successors.size > ORDINALS) exit_with_fault(TOO_MANY_INITIAL);
-    note_output(0, Stage::ENUMERATION);
-    static __thread Arena scratch;
-    std::swap(arena, scratch);
-    reset(arena);
-    add_pending(Expanded{nullptr, chunk, ordinal, 0, successors.size});
-    run_or_exit(check_pending);  // an error in these checks must not be mistaken for an error in Init
-    std::swap(arena, scratch);
-    epoch++;
-}
-
-static void finish_initial(u64 chunk, u64 found) {
-    note_output(0, Stage::ENUMERATION);
-    initial_shares[worker_index].finished.push_back({chunk, found});
-    add_progress(found, 0);
-}
-
-static void expand_initial(u32) {
-    static const InitialWork work{claim_initial, check_initial,
-                                  [](u64 chunk, u64 ordinal, const Fault& fault) {
-                                      note_enumeration(Found::ENUMERATION_FAULT, chunk, ordinal, fault);
-                                  },
-                                  finish_initial, is_limit_reached};
-    join_round();
-    initial_shares[worker_index].next = initial_shares[worker_index].end = 0;
-    if (!share_initial(work)) __atomic_store_n(&was_cut, true, __ATOMIC_RELAXED);
-    end_logging();
-    merge_hits();
-}
-
-static void count_initial() {
-    for (InitialShare& share : initial_shares) {
-        for (const auto& [chunk, found] : share.finished) {
-            u64 known = generated_from.size();
-            if (chunk >= known) generated_from.resize(chunk + 1);
-            for (u64 i = known; i < chunk; i++) generated_from[i] = NOT_EXPANDED;
-            generated_from[chunk] = u32(found);
-        }
-        share.finished.clear();
-    }
-    initial_before.assign(1, 0);
-    for (u64 chunk = 0; chunk < generated_from.size(); chunk++)
-        initial_before.push_back(initial_before.back() + (is_expanded(chunk) ? generated_from[chunk] : 0));
-}
-
-// With `max_states`, use one worker, which finds the initial states in order and stops at the limit.
-static u32 initial_workers() { return options.max_states == 0 && is_initial_divided() ? options.workers : 1; }
-
-static Finding explore_initial() {
-    divide_initial(options.workers);
-    for (;;) {
-        __atomic_store_n(&next_position, 0, __ATOMIC_RELAXED);
-        start_round();
-        was_cut = false;
-        run_on(initial_workers(), expand_initial);
-        if (is_interrupted()) return NOTHING_FOUND;
-        count_initial();
-        Finding finding = first_finding(true);
-        bool is_complete = finding.what == Found::NONE ? !was_cut || is_limit_reached()
-                                                       : are_expanded_before(parent_of_rank(finding.rank));
-        if (is_complete) return finding;
-        // The workers stopped at a violation or error that has since been discarded. Enumerate the rest of Init.
-    }
-}
-
-u32 initial_ordinal(u64 rank) { return u32(initial_before[parent_of_rank(rank)] + ordinal_of_rank(rank)); }
-
 // --- results ---------------------------------------------------------------------------------------------------------
 
 // Return the number of states generated up to a violation or error.
-static u64 generated_until(const Finding& finding) {
+u64 generated_until(const Finding& finding) {
     u64 total = generated_before + generated_before_position(parent_of_rank(finding.rank));
     bool is_of_parent = finding.what == Found::DEADLOCK || finding.what == Found::ENUMERATION_FAULT;
     return total + ordinal_of_rank(finding.rank) + (is_of_parent ? 0 : 1);
@@ -525,119 +406,10 @@ static Result cut_short(const char* verdict, u64 position) {
     return stopped(verdict, generated, expanded);
 }
 
-// Return true if `max_states` ends the search before Init is exhausted and before any violation or error.
-static bool is_initial_cut(const Finding& finding) {
-    if (!is_limit_reached() || is_exiting()) return false;
-    u64 generated = initial_ordinal(last_rank_wanted()) + 1;
-    if (finding.what != Found::NONE) return generated_until(finding) > generated;
-    return was_cut || initial_before.back() > generated;
-}
-
-// --- checkpoints -----------------------------------------------------------------------------------------------------
-
-// A snapshot of the search's counters and TLCSet registers, taken between two breadth-first levels. A checkpoint saves
-// this snapshot, because the live values change while a level is explored. All other checkpoint data stays constant
-// during a level.
-struct Boundary {
-    u64 level;
-    std::vector<u64> hits;
-    Registers registers;  // the TLCSet registers; used only if evaluation order matters
-};
-
-static Boundary boundary;
-
-static void save(Saver& saver) {
-    for (u64 statistic : {boundary.level, level_base, level_count, generated_before, distinct, initial})
-        saver.put(statistic);
-    for (const std::vector<u64>* statistics : {&boundary.hits, &generated_by, &found_by, &initial_before})
-        saver.put_items(*statistics);
-    saver.put_items(boundary.registers.kept);
-    saver.put_items(links);
-    saver.put(kept_states.size());
-    saver.put_values(kept_states.data(), kept_states.size());
-    for (u64 position = 0; position < level_count; position++)
-        saver.put_values(state_at(position), SPECIFICATION.words);
-    save_seen(saver);
-    save_violations(saver);
-    if (is_recorded) save_graph(saver);
-}
-
-// Convert a checkpoint's per-action state counts to the current numbering of action labels. Leave the counts at 0 if
-// `audit_search` will recompute them.
-static void renumber_counts() {
-    const bool lacks_points = renumbering.has_hits && boundary.hits.size() != SPECIFICATION.points * 2;
-    renumbering.recomputes |= lacks_points || generated_by.size() != SPECIFICATION.labels;
-    for (std::vector<u64>* counts : {&generated_by, &found_by}) {
-        std::vector<u64> stored = std::exchange(*counts, std::vector<u64>(SPECIFICATION.labels));
-        if (renumbering.recomputes) continue;
-        for (u32 label = 0; label < stored.size(); label++) (*counts)[current_label(label)] = stored[label];
-    }
-}
-
-static void restore_hits() {
-    merge_hits();
-    if (renumbering.recomputes || !renumbering.has_hits) return;
-    for (u64 i = 0; i < boundary.hits.size(); i++) all_hits[2 * renumbering.points[i / 2] + i % 2] = boundary.hits[i];
-}
-
-void restore_search(Loader& loader) {
-    for (u64* statistic : {&level_number, &level_base, &level_count, &generated_before, &distinct, &initial})
-        *statistic = loader.get();
-    __atomic_store_n(&progress_base.generated_before, generated_before, __ATOMIC_RELAXED);
-    __atomic_store_n(&progress_base.expanded_before, level_base, __ATOMIC_RELAXED);
-    for (std::vector<u64>* statistics : {&boundary.hits, &generated_by, &found_by, &initial_before})
-        loader.get_items(*statistics);
-    renumber_counts();
-    loader.get_items(boundary.registers.kept);
-    in_order.generated = generated_before;
-    loader.get_items(links);
-    kept_states.resize(loader.get());
-    // If evaluation has side effects, the stored states cannot be checked by generating them again.
-    if (is_ordered() ? renumbering.recomputes || kept_states.size() != distinct * SPECIFICATION.words
-                     : !kept_states.empty())
-        reject_checkpoint();
-    restore_registers(boundary.registers.kept);
-    if (is_ordered())
-        for (u64 state = initial; state < distinct; state++) links[state].ordinal = current_label(links[state].ordinal);
-    loader.get_values(kept_states.data(), kept_states.size());
-    std::vector<V> state(SPECIFICATION.words);
-    for (u64 position = 0; position < level_count; position++) {
-        loader.get_values(state.data(), SPECIFICATION.words);
-        log_state(Origin{position, 0, 0}, state.data());
-    }
-    begin_level(~u64(0));
-    take_segments([](u64, const Origin&) {});
-    end_level();
-    restore_seen(loader);
-    restore_violations(loader);
-    if (is_recorded) restore_graph(loader);
-    if (!is_ordered() && distinct > 0) audit_search(generated_before, renumbering.recomputes);
-    restore_hits();
-}
-
-static void take_boundary() {
-    boundary.level = level_number;
-    boundary.hits.assign(all_hits, all_hits + SPECIFICATION.points * 2);
-    if (is_ordered()) boundary.registers = fetch_registers();
-}
-
-static void save_now() {
-    if (is_saved) save_checkpoint(save, boundary.registers.refusal.c_str());
-}
-
-static void reach_boundary() {
-    if (!is_saved && !can_spill()) return;
-    merge_hits();
-    take_boundary();
-    if (is_checkpoint_due()) save_now();
-}
-
 // Save a checkpoint and report the counts as of the last complete level, discarding the partial one.
 static Result interrupted_result() {
     if (!is_outgrown()) save_now();
-    merge_hits();
-    std::copy(boundary.hits.begin(), boundary.hits.end(), all_hits);
-    level_number = boundary.level;
+    return_to_boundary();
     return stopped(is_outgrown() ? "outgrown" : "incomplete", generated_before, level_base);
 }
 

@@ -23,6 +23,7 @@
 #include "answer.hpp"
 #include "host_callbacks.hpp"
 #include "output.hpp"
+#include "run.hpp"
 #include "violations.hpp"
 
 static u64 behaviours_of_round() { return is_ordered() ? 1 : 256; }
@@ -62,8 +63,7 @@ struct Behaviour {
     std::string output;
 };
 
-static u64 worker_count, first_behaviour, behaviour_count, most_steps, seed;
-static bool checks_deadlock;
+static u64 first_behaviour, behaviour_count, most_steps, seed;
 static std::vector<Visit> initial_states;
 static std::vector<Behaviour> behaviours;  // the batch of behaviours that the workers are simulating
 static u64 round_start, next_in_round, stop_in_round;
@@ -154,7 +154,7 @@ static bool check_found(Behaviour& behaviour, const V* before, std::vector<u64>&
     }
     if (met.what != nullptr)
         end_with(behaviour, {Found::ENUMERATION_FAULT, 0}, met, 0, false);
-    else if (before != nullptr && size == 0 && checks_deadlock)
+    else if (before != nullptr && size == 0 && options.check_deadlock)
         end_with(behaviour, {Found::DEADLOCK, 0}, Fault{FaultKind::EVALUATION, ""}, 0, false);
     return behaviour.found == Found::NONE;
 }
@@ -236,9 +236,9 @@ static void simulate_next() {
 
 static void* simulation_helper(void*) {
     for (;;) {
-        barrier_of_rounds.wait(u32(worker_count));
+        barrier_of_rounds.wait(options.workers);
         simulate_next();
-        barrier_of_rounds.wait(u32(worker_count));
+        barrier_of_rounds.wait(options.workers);
     }
 }
 
@@ -247,9 +247,9 @@ static void simulate_round() {
     behaviours.assign(std::min(behaviours_of_round(), left), nothing_yet());
     next_in_round = kept_bytes = 0;
     stop_in_round = ~u64(0);
-    if (worker_count > 1) barrier_of_rounds.wait(u32(worker_count));
+    if (options.workers > 1) barrier_of_rounds.wait(options.workers);
     simulate_next();
-    if (worker_count > 1) barrier_of_rounds.wait(u32(worker_count));
+    if (options.workers > 1) barrier_of_rounds.wait(options.workers);
 }
 
 struct Total {
@@ -295,7 +295,7 @@ static Behaviour simulate_all() {
         print_simulation_progress();
         // At the memory limit, stop so that a new process can continue the simulation. Keep going if evaluation has
         // side effects, because a new process would evaluate Init again and repeat them.
-        if (kept_bytes > MAX_BYTES * worker_count && !is_ordered()) break;
+        if (kept_bytes > MAX_BYTES * options.workers && !is_ordered()) break;
     }
     return nothing_yet();
 }
@@ -350,15 +350,14 @@ static void* first_simulator(void*) {
     return nullptr;
 }
 
-int simulation_main(int count, char** arguments) {
-    if (count != 9) return 2;
-    u64* const numbers[] = {&worker_count, &first_behaviour, &behaviour_count, &most_steps, &seed};
-    for (u32 i = 0; i < 5; i++) *numbers[i] = std::strtoull(arguments[i + 2], nullptr, 10);
-    checks_deadlock = std::atoi(arguments[7]) != 0;
-    start_names(SPECIFICATION.names, SPECIFICATION.name_count, SPECIFICATION.types);
-    start_host_callbacks(RunAccess{simulation_statistics, write_behaviour_of_simulation}, std::atoi(arguments[8]) != 0);
-    all_hits = no_hits();
-    for (u64 i = 1; i < worker_count; i++) start_thread(simulation_helper, nullptr);
+int simulation_main() {
+    first_behaviour = number_argument("first_behaviour");
+    behaviour_count = number_argument("behaviours");
+    most_steps = number_argument("depth");
+    seed = number_argument("seed");
+    const RunAccess access{simulation_statistics, write_behaviour_of_simulation};
+    start_host_callbacks(access, number_argument("is_exiting"));
+    for (u64 i = 1; i < options.workers; i++) start_thread(simulation_helper, nullptr);
     pthread_join(start_thread(first_simulator, nullptr), nullptr);
     update_host();
     std::fwrite(simulation_answer.bytes, 1, simulation_answer.size, stdout);

@@ -339,14 +339,9 @@ static void send_links() {
 
 }  // namespace slices
 
-int slices_main(int count, char** arguments) {
-    if (count != 7 || !set_identity(arguments[4])) return 2;
-    options = Options{u32(std::atoi(arguments[2])), 0, 0, std::atoi(arguments[3]) != 0, 0};
-    start_budget(std::strtoull(arguments[5], nullptr, 10), 0);
-    slices::block_states = std::strtoull(arguments[6], nullptr, 10);
-    start_names(SPECIFICATION.names, SPECIFICATION.name_count, SPECIFICATION.types);
-    generated_by = found_by = std::vector<u64>(SPECIFICATION.labels);
-    all_hits = no_hits();
+int slices_main() {
+    start_budget(number_argument("memory_bytes"), 0);
+    slices::block_states = number_argument("block_states");
     start_helpers(options.workers);
     pthread_join(start_thread([](void*) -> void* { return run_or_exit(slices::serve), nullptr; }, nullptr), nullptr);
     _exit(0);

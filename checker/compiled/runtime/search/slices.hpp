@@ -4,9 +4,7 @@
 // is a line `WHAT NUMBER COUNT`, followed by its data. `compiled/external/slices.py` describes the requests.
 #pragma once
 
-// The arguments are: "slices"; the number of workers; whether to check for deadlock; `fingerprint=…`; the memory limit
-// in bytes; and the number of states in a block.
-int slices_main(int count, char** arguments);
+int slices_main();
 
 // Answer the requests `seen`, `links` and `queue` for the parts of a search that has outgrown memory.
 void serve_search();

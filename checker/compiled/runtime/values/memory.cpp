@@ -37,6 +37,7 @@ COLD void* allocate_slow(Arena& from, u64 size) {
     char* place = reinterpret_cast<char*>(next + 1);
     from.bump = place + size;
     from.end = reinterpret_cast<char*>(next) + next->size;
+    ASAN_UNPOISON_MEMORY_REGION(place, size);
     return place;
 }
 
@@ -46,6 +47,7 @@ void reset(Arena& used) {
     used.current = used.first;
     used.bump = reinterpret_cast<char*>(used.first + 1);
     used.end = reinterpret_cast<char*>(used.first) + used.first->size;
+    poison_unused(used);
 }
 
 PermanentScope::PermanentScope() : was(is_permanent) {
@@ -81,7 +83,7 @@ void* new_rows(void* old, u64 size, u64 row_size) {
 }
 
 [[noreturn]] COLD void fault(const char* what) { throw Fault{FaultKind::EVALUATION, what}; }
-[[noreturn]] COLD void overflow() { throw Fault{FaultKind::OVERFLOW, "an integer does not fit into 61 bits"}; }
+[[noreturn]] COLD void overflow() { throw Fault{FaultKind::INTEGER_OVERFLOW, "an integer does not fit into 61 bits"}; }
 [[noreturn]] COLD void too_deep() { throw Fault{FaultKind::DEPTH, "the evaluation recurses too deeply"}; }
 [[noreturn]] COLD void not_boolean() { fault("not a boolean"); }
 [[noreturn]] COLD void not_integer() { fault("not an integer"); }

@@ -20,6 +20,12 @@
 #include <cstring>
 #include <new>
 
+#ifdef __SANITIZE_ADDRESS__
+#include <sanitizer/asan_interface.h>
+#else
+#define ASAN_UNPOISON_MEMORY_REGION(start, size)
+#endif
+
 typedef std::uint8_t u8;
 typedef std::uint16_t u16;
 typedef std::uint32_t u32;
@@ -67,7 +73,7 @@ inline bool bool_of(V v) { return u64(v) >> TAG_BITS; }
 // broken, which is a bug in Comitia.
 enum class FaultKind : u8 {
     EVALUATION,
-    OVERFLOW,
+    INTEGER_OVERFLOW,
     MEMORY,
     DEPTH,
     DISK,
@@ -200,11 +206,21 @@ inline void* allocate_in(Arena& from, u64 size) {
     char* place = from.bump;
     if (UNLIKELY(size > u64(from.end - place))) return allocate_slow(from, size);
     from.bump = place + size;
+    ASAN_UNPOISON_MEMORY_REGION(place, size);
     return place;
 }
 
 inline void* allocate(u64 size) { return allocate_in(arena, size); }
 void reset(Arena& used);
+
+// Let the address sanitizer report any use of the memory that an arena has released.
+inline void poison_unused([[maybe_unused]] const Arena& of) {
+#ifdef __SANITIZE_ADDRESS__
+    ASAN_POISON_MEMORY_REGION(of.bump, of.end - of.bump);
+    for (Chunk* chunk = of.current != nullptr ? of.current->next : of.first; chunk != nullptr; chunk = chunk->next)
+        ASAN_POISON_MEMORY_REGION(chunk + 1, chunk->size - sizeof(Chunk));
+#endif
+}
 
 // Allocate zeroed, cache-line-aligned memory for a table, and write to every page immediately. If a page were read
 // first, its first write would cost a TLB shootdown, and it would never become part of a huge page.
