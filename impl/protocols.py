@@ -10,7 +10,7 @@ from dataclasses import dataclass, field
 from importlib import import_module
 from typing import Any, Literal, Protocol
 
-from .replication import Core, Tracer
+from .replication import Core, Tail, Tracer
 from .trace import Header
 
 
@@ -96,6 +96,8 @@ class ReplicationProtocol:
     """The messages that a read costs. If it is given, the scenario `random` also checks a cluster without faults."""
     heartbeat_ticks: int = 0
     """The interval between a leader's heartbeats, for those checks."""
+    salvage: Callable[[Any, bool], Tail] | None = None
+    """Returns the end of a stopped core's log, given whether commands commute. `comitia recover` needs it."""
 
 
 def find_protocol(name: str) -> ReplicationProtocol:

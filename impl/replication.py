@@ -87,6 +87,13 @@ class Decided:
     context: object = None
 
 
+Tail: TypeAlias = tuple[tuple[int, int], list[Decided]]
+"""The epoch and position at which a log ends, and the commands in it that are not known to be decided.
+
+A lost server may have acknowledged any of them. They are in the order that the log suggests.
+"""
+
+
 @dataclass(frozen=True, slots=True)
 class Effects:
     """The result of a batch of inputs. The module's docstring gives the order in which to carry it out.

@@ -10,6 +10,7 @@ from ..protocols import ReplicationProtocol
 from .core import EPaxosCore
 from .log import DurableState, Persist
 from .messages import MESSAGE_TYPES
+from .salvage import undecided_commands
 from .tracing import Tracer, make_header
 
 PROTOCOL = ReplicationProtocol(
@@ -22,6 +23,7 @@ PROTOCOL = ReplicationProtocol(
     specification="epaxos/EPaxosReads.tla",
     make_header=make_header,
     make_tracer=Tracer,
+    salvage=undecided_commands,
     messages=lambda servers: 3 * (servers - 1),
     delays=2,
     read_messages=lambda servers: 2 * (servers - 1),

@@ -8,6 +8,7 @@ from ..protocols import ReplicationProtocol
 from .core import MultiPaxosCore, Role
 from .log import DurableState, Persist
 from .messages import MESSAGE_TYPES
+from .salvage import undecided_commands
 from .tracing import Tracer, make_header
 
 PROTOCOL = ReplicationProtocol(
@@ -20,6 +21,7 @@ PROTOCOL = ReplicationProtocol(
     specification="multipaxos/MultiPaxosReads.tla",
     make_header=make_header,
     make_tracer=Tracer,
+    salvage=undecided_commands,
     messages=lambda servers: 3 * (servers - 1),
     delays=2,
     read_messages=lambda servers: 2 * (servers - 1),

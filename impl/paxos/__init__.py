@@ -19,6 +19,7 @@ from .messages import (
     Query,
     Refuse,
 )
+from .salvage import undecided_commands
 from .tracing import LogTracer, make_log_header
 
 PROTOCOL = ReplicationProtocol(
@@ -31,6 +32,7 @@ PROTOCOL = ReplicationProtocol(
     specification="paxos/PaxosReads.tla",
     make_header=make_log_header,
     make_tracer=LogTracer,
+    salvage=undecided_commands,
     messages=lambda servers: 5 * (servers - 1),
     delays=4,
     read_messages=lambda servers: 5 * (servers - 1),

@@ -131,6 +131,13 @@ class KeyValueStore:
         wanted = _decode_command(command)
         return None if wanted.operation is Operation.KEYS else [wanted.key.encode()]
 
+    def resume_numbers(self, first_revision: int, is_successor: bool) -> None:
+        """Keep revisions and tokens from repeating; see `Resumable`."""
+        if first_revision:
+            self.skip_to(first_revision)
+        elif not is_successor:
+            self.skip_ahead()
+
     def skip_to(self, first_revision: int) -> None:
         """Continue a state that has been restored or recovered; see `Coordination.skip_to`."""
         self._coordination = self._coordination or Coordination(self._values, Saved())

@@ -62,6 +62,15 @@ class Digestible(Protocol):
         ...
 
 
+@runtime_checkable
+class Resumable(Protocol):
+    """A state machine that hands out numbers, which must not repeat in a cluster that begins with its saved state."""
+
+    def resume_numbers(self, first_revision: int, is_successor: bool) -> None:
+        """Adapt the initial state. `is_successor` is True if the cluster replaces another; see `Replica`."""
+        ...
+
+
 class Streamable(Protocol):
     """A state machine whose large state a thread encodes, while the replica keeps serving."""
 

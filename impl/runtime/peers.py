@@ -20,8 +20,7 @@ from typing import NamedTuple
 
 import msgspec  # pyright: ignore[reportMissingImports]
 
-from ..quorum import majority, tolerated_byzantine_faults
-from ..signing import Authentication
+from ..quorum import majority
 from .clock import wall_clock
 from .errors import Diverged, ServiceError, StorageFailed, StorageRefused
 from .logs import Log
@@ -85,8 +84,8 @@ class Peers:
         self._repair = repair
         self._stop = stop
         self._log = Log(member=name)
-        self._signer: Authentication | None = member.signer
-        self._tolerated = tolerated_byzantine_faults(len(nodes)) if self._signer else 0
+        self._faults = member.faults
+        self._tolerated = member.faults.liars(len(nodes))
         self._accusers: set[str] = set()
         self._confirmers: set[str] = set()
         self._superseders: set[str] = set()
@@ -175,7 +174,7 @@ class Peers:
             # An unconfirmed copy is not remembered, because it may yet be refused and the original put back.
             if report.lineage is not None and not report.is_copy:
                 self._remember(sender, report.lineage)
-            if self._signer is None:
+            if self._faults.trusts_peers:
                 self._members_of[sender] = report.members
             self._upgraded.add(sender)
             if report.is_upgraded:
@@ -190,7 +189,7 @@ class Peers:
         else:
             self._member.older_peers -= {sender}
         if sender in self._member.voters:
-            if self._signer is None and report.microseconds:
+            if self._faults.trusts_peers and report.microseconds:
                 self._member.local_clock.hear(sender, report.microseconds, self._member.voters)
             self._member.results.hear(sender, report.results)
             self._has_news = True
@@ -208,23 +207,15 @@ class Peers:
         roster = self._roster
         known = roster.origin, roster.lineage, roster.sightings, self._member.members, results, roster.is_copy
         report = _encode(_Report(*known, roster.is_upgraded, wall_clock(), self._member.successors, WIRE_PROTOCOL))
-        signature = self._signer.keyring.sign(self._signed_part(report)) if self._signer else b""
-        return _encode(_Sealed(report, signature))
+        return _encode(_Sealed(report, self._faults.sign_report(report)))
 
     def _open(self, sender: str, data: bytes) -> _Report:
         if len(data) > MAX_REPORT_BYTES:
             raise ValueError(f"a report has at most {MAX_REPORT_BYTES} bytes")
         report, signature = _decode_sealed(data)
-        if self._signer is not None and not (
-            sender in self._nodes and self._signer.keyring.verifies(sender, self._signed_part(report), signature)
-        ):
+        if not self._faults.is_report_of(sender, report, signature):
             raise ValueError(f"the report is not signed with the key of the member {sender}")
         return _decode_report(report)
-
-    def _signed_part(self, report: bytes) -> bytes:
-        """Return a report with a prefix that no signed message of a protocol begins with."""
-        assert self._signer is not None
-        return b"report:" + _encode(self._signer.cluster) + report
 
     def _check_own_folder(self, sender: str, seen: Sighting | None) -> None:
         lineage = self._roster.lineage
@@ -232,7 +223,7 @@ class Peers:
             return
         loss = lineage.loss(seen)
         if loss is None:
-            if self._signer is None:
+            if self._faults.trusts_peers:
                 self._roster.adopt_generation(seen)
             return
         self._accusers.add(sender)
@@ -265,7 +256,7 @@ class Peers:
         # A joining member knows no voters until it has the log entry that adds it.
         if mismatch is None or not voters:
             return
-        if len(mismatch.peers) < (self._tolerated + 1 if self._signer else majority(len(voters))):
+        if len(mismatch.peers) < self._faults.witnesses(len(voters)):
             return
         reason = f"{self._name} has diverged: {mismatch.place} differs from that of {listed(mismatch.peers)}. "
         if self._member.results.is_in_checkpoint(mismatch.key):

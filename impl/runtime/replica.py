@@ -3,49 +3,40 @@
 A round takes all inputs that have arrived, so that they share one disk write. Work that need not wait for the disk
 comes first: a leader sends its new entries, the state machine applies what is decided, and clients are answered. The
 write blocks the event loop, which is cheaper than handing it to a thread. Checkpoints may be large, so a thread writes
-them; see also the package `snapshots`.
+them.
+
+`admission` rebuilds the member from its folder, `routing` passes requests to it, and `checkpoints` stores its effects.
 """
 
 from __future__ import annotations
 
 import asyncio
-import hashlib
 import math
-import random
 import time
 from collections.abc import AsyncIterator, Callable, Collection, Mapping
 from concurrent.futures import ThreadPoolExecutor
-from functools import wraps
 from pathlib import Path
 from types import TracebackType
-from typing import Any, TypeVar
+from typing import Any
 
-import msgspec  # pyright: ignore[reportMissingImports]
-
-from .clock import NOT_UPGRADED
-from .errors import MachineFailed, ServiceError, StorageDamaged, StorageFailed, StorageRefused
-from .exports import BARRIER, EXPORT_KINDS, Exports
-from .keyvalue import KeyValueStore
-from .limits import Limit
+from .admission import Admission, Beginning, Salvaged
+from .checkpoints import Checkpoints
+from .errors import ServiceError, StorageDamaged
+from .exports import Exports
 from .logs import Log, failure_fields
-from .machine import CheckedMachine, StateMachine
-from .members.member import Letter, Member
+from .machine import StateMachine
+from .members.member import Letter
 from .metrics import Counters
 from .network.handshake import Identity
-from .network.requests import KINDS, MAX_RESULT_BYTES, Answer, Kind, Status, pack_head, unpack
 from .network.tls import Tls
 from .network.transport import Incoming, Receiver, Transport
-from .ownership import check_owner, probate
 from .peers import Peers
 from .protocol import Consensus, Raft
+from .routing import Router
 from .seal import Seal
-from .service import as_machine
-from .snapshots.files import StateFiles
 from .snapshots.keeper import StateKeeper
 from .storage.disk import DiskStorage
-from .storage.interface import Notebook, Recovered, Storage
-from .storage.roster import MANUAL, Origin, Roster, listed, machine_of, note_machine, require_machine
-from .versions import Version
+from .storage.interface import Recovered, Storage
 
 TICK_SECONDS = 0.05
 MAX_TICKS_A_ROUND = 100
@@ -56,18 +47,12 @@ GATHERING_TURNS = 4
 MAX_WAITING = 10_000
 """Above this number of queued inputs, reading stops until half of them are handled."""
 COMPACT_BYTES = 64 * 2**20
-SMALLEST_TOLERANT_CLUSTER = 3
 REPORT_SECONDS = 0.2
 HAND_OVER_SECONDS = 3.0
 SIGHTINGS_SECONDS = 2.0
 """The interval at which the progress of other members is stored."""
 # Leases need a clock that keeps running while the machine is suspended.
 _CLOCK = getattr(time, "CLOCK_BOOTTIME", time.CLOCK_MONOTONIC)
-# Python 3.11 is slow to look up enumeration members, and every request needs these.
-_STATUS, _SUBMIT = Kind.STATUS, Kind.SUBMIT
-_ADMINISTRATIVE = frozenset({Kind.TRANSFER, Kind.CHANGE, Kind.SEAL, *EXPORT_KINDS})
-
-Result = TypeVar("Result")
 
 
 class Replica(Receiver):
@@ -120,42 +105,40 @@ class Replica(Receiver):
         self.nodes = dict(nodes)
         self.cluster = cluster
         self.machine = machine
-        self._machine_class = type(machine).__name__
         self.log = Log(member=name)
         self._protocol: Consensus = protocol or Raft()
         self._seal = Seal()
-        self._result_limit = Limit("result bytes", MAX_RESULT_BYTES, self.log)
-        self._administrators = None if administrators is None else frozenset(administrators)
-        self._initial_state, self._first_revision = initial_state, first_revision
         identity = {"cluster": cluster, "member": name, "protocol": self._protocol.name}
         self._storage: Storage = storage or DiskStorage(folder or "", identity, replaces=replaces)
-        traits = self._protocol.traits
-        self._notebook = self._storage if isinstance(self._storage, Notebook) else None
-        home = None if self._notebook is None else self._notebook.path_of_note("state").parent
-        self._states = StateFiles(home, traits.large_state_bytes)
-        limit = Limit("state bytes", traits.max_state_bytes, self.log)
-        self._checked = CheckedMachine(as_machine(machine), limit, self._states)
-        self._version = Version(type(machine))
-        self._exports = Exports(self._checked)
+        beginning = Beginning(initial_state, first_revision, bool(replaces))
+        self._admission = Admission(name, self.nodes, cluster, self._protocol, machine, self._storage, beginning)
+        checked = self._admission.checked
+        self._router = Router(
+            self._seal,
+            Exports(checked),
+            administrators,
+            self.log,
+            status=self._status_if_running,
+            has_input=self._has_input,
+            stop=self._stop,
+        )
         self._listen_at = listen or nodes[name]
         self._tick_seconds = tick_seconds
-        self._compact_bytes = compact_bytes
         self._identity = Identity(cluster, name, "member", tls, nodes[name], frozenset(replaces))
-        self._client = self._protocol.make_client(nodes, cluster, tls, (name, self._request_here))
+        self._client = self._protocol.make_client(nodes, cluster, tls, (name, self._router.request_here))
         self._writer = ThreadPoolExecutor(1, f"{name}-disk")
         self._is_awake = asyncio.Event()
         # All waits for the next tick share one timer.
         self._timer: asyncio.TimerHandle | None = None
         self._is_stopping = False
         self._failure: ServiceError | None = None
-        self._is_serving = False
         self._connected: Mapping[str, str] | None = None
         self._reported_at = self._sightings_saved_at = 0.0
-        self._stored_bytes = 0
         self._told_leader: str | None = None
         self.counters = Counters()
-        self._written_mark: int | None = None
-        self._checkpointing: asyncio.Task[None] | None = None
+        self._checkpoints = Checkpoints(
+            self._storage, self._writer, checked, compact_bytes, self.counters, self.log, self._is_awake.set
+        )
         self._running: asyncio.Task[None] | None = None
 
     # Public calls ----------------------------------------------------------------------------------------------------
@@ -202,7 +185,7 @@ class Replica(Receiver):
 
     def status(self) -> dict[str, object]:
         """Return `role`, `leader`, `applied` and more of this started replica, as JSON values."""
-        status = {"name": self.name, **self._member.status(), "machine": self._machine_class}
+        status = {"name": self.name, **self._member.status(), "machine": self._admission.machine_class}
         if self._peers.mismatch is not None:
             status["disagrees"] = {"on": self._peers.mismatch.place, "with": list(self._peers.mismatch.peers)}
         if self._peers.awaited:
@@ -219,7 +202,7 @@ class Replica(Receiver):
         Return False if that has not succeeded within `timeout` seconds. Call `close` afterwards in either case.
         """
         deadline = time.monotonic() + timeout
-        while self._is_serving:
+        while self._router.is_serving:
             peers = [name for name, link in self._transport.links.items() if link.connection is not None]
             if self._seal.is_final or self._member.hand_over(peers, self._transport.reporting):
                 return True
@@ -249,24 +232,21 @@ class Replica(Receiver):
         """Recover the stored data, accept connections and join the protocol."""
         loop = asyncio.get_running_loop()
         try:
-            recovered = await loop.run_in_executor(self._writer, self._storage.recover)
-            self._restore(recovered)
-            self._transport = Transport(self._identity, self, self._peers, self._protocol.frame_limit)
-            self._keeper = StateKeeper(self._member, self._transport, self._deliver, self._stop)
-            for data in (recovered.checkpoint or b"", *recovered.records):
-                self._keeper.note_stored(data)
+            recovered = await self._recover()
+            self._assemble(recovered)
             await self._transport.listen(self._listen_at)
         except BaseException as error:
             self._storage.close()
             self._writer.shutdown()
             await self._client.close()
             if isinstance(error, StorageDamaged):
-                raise StorageDamaged(error.path, error.offset, f"{error.reason}. To repair, {self._repair}") from None
+                reason = f"{error.reason}. To repair, {self._admission.repair}"
+                raise StorageDamaged(error.path, error.offset, reason) from None
             raise
         self.log.info("started", extra={"address": self._listen_at, "records": len(recovered.records)})
         self._started_at = time.clock_gettime(_CLOCK)
         self._ticks = 0
-        self._is_serving = not self._roster.is_copy
+        self._router.is_serving = not self._roster.is_copy
         self._running = loop.create_task(self._run())
 
     async def close(self) -> None:
@@ -280,201 +260,57 @@ class Replica(Receiver):
             self._running.exception()  # It has been logged; `run` raises it.
         await self._client.close()
 
-    async def salvage(
-        self, note_failure: Callable[[bytes], None]
-    ) -> tuple[tuple[int, int], bytes, bool, frozenset[str]]:
+    async def salvage(self, note_failure: Callable[[bytes], None]) -> Salvaged:
         """Apply every stored command, instead of starting, and pass those that raise to `note_failure`; see `survey`.
 
         Return the position, the state, whether the folder records this state machine, and the members in its log.
         """
-        apply = self._checked.apply
-
-        @wraps(apply)
-        def apply_and_note(command: bytes, **context: Any) -> bytes:
-            try:
-                return apply(command, **context)
-            except Exception as error:
-                if NOT_UPGRADED not in getattr(error, "__notes__", ()):
-                    note_failure(command)
-                raise
-
-        self._checked.apply = apply_and_note
         try:
-            recovered = await self._in_writer(self._storage.recover)
-            require_machine(self._notebook, self._machine_class, "name its class with --machine MODULE:CLASS")
-            self._version.require(self._notebook, recovered, "Name the code that wrote it with --machine MODULE:CLASS")
-            self._make_member(recovered, self.nodes)
-            return self._member.salvage(), self._checked.save(), bool(machine_of(self._notebook)), self._member.members
+            return self._admission.salvage(await self._recover(), note_failure)
         finally:
             self._storage.close()
             self._writer.shutdown()
             await self._client.close()
 
-    # Starting --------------------------------------------------------------------------------------------------------
+    def _recover(self) -> asyncio.Future[Recovered]:
+        return asyncio.get_running_loop().run_in_executor(self._writer, self._storage.recover)
 
-    @property
-    def _repair(self) -> str:
-        """The steps that replace this member's folder."""
-        if len(self.nodes) < SMALLEST_TOLERANT_CLUSTER:
-            return f"run `comitia restore` or `comitia recover`, since so small a cluster tolerates no loss; {MANUAL}"
-        if self._protocol.traits.has_fixed_members:
-            return f"leave {self.name} stopped and run `comitia replace {self.name}`; {MANUAL}"
-        return f"empty its folder, start it with --joining and run `comitia replace {self.name}`; {MANUAL}"
-
-    def _restore(self, recovered: Recovered) -> None:
-        """Rebuild the member from its stored data. Raises ServiceError if the data does not fit the settings."""
-        traits, state, is_new = self._protocol.traits, self._initial_state, recovered == Recovered()
-        notebook = self._notebook
-        is_owner = check_owner(notebook, type(self.machine), recovered)
-        self._version.require(notebook, recovered)
-        if not is_owner:
-            probate(notebook, type(self.machine), self._checked, self._stop)
-        origin = Origin(
-            {} if traits.is_joining else self.nodes,
-            "" if state is None else hashlib.sha256(state).hexdigest(),
-            is_certain=traits.has_fixed_members or (is_new and notebook is not None),
-            commands=self._version.signatures,
-        )
-        roster = self._roster = Roster(notebook, origin, is_new=is_new)
-        if roster.origin.state != origin.state:
-            raise StorageRefused(f"{self.name} began with another initial state; start it with the same one; {MANUAL}")
-        founders = roster.origin.founders
-        if traits.has_fixed_members and founders.keys() != self.nodes.keys():
-            raise StorageRefused(
-                f"{self.name} began with the members {listed(founders)}, not {listed(self.nodes)}, and the members of"
-                f" a {self._protocol.name} cluster are fixed. Restore the node list; {MANUAL}"
-            )
-        del state  # It may be large.
-        self._try_save(self._checked.remember_blank_state)
-        self._make_member(recovered, founders)
-        self._states.is_allowed = self._may_use_state_files
-        self._check_node_list()
-        self._peers = Peers(self.name, self.nodes, self._member, roster, self._repair, self._stop, self._seal)
-        self._seal.restore(notebook, self._member.signer)
-        roster.begin_run()
-        self._version.record(notebook)
-        if is_owner:
-            note_machine(notebook, self._machine_class)
-        logged_bytes = sum(map(len, recovered.records))
-        self._stored_bytes = self._bytes_after_checkpoint(len(recovered.checkpoint or b"")) + logged_bytes
+    def _assemble(self, recovered: Recovered) -> None:
+        """Create the member and the parts around it. Raises ServiceError if the folder is not admitted."""
+        admission = self._admission
+        member, roster = self._member, self._roster = admission.admit(recovered, self._seal, self._stop)
+        self._router.member = member
+        self._peers = Peers(self.name, self.nodes, member, roster, admission.repair, self._stop, self._seal)
+        self._transport = Transport(self._identity, self, self._peers, self._protocol.frame_limit)
+        self._keeper = StateKeeper(member, self._transport, self._deliver, self._stop)
+        self._checkpoints.resume(member, self._keeper, recovered)
         if self._peers.awaited:
             advice = f"if it is the member's latest data, you may delete {roster.location_note} and start again"
             self.log.warning(
                 "the folder is a copy, so the member waits for others to confirm it", extra={"advice": advice}
             )
 
-    def _make_member(self, recovered: Recovered, founders: Mapping[str, str]) -> None:
-        if self._initial_state is not None:
-            self._checked.load(self._initial_state)
-            self._initial_state = None
-            if isinstance(self.machine, KeyValueStore):
-                if self._first_revision:
-                    self.machine.skip_to(self._first_revision)
-                elif not self._identity.replaces:
-                    self.machine.skip_ahead()
-        try:
-            self._member: Member = self._protocol.make_member(
-                self.name, self.nodes, self._identity.cluster, self._checked, recovered, founders
-            )
-        except ValueError as error:
-            if recovered == Recovered():
-                raise
-            raise StorageRefused(
-                f"this version cannot read the data of {self.name}, which a later one may have written: {error}"
-            ) from error
-
-    def _may_use_state_files(self) -> bool:
-        """Return True if all members can fetch state files. Byzantine members must all decide alike, by size alone."""
-        member = self._member
-        return member.signer is not None or member.members - {self.name} <= self._roster.sightings.keys()
-
-    def _check_node_list(self) -> None:
-        """Refuse a node list whose strangers could elect a leader of their own. Warn of any other difference."""
-        members, founders = self._member.members, self._roster.origin.founders
-        if not founders or members == self.nodes.keys():
-            return
-        strangers = self.nodes.keys() - members - founders.keys()
-        if 2 * len(strangers) > len(self.nodes):
-            raise StorageRefused(
-                f"the cluster of {self.name} has the members {listed(members)}, and editing the node list does not add"
-                f" {listed(strangers)}. Restore the list, start each new member with an empty folder and --joining,"
-                f" and run `comitia client add`; {MANUAL}"
-            )
-        fields = {"members": sorted(members), "nodes": sorted(self.nodes)}
-        self.log.warning("the node list differs from the membership, which only add and remove change", extra=fields)
-
     # Inputs ----------------------------------------------------------------------------------------------------------
 
     def message_received(self, sender: str, frame: bytes) -> None:
-        if self._is_serving and not self._keeper.intercepts(sender, frame):
+        if self._router.is_serving and not self._keeper.intercepts(sender, frame):
             self._deliver(sender, frame)
 
     def _deliver(self, sender: str, frame: bytes) -> None:
-        if self._is_serving and not (self._seal.is_set and self._seal.excludes(sender)):
+        if self._router.is_serving and not (self._seal.is_set and self._seal.excludes(sender)):
             self._member.message_received(sender, frame)
             self._has_input()
 
     def request_received(self, connection: Incoming, frame: bytes) -> None:
-        number, kind, body = unpack(frame, KINDS)
+        self._router.request_received(connection, frame)
 
-        def answer(status: Status, result: bytes) -> None:
-            if len(result) >= self._result_limit.warning_at and not self._result_limit.admits(len(result)):
-                reason = (
-                    f"the request was executed, but a result has at most {MAX_RESULT_BYTES} bytes, not {len(result)}"
-                )
-                status, result = Status.REFUSED, reason.encode()
-            if self._seal.is_set and self._seal.withholds(connection.sender, kind, status, connection):
-                if kind is Kind.MESSAGE:
-                    return
-                status, result = Status.UNDECIDED, b""
-            connection.send(pack_head(number, status), result)
-
-        if kind in _ADMINISTRATIVE or body == BARRIER:
-            self._administer(connection, kind, body, answer)
-        else:
-            self._request(connection.sender, kind, body, answer)
-
-    def _administer(self, connection: Incoming, kind: Kind, body: bytes, answer: Answer) -> None:
-        named = self._administrators
-        if named is not None and not connection.certified & (named | self._member.members):
-            answer(Status.REFUSED, b"this needs the certificate of an administrator or a member")
-        elif not self._is_serving:
-            answer(Status.NOT_LEADER, b"")
-        elif kind is Kind.SEAL:
-            try:
-                self._seal.request_received(connection, body, answer, bool(connection.certified & (named or set())))
-            except StorageFailed as error:
-                self._stop(error)
-        elif kind is _SUBMIT:
-            self._request(connection.sender, kind, body, self._exports.capturing(connection, answer))
-        elif kind in EXPORT_KINDS:
-            self._exports.request_received(connection, kind, body, answer)
-        else:
-            self._request(connection.sender, kind, body, answer)
-
-    def _request_here(self, client: str, kind: Kind, body: bytes, answer: Answer) -> None:
-        """Handle a request of this replica's own program."""
-
-        def answer_unless_sealed(status: Status, result: bytes) -> None:
-            if self._seal.withholds(client, kind, status):
-                status, result = Status.UNDECIDED, b""
-            answer(status, result)
-
-        self._request(client, kind, body, answer_unless_sealed)
-
-    def _request(self, client: str, kind: Kind, body: bytes, answer: Answer) -> None:
-        if kind is _STATUS and self._running is not None and not self._running.done():
-            answer(Status.DONE, msgspec.json.encode(self.status()))
-        elif self._is_serving and not (self._seal.is_set and self._seal.withholds(client, kind, Status.DONE)):
-            self._member.request_received(client, kind, body, answer)
-            self._has_input()
-        elif kind is not Kind.MESSAGE:
-            answer(Status.NOT_LEADER, b"")
+    def _status_if_running(self) -> dict[str, object] | None:
+        return None if self._running is None or self._running.done() else self.status()
 
     def _stop(self, error: ServiceError) -> None:
         """Stop before the next round, and have `run` raise `error`."""
         self._failure = self._failure or error
-        self._is_serving = False
+        self._router.is_serving = False
         self._is_awake.set()
 
     def _has_input(self) -> None:
@@ -506,13 +342,13 @@ class Replica(Receiver):
             self.log.critical("stopped", extra=failure_fields(error))
             raise
         finally:
-            self._is_serving = False
+            self._router.is_serving = False
             if self._timer is not None:
                 self._timer.cancel()
             member.close(reason)
             await self._keeper.close()
             await self._transport.close()
-            await self._finish_checkpoint()
+            await self._checkpoints.finish()
             self._storage.close()
             self._writer.shutdown()
 
@@ -523,7 +359,7 @@ class Replica(Receiver):
             await asyncio.sleep(self._tick_seconds)
         if self._failure is None and not self._is_stopping:
             self._roster.accept_location()
-            self._is_serving = True
+            self._router.is_serving = True
 
     async def _follow_membership(self) -> None:
         self._connected = self._member.addresses
@@ -585,29 +421,15 @@ class Replica(Receiver):
         self._post(done.early)
         member.apply()
         self._transport.flush()
-        if member.signer is not None and self._states.unwritten:
-            # The checkpoint that these members vote for becomes stable at once, and is then referred to in the log.
-            await self._states.write()
-            self._stored_bytes = self._compact_bytes + 1
-        if done.checkpoint is not None:
-            await self._install(done.checkpoint)
-        else:
-            if done.is_compacted:
-                assert self._written_mark is not None
-                self._storage.use_checkpoint(self._written_mark)
-                self._checkpointing = None
-            if done.record is not None:
-                self._store(done.record)
+        await self._checkpoints.store(done)
         self._post(done.send)
         member.saved()
         if done.is_compacted or done.checkpoint is not None:
             self._keeper.delete_unused()
         if member.addresses is not self._connected:
             await self._follow_membership()
-        if self._checkpointing is not None and self._checkpointing.done():
-            self._checkpointing.result()
-        if self._stored_bytes > self._compact_bytes and self._checkpointing is None and self._failure is None:
-            await self._begin_checkpoint()
+        if self._checkpoints.is_due() and self._failure is None:
+            await self._checkpoints.begin()
 
     def _post(self, letters: list[Letter]) -> None:
         if not letters:
@@ -619,76 +441,3 @@ class Replica(Receiver):
             else:
                 self.counters.dropped += 1
         self._transport.flush()
-
-    # The disk --------------------------------------------------------------------------------------------------------
-
-    def _in_writer(self, write: Callable[..., Result], *arguments: object) -> asyncio.Future[Result]:
-        return asyncio.get_running_loop().run_in_executor(self._writer, write, *arguments)
-
-    def _store(self, record: bytes) -> None:
-        begin = time.perf_counter()
-        self._storage.append([record])
-        self._keeper.note_stored(record)
-        self._stored_bytes += len(record)
-        self.counters.write_seconds += time.perf_counter() - begin
-        self.counters.written_bytes += len(record)
-        self.counters.writes += 1
-
-    async def _install(self, state: bytes) -> None:
-        """Replace everything stored so far by the checkpoint `state`, before the round continues."""
-        await self._finish_checkpoint()
-        await self._states.write()
-        self._member.results.note_checkpoint()
-        self._keeper.note_stored(state, is_checkpoint=True)
-
-        def replace() -> None:
-            mark = self._storage.mark()
-            self._storage.write_checkpoint(mark, state)
-            self._storage.use_checkpoint(mark)
-
-        await self._in_writer(replace)
-        self._stored_bytes = self._bytes_after_checkpoint(len(state))
-
-    async def _begin_checkpoint(self) -> None:
-        """Start to write a checkpoint in the background, while rounds continue."""
-        state = self._try_save(self._member.make_checkpoint)
-        if state is None:
-            return
-        self._member.results.note_checkpoint()
-        self._stored_bytes = self._bytes_after_checkpoint(len(state))
-        self._keeper.note_stored(state, is_checkpoint=True)
-        mark = await self._in_writer(self._storage.mark)
-
-        async def write() -> None:
-            await self._states.write()
-            await asyncio.to_thread(self._storage.write_checkpoint, mark, state)
-            self._written_mark = mark
-            self._member.checkpoint_written()
-            self._is_awake.set()
-
-        self._checkpointing = asyncio.create_task(write())
-
-    def _try_save(self, save: Callable[[], bytes | None]) -> bytes | None:
-        """Return the result of `save`. If the state cannot be saved, log why, and keep the log until the next try."""
-        try:
-            return save()
-        except MachineFailed as error:
-            self.log.error("cannot write checkpoints, so the log grows", extra=failure_fields(error))
-            self._stored_bytes = self._bytes_after_checkpoint(self._checked.saved_bytes)
-            return None
-
-    def _bytes_after_checkpoint(self, state_bytes: int) -> int:
-        """Return the value at which to restart the count of logged bytes.
-
-        A large state is written less often, so that it costs no more than the log. A random part keeps the members from
-        writing their checkpoints at the same time.
-        """
-        state_bytes += self._states.latest_bytes
-        return min(0, self._compact_bytes - state_bytes) - int(self._compact_bytes * random.uniform(0, 0.25))
-
-    async def _finish_checkpoint(self) -> None:
-        if self._checkpointing is not None:
-            await asyncio.wait([self._checkpointing])
-            if not self._checkpointing.cancelled() and (error := self._checkpointing.exception()) is not None:
-                self.log.error("cannot write a checkpoint", extra={"reason": str(error)})
-            self._checkpointing = None

@@ -20,8 +20,8 @@ from typing import NamedTuple
 
 import msgspec  # pyright: ignore[reportMissingImports]
 
-from ..signing import Authentication
 from .errors import StorageDamaged, StorageRefused
+from .faults import CrashFaults, FaultModel
 from .network.requests import Answer, Kind, Status
 from .network.transport import Incoming
 from .storage.interface import SEALED, Notebook
@@ -75,15 +75,15 @@ class Seal:
         self._note = _Note()
         self._sealer: Incoming | None = None
         self._notebook: Notebook | None = None
-        self._signer: Authentication | None = None
+        self._faults: FaultModel = CrashFaults()
 
     @property
     def is_final(self) -> bool:
         return self._note.is_final
 
-    def restore(self, notebook: Notebook | None, signer: Authentication | None) -> None:
-        """Read the stored seal of the member with the keys `signer`. Raises ServiceError."""
-        self._notebook, self._signer = notebook, signer
+    def restore(self, notebook: Notebook | None, faults: FaultModel) -> None:
+        """Read the stored seal of the member. Raises ServiceError."""
+        self._notebook, self._faults = notebook, faults
         if notebook is not None and (content := notebook.read_note(SEALED)) is not None:
             path = notebook.path_of_note(SEALED)
             try:
@@ -106,7 +106,7 @@ class Seal:
         """
         if not self.is_set or status not in (Status.DONE, Status.FAILED) or kind in _HARMLESS:
             return False
-        return not self._is_sealer(client) or (self._signer is not None and connection not in (None, self._sealer))
+        return not self._is_sealer(client) or not (self._faults.trusts_peers or connection in (None, self._sealer))
 
     def request_received(self, connection: Incoming, body: bytes, answer: Answer, is_administrator: bool) -> None:
         """Handle a request of the kind SEAL. Raises ValueError if it is malformed, and StorageFailed."""
@@ -149,7 +149,4 @@ class Seal:
         return self._sealer is not None and client == self._sealer.sender
 
     def _is_authentic(self, request: SealRequest, challenge: bytes) -> bool:
-        if self._signer is None:
-            return True
-        keyring = self._signer.keyring
-        return bool(challenge) and keyring.verifies(keyring.member, request.signed_part(challenge), request.signature)
+        return self._faults.is_from_operator(challenge, request.signed_part(challenge), request.signature)

@@ -10,16 +10,16 @@ from typing import Any, Protocol
 
 from ...pbft.messages import ClientRecord, Reply, Request
 from ...signing import Authentication, Signed
+from ..faults import ByzantineFaults
 from ..network.requests import Answer, Kind, Status
 from ..network.value_codec import ValueCodec
-from .member import Member, Round
+from .member import MAX_TICKS_AFTER_PAUSE, Member, Round
 from .operations import Executor
 from .results import Results
 
 MAX_ROUTES = 4
 """Replies go to this many of the connections that last sent a client's request, so that a replay cannot divert them."""
 MAX_MESSAGES_A_ROUND = 256
-MAX_TICKS_AFTER_PAUSE = 2
 
 
 class Send(Protocol):
@@ -39,7 +39,8 @@ class ByzantineMember(Member):
     ) -> None:
         self._title = title
         self._codec = codec
-        self.signer = self._authentication = signer
+        self._authentication = signer
+        self.faults = ByzantineFaults(signer, frozenset(nodes))
         self.results = Results()
         self.members = self.voters = frozenset(nodes)
         self.addresses = {node: nodes[node] for node in nodes if node != signer.keyring.member}

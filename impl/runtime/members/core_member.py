@@ -15,24 +15,20 @@ from ...protocols import ReplicationProtocol
 from ...quorum import majority
 from ...replication import Compaction, Effects, Input, Proposal, Read, Receipt, Tick
 from ...trace import Event, Value
-from ..clock import NOT_UPGRADED
-from ..machine import Readable, StateMachine, files_of, require_state_size
+from ..errors import StorageRefused
+from ..machine import StateMachine, require_state_size
 from ..network.codec import Codec
 from ..network.requests import Answer, Kind, Status
 from ..snapshots.files import is_reference
 from ..storage.interface import Recovered
 from ..traces.trace_file import TraceFile
 from .commuting import CommutingSessions
-from .member import Member, Round
-from .salvage import undecided_commands
-from .saver import Saver
+from .member import MAX_TICKS_AFTER_PAUSE, Round
+from .session_member import MAX_INPUTS_A_ROUND, MAX_WAITING, SessionMember
 from .sessions import STATUS_OF, Sessions, check_envelope, read_machine
 
 MAX_STATE_BYTES = 2**31
 """The largest checkpoint, which some protocols send in one frame."""
-MAX_WAITING = 20_000
-MAX_INPUTS_A_ROUND = 4096
-MAX_TICKS_AFTER_PAUSE = 2
 TIMEOUT_TICKS = 10, 20
 """The range of the cores' random timeouts."""
 LOYALTY_TICKS = 5
@@ -63,7 +59,7 @@ class _Request:
     query: bytes | None = None
 
 
-class CoreMember(Member):
+class CoreMember(SessionMember):
     """The member `name` of a cluster with the fixed members `nodes`. See `Replicated` for `commuting`."""
 
     def __init__(
@@ -82,7 +78,7 @@ class CoreMember(Member):
         self._records = 0
         durable = self._restore(recovered)
         self._commuting = CommutingSessions(machine) if commuting else None
-        self.sessions = Sessions(machine) if self._commuting is None else self._commuting
+        super().__init__(Sessions(machine) if self._commuting is None else self._commuting)
         options: dict[str, Any] = {} if self._commuting is None else {"keys": self._commuting.keys}
         peers = [node for node in nodes if node != name]
         self.core = protocol.make_core(name, peers, _draw_timeout, durable, **options)
@@ -93,9 +89,6 @@ class CoreMember(Member):
             self._tracer = protocol.make_tracer(self.core, not self._trace.is_new)
             self._trace.write(self._tracer.take(), self._records)
         self._nodes = nodes
-        self.results, self.local_clock = self.sessions.results, self.sessions.local_clock
-        self.states = files_of(machine)
-        self._saver = Saver(self.sessions, self.states)
         self.members = self.voters = frozenset(nodes)
         self.addresses = {node: nodes[node] for node in nodes if node != name}
         self._inputs: deque[Input] = deque()
@@ -138,39 +131,30 @@ class CoreMember(Member):
         state = getattr(message, "state", None) or getattr(message, "data", b"")
         return state if getattr(message, "offset", 0) == 0 and is_reference(state) else None
 
-    def request_received(self, client: str, kind: Kind, body: bytes, answer: Answer) -> None:
-        if self.core.leader != self.core.node_id or self._is_leaving:
-            answer(Status.NOT_LEADER, self._place_of_leader())
-        elif kind is Kind.LEADER_STATUS:
-            answer(Status.DONE, msgspec.json.encode(self.status()))
-        elif len(self._inputs) + len(self._taken) >= MAX_WAITING:
-            answer(Status.BUSY, b"")
-        elif kind is Kind.SUBMIT and self.sessions.must_wait(body):
-            answer(Status.BUSY, NOT_UPGRADED.encode())
-        else:
-            try:
-                self._inputs.append(self._input_of(kind, body, answer))
-            except ValueError as error:
-                answer(Status.REFUSED, str(error).encode())
+    def _takes_requests(self) -> bool:
+        return self.core.leader == self.core.node_id and not self._is_leaving
 
-    def _input_of(self, kind: Kind, body: bytes, answer: Answer) -> Input:
-        match kind:
-            case Kind.SUBMIT:
-                check_envelope(body)
-                return Proposal(self.sessions.stamp(body), _Request(answer))
-            case Kind.READ:
-                if not isinstance(self.sessions.machine, Readable):
-                    raise ValueError("this service answers no queries")
-                enveloped = None if self._commuting is None else self._commuting.query_envelope(body)
-                if enveloped is None:
-                    return Read(_Request(answer, body))
-                check_envelope(enveloped)
-                return Proposal(enveloped, _Request(answer))
-            case Kind.TRANSFER:
-                raise ValueError(f"members that run {self._protocol.title} cannot hand over the lead")
-            case Kind.CHANGE:
-                raise ValueError(f"the members of a cluster that runs {self._protocol.title} stay the same")
-        raise ValueError(f"{self._protocol.title} has no requests of the kind {kind.name}")
+    def _is_full(self) -> bool:
+        return len(self._inputs) + len(self._taken) >= MAX_WAITING
+
+    def _queue_command(self, enveloped: bytes, answer: Answer) -> None:
+        self._inputs.append(Proposal(self.sessions.stamp(enveloped), _Request(answer)))
+
+    def _queue_query(self, query: bytes, answer: Answer) -> None:
+        enveloped = None if self._commuting is None else self._commuting.query_envelope(query)
+        if enveloped is None:
+            self._inputs.append(Read(_Request(answer, query)))
+        else:
+            check_envelope(enveloped)
+            self._inputs.append(Proposal(enveloped, _Request(answer)))
+
+    def _administer(self, kind: Kind, body: bytes, answer: Answer) -> None:
+        title = self._protocol.title
+        reasons = {
+            Kind.TRANSFER: f"members that run {title} cannot hand over the lead",
+            Kind.CHANGE: f"the members of a cluster that runs {title} stay the same",
+        }
+        answer(Status.REFUSED, reasons.get(kind, f"{title} has no requests of the kind {kind.name}").encode())
 
     # Rounds ----------------------------------------------------------------------------------------------------------
 
@@ -309,10 +293,12 @@ class CoreMember(Member):
             self._inputs += [Tick()] * LOYALTY_TICKS
 
     def salvage(self) -> tuple[int, int]:
+        if self._protocol.salvage is None:
+            raise StorageRefused(f"{self._protocol.title} has no `salvage`, so acknowledged commands could be missed")
         while self.has_work:
             self.handle(0)
             self.saved()
-        position, commands = undecided_commands(self.core, self._commuting is not None)
+        position, commands = self._protocol.salvage(self.core, self._commuting is not None)
         self._effects = Effects(apply=tuple(commands))
         self.saved()
         return position

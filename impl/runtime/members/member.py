@@ -11,11 +11,14 @@ from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass, field
 from typing import TypeAlias
 
-from ...signing import Authentication
 from ..clock import LocalClock
+from ..faults import CrashFaults, FaultModel
 from ..network.requests import Answer, Kind
 from ..snapshots.files import StateFiles
 from .results import Results
+
+MAX_TICKS_AFTER_PAUSE = 2
+"""After a pause of this process, a member reads the queued messages before any timeout can expire."""
 
 Letter: TypeAlias = tuple[str, tuple[bytes, ...]]
 """The destination of a frame, and its parts."""
@@ -47,8 +50,7 @@ class Member(ABC):
     """The members to keep connections to. It is replaced by a new object whenever the membership changes."""
     members: frozenset[str]
     voters: frozenset[str]
-    signer: Authentication | None = None
-    """The member's keys, if other members may be faulty."""
+    faults: FaultModel = CrashFaults()
     successors: tuple[str, ...] = ()
     """The members that this leader asks to take over, in order. Its reports carry them to `leader_resigned`."""
     older_peers: frozenset[str] = frozenset()

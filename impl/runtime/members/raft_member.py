@@ -29,8 +29,7 @@ from ...raft.effects import MachineSnapshot
 from ...raft.inputs import Compaction, Input, Proposals, Read, Receipt, Tick, Transfer
 from ...raft.messages import MESSAGE_TYPES, AppendRequest, JoinRequest, SnapshotRequest
 from ...raft.tracing import Tracer
-from ..clock import NOT_UPGRADED
-from ..machine import Readable, StateMachine, files_of, require_state_size
+from ..machine import StateMachine, require_state_size
 from ..network.codec import Codec
 from ..network.handshake import WIRE_PROTOCOL
 from ..network.requests import Answer, ChangeRequest, Kind, Status
@@ -39,13 +38,9 @@ from ..storage.interface import Recovered
 from ..traces.trace_file import TraceFile
 from .batches import MAX_BATCH_COMMANDS, pack_batch, split_batches, unpack_batch
 from .changes import Changes, addresses_in
-from .member import Letter, Member, Round
-from .saver import Saver
-from .sessions import STATUS_OF, Sessions, check_envelope, read_machine
-
-MAX_WAITING = 20_000
-MAX_INPUTS_A_ROUND = 4096
-MAX_TICKS_AFTER_PAUSE = 2
+from .member import MAX_TICKS_AFTER_PAUSE, Letter, Round
+from .session_member import MAX_INPUTS_A_ROUND, MAX_WAITING, SessionMember
+from .sessions import STATUS_OF, Sessions, read_machine
 
 
 class _Record(NamedTuple):
@@ -84,8 +79,8 @@ _decode_change = msgspec.msgpack.Decoder(ChangeRequest).decode
 _CODEC: Codec[Message] = Codec(MESSAGE_TYPES)
 encode_message, decode_message = _CODEC.encode, _CODEC.decode
 
-# Python 3.11 is slow to look up enumeration members, and every command needs these.
-_LEADER, _SUBMIT = Role.LEADER, Kind.SUBMIT
+# Python 3.11 is slow to look up enumeration members, and every command needs this one.
+_LEADER = Role.LEADER
 _Reading: TypeAlias = tuple[Answer, bytes]
 
 
@@ -107,7 +102,7 @@ def count_records(recovered: Recovered) -> int:
     return before + len(recovered.records)
 
 
-class RaftMember(Member):
+class RaftMember(SessionMember):
     """The member `name` of a Raft cluster. `nodes` has the addresses of members.
 
     `founders` are the first members of the cluster, by default `nodes`. It is empty for a member that joins later.
@@ -126,10 +121,7 @@ class RaftMember(Member):
     ) -> None:
         durable = restore(recovered)
         founders = nodes if founders is None else founders
-        self.sessions = Sessions(machine)
-        self.results, self.local_clock = self.sessions.results, self.sessions.local_clock
-        self.states = files_of(machine)
-        self._saver = Saver(self.sessions, self.states)
+        super().__init__(Sessions(machine))
         self.may_skip_ticks = not config.lease_ticks
         if durable.snapshot is not None:
             self._saver.load(durable.snapshot.data)
@@ -185,53 +177,34 @@ class RaftMember(Member):
             return message.data
         return None
 
-    def request_received(self, client: str, kind: Kind, body: bytes, answer: Answer) -> None:
-        if self.core.role is not _LEADER:
-            answer(Status.NOT_LEADER, self._place_of(self.core.leader))
-        elif kind is _SUBMIT:
-            self._submit(body, answer)
-        elif kind is Kind.LEADER_STATUS:
-            answer(Status.DONE, msgspec.json.encode(self.status()))
-        elif kind is Kind.TRANSFER and body.decode() in (self.core.node_id, self.core.transferring_to):
+    def _takes_requests(self) -> bool:
+        return self.core.role is _LEADER
+
+    def _place_of_leader(self) -> bytes:
+        return self._place_of(self.core.leader)
+
+    def _is_full(self) -> bool:
+        return len(self._inputs) + len(self._commands) + self._unanswered >= MAX_WAITING
+
+    def _queue_command(self, enveloped: bytes, answer: Answer) -> None:
+        self._commands.append(enveloped)
+        self._answers.append(answer)
+
+    def _queue_query(self, query: bytes, answer: Answer) -> None:
+        self._inputs.append((Read((answer, query)), answer))
+
+    def _administer(self, kind: Kind, body: bytes, answer: Answer) -> None:
+        if kind is Kind.TRANSFER and body.decode() in (self.core.node_id, self.core.transferring_to):
             # The client repeats the request until the new leader confirms it.
             answer(Status.DONE if body.decode() == self.core.node_id else Status.BUSY, b"")
         elif self._is_full():
             answer(Status.BUSY, b"")
         elif kind is Kind.CHANGE:
             self._changes.request(_decode_change(body), answer)
+        elif kind is Kind.TRANSFER:
+            self._inputs.append((Transfer(body.decode()), answer))
         else:
-            try:
-                self._inputs.append((self._input_of(kind, body, answer), answer))
-            except ValueError as error:
-                answer(Status.REFUSED, str(error).encode())
-
-    def _submit(self, body: bytes, answer: Answer) -> None:
-        if self._is_full():
-            answer(Status.BUSY, b"")
-            return
-        if not self.local_clock.is_ready and self.sessions.must_wait(body):
-            answer(Status.BUSY, NOT_UPGRADED.encode())
-            return
-        try:
-            check_envelope(body)
-        except ValueError as error:
-            answer(Status.REFUSED, str(error).encode())
-        else:
-            self._commands.append(body)
-            self._answers.append(answer)
-
-    def _is_full(self) -> bool:
-        return len(self._inputs) + len(self._commands) + self._unanswered >= MAX_WAITING
-
-    def _input_of(self, kind: Kind, body: bytes, answer: Answer) -> Input:
-        match kind:
-            case Kind.READ:
-                if not isinstance(self.sessions.machine, Readable):
-                    raise ValueError("this service answers no queries")
-                return Read((answer, body))
-            case Kind.TRANSFER:
-                return Transfer(body.decode())
-        raise ValueError(f"Raft has no requests of kind {kind}")
+            answer(Status.REFUSED, f"Raft has no requests of kind {kind}".encode())
 
     # Rounds ----------------------------------------------------------------------------------------------------------
 
@@ -345,7 +318,7 @@ class RaftMember(Member):
             answer(STATUS_OF[applied.verdict], applied.result)
         for context in effects.failed_reads:
             answer, _ = cast(_Reading, context)
-            answer(Status.NOT_LEADER, self._place_of(self.core.leader))
+            answer(Status.NOT_LEADER, self._place_of_leader())
         if self.core.role is not _LEADER and (self._proposed or self._changing):
             # Another leader may still commit them, and then answers a retry in the same session.
             self._give_up(0)

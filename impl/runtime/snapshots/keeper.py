@@ -32,7 +32,7 @@ class StateKeeper:
         self._transport = transport
         self._deliver = deliver
         self._transfers = Transfers(member.states, self._send, stop, transport.log)
-        self.pauses = Pauses(transport.identity.name, self._announce, is_byzantine=member.signer is not None)
+        self.pauses = Pauses(transport.identity.name, self._announce, is_byzantine=member.faults.votes_on_states)
         member.states.before_pause = self.pauses.begin
         # The references in the latest checkpoint and the records after it, and the last ones sent to each peer.
         self._stored: set[bytes] = set()
@@ -50,7 +50,7 @@ class StateKeeper:
             kind, body = frame[len(SNAPSHOT) : len(SNAPSHOT) + 1], frame[len(SNAPSHOT) + 1 :]
             if kind not in (PAUSE, REQUEST, PART):
                 raise ValueError("an unknown frame of a state transfer")
-            if sender in self._member.members or self._member.signer is None:
+            if sender in self._member.members or self._member.faults.trusts_peers:
                 if kind == PAUSE:
                     self.pauses.frame_received(sender, body)
                 else:

@@ -8,7 +8,7 @@ from dataclasses import dataclass, replace
 
 import msgspec
 import pytest
-from comitia.impl.runtime import Context, ServiceError, byzantine, command, connect_async, coordination, replica
+from comitia.impl.runtime import Context, ServiceError, admission, byzantine, command, connect_async, coordination
 from comitia.impl.runtime.keyvalue import Command, KeyValueStore, Operation
 from comitia.impl.runtime.snapshots.files import StateFiles
 
@@ -30,7 +30,7 @@ class Padded(Counter):
 
 @pytest.fixture
 def small_files(monkeypatch):
-    monkeypatch.setattr(replica, "StateFiles", lambda folder, _threshold: StateFiles(folder, 1000))
+    monkeypatch.setattr(admission, "StateFiles", lambda folder, _threshold: StateFiles(folder, 1000))
 
 
 @pytest.mark.slow
@@ -73,13 +73,17 @@ def test_commands_during_a_save_are_served_and_kept(tmp_path, protocol):
                 await cluster.level(total + 5)
             finally:
                 may_finish.set()
-            await until(lambda: all(one._states.latest_bytes and not one._checkpointing for one in replicas.values()))
+            await until(
+                lambda: all(
+                    one._member.states.latest_bytes and not one._checkpoints._writing for one in replicas.values()
+                )
+            )
             await asyncio.sleep(0.1)
             await cluster.stop()
             await cluster.start()
             await cluster.client.submit(b"1")
             await cluster.level(total + 6)
-            assert all(one._states.latest_bytes and "disagrees" not in one.status() for one in replicas.values())
+            assert all(one._member.states.latest_bytes and "disagrees" not in one.status() for one in replicas.values())
 
     run(main)
 

@@ -10,9 +10,8 @@ from contextlib import asynccontextmanager, closing, suppress
 
 import pytest
 import trustme
-from comitia.impl.runtime import Client, NotLeader, Replica, ServiceError, open_client
+from comitia.impl.runtime import Client, NotLeader, Replica, ServiceError, open_client, routing
 from comitia.impl.runtime import client as client_module
-from comitia.impl.runtime import replica as replica_module
 from comitia.impl.runtime.errors import reason_of
 from comitia.impl.runtime.limits import Limit
 from comitia.impl.runtime.network import handshake
@@ -172,7 +171,7 @@ def test_a_signing_client_survives_a_clock_that_goes_back(tmp_path, monkeypatch)
 
 
 def test_clients_are_refused_with_the_real_reason(monkeypatch):
-    monkeypatch.setattr(replica_module, "MAX_RESULT_BYTES", 1000)
+    monkeypatch.setattr(routing, "MAX_RESULT_BYTES", 1000)
 
     async def main():
         async with service(names=("n1",)) as cluster, Client(cluster.nodes, timeout=50) as client:

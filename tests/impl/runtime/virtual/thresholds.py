@@ -9,7 +9,7 @@ from comitia.impl import raft
 from comitia.impl.agreement.snapshots import CheckpointPolicy
 from comitia.impl.multipaxos.core import MultiPaxosCore
 from comitia.impl.paxos.log import PaxosLog
-from comitia.impl.runtime import byzantine, cluster, replica
+from comitia.impl.runtime import admission, byzantine, cluster
 from comitia.impl.runtime.members import hotstuff, tendermint
 from comitia.impl.runtime.snapshots import files, transfers
 from comitia.impl.runtime.storage.disk import DiskStorage
@@ -29,6 +29,6 @@ def lower_thresholds(draw: random.Random) -> None:
         make_config(*names), checkpoint_interval=interval, window=4 * interval
     )
     threshold = draw.choice((0, 300, files.LARGE_STATE_BYTES))
-    replica.StateFiles = lambda folder, _threshold: files.StateFiles(folder, threshold)
+    admission.StateFiles = lambda folder, _threshold: files.StateFiles(folder, threshold)
     transfers.PART_BYTES = 500
     hotstuff.CHECKPOINTS = tendermint.CHECKPOINTS = CheckpointPolicy(interval, 1000, 0, files.size_of)

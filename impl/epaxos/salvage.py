@@ -1,0 +1,19 @@
+"""Reads the end of a stopped server's log, for recovery from a lost majority."""
+
+from __future__ import annotations
+
+from ..replication import Decided, Tail
+from .core import EPaxosCore
+from .interference import BARRIER
+
+
+def undecided_commands(core: EPaxosCore, is_commuting: bool) -> Tail:
+    """Return the stored commands after those that `core` has applied."""
+    executed, commands = core.executed, list[Decided]()
+    # A command has more dependencies than any command that was complete before it began.
+    entries = sorted(core.durable_state().entries.items(), key=lambda item: (sum(item[1].deps), item[0]))
+    for (owner, instance), entry in entries:
+        if instance > executed[owner] and entry.value not in (None, BARRIER):
+            number = (instance - 1) * len(executed) + owner + 1 if is_commuting else core.applied + len(commands) + 1
+            commands.append(Decided(number, entry.value))
+    return (0, core.applied + len(commands)), commands

@@ -1,0 +1,20 @@
+"""Reads the end of a stopped server's log, for recovery from a lost majority."""
+
+from __future__ import annotations
+
+from typing import cast
+
+from ..replication import Decided, Tail
+from .log import PaxosLog, commands_in
+
+
+def undecided_commands(core: PaxosLog, _is_commuting: bool) -> Tail:
+    """Return the stored commands after those that `core` has applied."""
+    durable, status = core.durable_state(), core.status()
+    slot, applied = cast(int, status["decided"]), cast(int, status["applied"])
+    values = {at: one.accepted.value for at, one in durable.acceptors.items() if one.accepted.ballot} | durable.chosen
+    commands: list[bytes] = []
+    while slot + 1 in values:
+        slot += 1
+        commands += commands_in(values[slot])
+    return (0, slot), [Decided(number, command) for number, command in enumerate(commands, applied + 1)]

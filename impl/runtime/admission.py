@@ -1,0 +1,165 @@
+"""Decides whether a folder fits the settings and the code of a replica, and rebuilds the member from it."""
+
+from __future__ import annotations
+
+import hashlib
+from collections.abc import Callable, Mapping
+from dataclasses import dataclass
+from functools import wraps
+from typing import Any, TypeAlias
+
+from .checkpoints import CANNOT_SAVE
+from .clock import NOT_UPGRADED
+from .errors import MachineFailed, ServiceError, StorageRefused
+from .limits import Limit
+from .logs import Log, failure_fields
+from .machine import CheckedMachine, Resumable, StateMachine
+from .members.member import Member
+from .ownership import check_owner, probate
+from .protocol import Consensus
+from .seal import Seal
+from .service import as_machine
+from .snapshots.files import StateFiles
+from .storage.interface import Notebook, Recovered, Storage
+from .storage.roster import MANUAL, Origin, Roster, listed, machine_of, note_machine, require_machine
+from .versions import Version
+
+SMALLEST_TOLERANT_CLUSTER = 3
+
+Salvaged: TypeAlias = tuple[tuple[int, int], bytes, bool, frozenset[str]]
+
+
+@dataclass(slots=True)
+class Beginning:
+    """The saved `state` that a cluster begins with, until it is loaded, and the arguments for `Resumable`."""
+
+    state: bytes | None
+    first_revision: int
+    is_successor: bool
+
+
+class Admission:
+    """Admits the data in `storage` for the member `name`. `checked` is `machine` as the member runs it."""
+
+    def __init__(
+        self,
+        name: str,
+        nodes: dict[str, str],
+        cluster: str,
+        protocol: Consensus,
+        machine: StateMachine | Any,
+        storage: Storage,
+        beginning: Beginning,
+    ) -> None:
+        self.name, self.nodes, self.machine = name, nodes, machine
+        self.machine_class = type(machine).__name__
+        self._cluster, self._protocol, self._beginning = cluster, protocol, beginning
+        self._log = Log(member=name)
+        self._notebook = storage if isinstance(storage, Notebook) else None
+        home = None if self._notebook is None else self._notebook.path_of_note("state").parent
+        limit = Limit("state bytes", protocol.traits.max_state_bytes, self._log)
+        self.checked = CheckedMachine(as_machine(machine), limit, StateFiles(home, protocol.traits.large_state_bytes))
+        self._version = Version(type(machine))
+
+    @property
+    def repair(self) -> str:
+        """The steps that replace this member's folder."""
+        if len(self.nodes) < SMALLEST_TOLERANT_CLUSTER:
+            return f"run `comitia restore` or `comitia recover`, since so small a cluster tolerates no loss; {MANUAL}"
+        if self._protocol.traits.has_fixed_members:
+            return f"leave {self.name} stopped and run `comitia replace {self.name}`; {MANUAL}"
+        return f"empty its folder, start it with --joining and run `comitia replace {self.name}`; {MANUAL}"
+
+    def admit(self, recovered: Recovered, seal: Seal, stop: Callable[[ServiceError], None]) -> tuple[Member, Roster]:
+        """Rebuild the member from its stored data. Raises ServiceError if the data does not fit the settings."""
+        traits, state, is_new = self._protocol.traits, self._beginning.state, recovered == Recovered()
+        notebook = self._notebook
+        is_owner = check_owner(notebook, type(self.machine), recovered)
+        self._version.require(notebook, recovered)
+        if not is_owner:
+            probate(notebook, type(self.machine), self.checked, stop)
+        origin = Origin(
+            {} if traits.is_joining else self.nodes,
+            "" if state is None else hashlib.sha256(state).hexdigest(),
+            is_certain=traits.has_fixed_members or (is_new and notebook is not None),
+            commands=self._version.signatures,
+        )
+        roster = self._roster = Roster(notebook, origin, is_new=is_new)
+        if roster.origin.state != origin.state:
+            raise StorageRefused(f"{self.name} began with another initial state; start it with the same one; {MANUAL}")
+        founders = roster.origin.founders
+        if traits.has_fixed_members and founders.keys() != self.nodes.keys():
+            raise StorageRefused(
+                f"{self.name} began with the members {listed(founders)}, not {listed(self.nodes)}, and the members of"
+                f" a {self._protocol.name} cluster are fixed. Restore the node list; {MANUAL}"
+            )
+        del state  # It may be large.
+        try:
+            self.checked.remember_blank_state()
+        except MachineFailed as error:
+            self._log.error(CANNOT_SAVE, extra=failure_fields(error))
+        self._make_member(recovered, founders)
+        self.checked.files.is_allowed = self._may_use_state_files
+        self._check_node_list()
+        seal.restore(notebook, self._member.faults)
+        roster.begin_run()
+        self._version.record(notebook)
+        if is_owner:
+            note_machine(notebook, self.machine_class)
+        return self._member, roster
+
+    def salvage(self, recovered: Recovered, note_failure: Callable[[bytes], None]) -> Salvaged:
+        """Apply every stored command, and change no note; see `Replica.salvage`."""
+        apply = self.checked.apply
+
+        @wraps(apply)
+        def apply_and_note(command: bytes, **context: Any) -> bytes:
+            try:
+                return apply(command, **context)
+            except Exception as error:
+                if NOT_UPGRADED not in getattr(error, "__notes__", ()):
+                    note_failure(command)
+                raise
+
+        self.checked.apply = apply_and_note
+        require_machine(self._notebook, self.machine_class, "name its class with --machine MODULE:CLASS")
+        self._version.require(self._notebook, recovered, "Name the code that wrote it with --machine MODULE:CLASS")
+        self._make_member(recovered, self.nodes)
+        return self._member.salvage(), self.checked.save(), bool(machine_of(self._notebook)), self._member.members
+
+    def _make_member(self, recovered: Recovered, founders: Mapping[str, str]) -> None:
+        if (state := self._beginning.state) is not None:
+            self.checked.load(state)
+            self._beginning.state = state = None
+            if isinstance(self.machine, Resumable):
+                self.machine.resume_numbers(self._beginning.first_revision, self._beginning.is_successor)
+        try:
+            self._member: Member = self._protocol.make_member(
+                self.name, self.nodes, self._cluster, self.checked, recovered, founders
+            )
+        except ValueError as error:
+            if recovered == Recovered():
+                raise
+            raise StorageRefused(
+                f"this version cannot read the data of {self.name}, which a later one may have written: {error}"
+            ) from error
+
+    def _may_use_state_files(self) -> bool:
+        """Return True if all members can fetch state files. Byzantine members must all decide alike, by size alone."""
+        member = self._member
+        return member.faults.votes_on_states or member.members - {self.name} <= self._roster.sightings.keys()
+
+    def _check_node_list(self) -> None:
+        """Refuse a node list whose strangers could elect a leader of their own. Warn of any other difference."""
+        members, founders = self._member.members, self._roster.origin.founders
+        if not founders or members == self.nodes.keys():
+            return
+        strangers = self.nodes.keys() - members - founders.keys()
+        if 2 * len(strangers) > len(self.nodes):
+            raise StorageRefused(
+                f"the cluster of {self.name} has the members {listed(members)}, and editing the node list does not add"
+                f" {listed(strangers)}. Restore the list, start each new member with an empty folder and --joining,"
+                f" and run `comitia client add`; {MANUAL}"
+            )
+        fields = {"members": sorted(members), "nodes": sorted(self.nodes)}
+        self._log.warning("the node list differs from the membership, which only add and remove change", extra=fields)

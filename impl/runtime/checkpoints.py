@@ -1,0 +1,145 @@
+"""Appends a member's records to its log, and replaces a long log by a checkpoint."""
+
+from __future__ import annotations
+
+import asyncio
+import random
+import time
+from collections.abc import Callable
+from concurrent.futures import ThreadPoolExecutor
+from typing import TypeVar
+
+from .errors import MachineFailed
+from .logs import Log, failure_fields
+from .machine import CheckedMachine
+from .members.member import Member, Round
+from .metrics import Counters
+from .snapshots.keeper import StateKeeper
+from .storage.interface import Recovered, Storage
+
+CANNOT_SAVE = "cannot write checkpoints, so the log grows"
+
+Result = TypeVar("Result")
+
+
+class Checkpoints:
+    """Writes to `storage`, with the thread `writer`. A checkpoint is due after about `compact_bytes` of records.
+
+    `wake` is called when a background write has ended.
+    """
+
+    def __init__(
+        self,
+        storage: Storage,
+        writer: ThreadPoolExecutor,
+        machine: CheckedMachine,
+        compact_bytes: int,
+        counters: Counters,
+        log: Log,
+        wake: Callable[[], None],
+    ) -> None:
+        self._storage, self._writer = storage, writer
+        self._machine, self._states = machine, machine.files
+        self._compact_bytes = compact_bytes
+        self._counters, self._log, self._wake = counters, log, wake
+        self._stored_bytes = 0
+        self._written_mark: int | None = None
+        self._writing: asyncio.Task[None] | None = None
+
+    def resume(self, member: Member, keeper: StateKeeper, recovered: Recovered) -> None:
+        """Continue the log from which `member` has been rebuilt."""
+        self._member, self._keeper = member, keeper
+        checkpoint = recovered.checkpoint or b""
+        self._stored_bytes = self._bytes_after_checkpoint(len(checkpoint)) + sum(map(len, recovered.records))
+        for data in (checkpoint, *recovered.records):
+            keeper.note_stored(data)
+
+    async def store(self, done: Round) -> None:
+        """Make the effects of a round durable."""
+        if self._member.faults.votes_on_states and self._states.unwritten:
+            # The checkpoint that these members vote for becomes stable at once, and is then referred to in the log.
+            await self._states.write()
+            self._stored_bytes = self._compact_bytes + 1
+        if done.checkpoint is not None:
+            await self._install(done.checkpoint)
+        else:
+            if done.is_compacted:
+                assert self._written_mark is not None
+                self._storage.use_checkpoint(self._written_mark)
+                self._writing = None
+            if done.record is not None:
+                self._append(done.record)
+
+    def is_due(self) -> bool:
+        """Return True if the log is long enough for `begin`. Raises the error of a failed background write."""
+        if self._writing is not None and self._writing.done():
+            self._writing.result()
+        return self._stored_bytes > self._compact_bytes and self._writing is None
+
+    def _in_writer(self, write: Callable[..., Result], *arguments: object) -> asyncio.Future[Result]:
+        return asyncio.get_running_loop().run_in_executor(self._writer, write, *arguments)
+
+    def _append(self, record: bytes) -> None:
+        begin = time.perf_counter()
+        self._storage.append([record])
+        self._keeper.note_stored(record)
+        self._stored_bytes += len(record)
+        self._counters.write_seconds += time.perf_counter() - begin
+        self._counters.written_bytes += len(record)
+        self._counters.writes += 1
+
+    async def _install(self, state: bytes) -> None:
+        """Replace everything stored so far by the checkpoint `state`, before the round continues."""
+        await self.finish()
+        await self._states.write()
+        self._member.results.note_checkpoint()
+        self._keeper.note_stored(state, is_checkpoint=True)
+
+        def replace() -> None:
+            mark = self._storage.mark()
+            self._storage.write_checkpoint(mark, state)
+            self._storage.use_checkpoint(mark)
+
+        await self._in_writer(replace)
+        self._stored_bytes = self._bytes_after_checkpoint(len(state))
+
+    async def begin(self) -> None:
+        """Start to write a checkpoint in the background, while rounds continue."""
+        try:
+            state = self._member.make_checkpoint()
+        except MachineFailed as error:
+            self._log.error(CANNOT_SAVE, extra=failure_fields(error))
+            self._stored_bytes = self._bytes_after_checkpoint(self._machine.saved_bytes)
+            return
+        if state is None:
+            return
+        self._member.results.note_checkpoint()
+        self._stored_bytes = self._bytes_after_checkpoint(len(state))
+        self._keeper.note_stored(state, is_checkpoint=True)
+        mark = await self._in_writer(self._storage.mark)
+
+        async def write() -> None:
+            await self._states.write()
+            await asyncio.to_thread(self._storage.write_checkpoint, mark, state)
+            self._written_mark = mark
+            self._member.checkpoint_written()
+            self._wake()
+
+        self._writing = asyncio.create_task(write())
+
+    def _bytes_after_checkpoint(self, state_bytes: int) -> int:
+        """Return the value at which to restart the count of logged bytes.
+
+        A large state is written less often, so that it costs no more than the log. A random part keeps the members from
+        writing their checkpoints at the same time.
+        """
+        state_bytes += self._states.latest_bytes
+        return min(0, self._compact_bytes - state_bytes) - int(self._compact_bytes * random.uniform(0, 0.25))
+
+    async def finish(self) -> None:
+        """Wait for the background write, if there is one."""
+        if self._writing is not None:
+            await asyncio.wait([self._writing])
+            if not self._writing.cancelled() and (error := self._writing.exception()) is not None:
+                self._log.error("cannot write a checkpoint", extra={"reason": str(error)})
+            self._writing = None

@@ -1,0 +1,81 @@
+"""The common part of the members of crash-tolerant protocols, whose clients have sessions and ask one member."""
+
+from __future__ import annotations
+
+from abc import abstractmethod
+
+import msgspec  # pyright: ignore[reportMissingImports]
+
+from ..clock import NOT_UPGRADED
+from ..machine import Readable, files_of
+from ..network.requests import Answer, Kind, Status
+from .member import Member
+from .saver import Saver
+from .sessions import Sessions, check_envelope
+
+MAX_WAITING = 20_000
+MAX_INPUTS_A_ROUND = 4096
+_SUBMIT = Kind.SUBMIT  # Python 3.11 is slow to look up a member of an enumeration.
+
+
+class SessionMember(Member):
+    """A member that applies commands to `sessions`. A subclass has the core."""
+
+    def __init__(self, sessions: Sessions) -> None:
+        self.sessions = sessions
+        self.results, self.local_clock = sessions.results, sessions.local_clock
+        self.states = files_of(sessions.machine)
+        self._saver = Saver(sessions, self.states)
+
+    def request_received(self, client: str, kind: Kind, body: bytes, answer: Answer) -> None:
+        if not self._takes_requests():
+            answer(Status.NOT_LEADER, self._place_of_leader())
+        elif kind is _SUBMIT or kind is Kind.READ:
+            try:
+                self._admit(kind, body, answer)
+            except ValueError as error:
+                answer(Status.REFUSED, str(error).encode())
+        elif kind is Kind.LEADER_STATUS:
+            answer(Status.DONE, msgspec.json.encode(self.status()))
+        else:
+            self._administer(kind, body, answer)
+
+    def _admit(self, kind: Kind, body: bytes, answer: Answer) -> None:
+        """Queue a command or a query, unless the client must wait. Raises ValueError to refuse it."""
+        if self._is_full():
+            answer(Status.BUSY, b"")
+        elif kind is not _SUBMIT:
+            if not isinstance(self.sessions.machine, Readable):
+                raise ValueError("this service answers no queries")
+            self._queue_query(body, answer)
+        elif not self.local_clock.is_ready and self.sessions.must_wait(body):
+            answer(Status.BUSY, NOT_UPGRADED.encode())
+        else:
+            check_envelope(body)
+            self._queue_command(body, answer)
+
+    # Hooks for protocols ---------------------------------------------------------------------------------------------
+
+    @abstractmethod
+    def _takes_requests(self) -> bool:
+        """Return True if clients should ask this member."""
+
+    @abstractmethod
+    def _place_of_leader(self) -> bytes:
+        """Return the name and address of the member that clients should ask instead, if it is known."""
+
+    @abstractmethod
+    def _is_full(self) -> bool:
+        """Return True if MAX_WAITING inputs are queued or unanswered."""
+
+    @abstractmethod
+    def _queue_command(self, enveloped: bytes, answer: Answer) -> None:
+        """Queue a well-formed envelope for the core."""
+
+    @abstractmethod
+    def _queue_query(self, query: bytes, answer: Answer) -> None:
+        """Queue a query for the core. Raises ValueError to refuse it."""
+
+    @abstractmethod
+    def _administer(self, kind: Kind, body: bytes, answer: Answer) -> None:
+        """Handle or refuse any other request. Raises ValueError if it is malformed."""

@@ -1,0 +1,105 @@
+"""Passes each request of a client to the member, the seal or the exports, if the client may make it."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Collection
+
+import msgspec  # pyright: ignore[reportMissingImports]
+
+from .errors import ServiceError, StorageFailed
+from .exports import BARRIER, EXPORT_KINDS, Exports
+from .limits import Limit
+from .logs import Log
+from .members.member import Member
+from .network.requests import KINDS, MAX_RESULT_BYTES, Answer, Kind, Status, pack_head, unpack
+from .network.transport import Incoming
+from .seal import Seal
+
+# Python 3.11 is slow to look up enumeration members, and every request needs these.
+_STATUS, _SUBMIT = Kind.STATUS, Kind.SUBMIT
+_ADMINISTRATIVE = frozenset({Kind.TRANSFER, Kind.CHANGE, Kind.SEAL, *EXPORT_KINDS})
+
+
+class Router:
+    """Routes the requests of one replica. Unless it `is_serving`, clients are sent to the other members.
+
+    `status` returns None unless the replica runs. `has_input` is called after each request for the `member`, and `stop`
+    with an error that must stop it.
+    """
+
+    member: Member
+
+    def __init__(
+        self,
+        seal: Seal,
+        exports: Exports,
+        administrators: Collection[str] | None,
+        log: Log,
+        *,
+        status: Callable[[], dict[str, object] | None],
+        has_input: Callable[[], None],
+        stop: Callable[[ServiceError], None],
+    ) -> None:
+        self.is_serving = False
+        self._seal, self._exports = seal, exports
+        self._administrators = None if administrators is None else frozenset(administrators)
+        self._result_limit = Limit("result bytes", MAX_RESULT_BYTES, log)
+        self._status, self._has_input, self._stop = status, has_input, stop
+
+    def request_received(self, connection: Incoming, frame: bytes) -> None:
+        """Handle a frame from a client. Raises ValueError if it is malformed."""
+        number, kind, body = unpack(frame, KINDS)
+
+        def answer(status: Status, result: bytes) -> None:
+            if len(result) >= self._result_limit.warning_at and not self._result_limit.admits(len(result)):
+                reason = (
+                    f"the request was executed, but a result has at most {MAX_RESULT_BYTES} bytes, not {len(result)}"
+                )
+                status, result = Status.REFUSED, reason.encode()
+            if self._seal.is_set and self._seal.withholds(connection.sender, kind, status, connection):
+                if kind is Kind.MESSAGE:
+                    return
+                status, result = Status.UNDECIDED, b""
+            connection.send(pack_head(number, status), result)
+
+        if kind in _ADMINISTRATIVE or body == BARRIER:
+            self._administer(connection, kind, body, answer)
+        else:
+            self._request(connection.sender, kind, body, answer)
+
+    def _administer(self, connection: Incoming, kind: Kind, body: bytes, answer: Answer) -> None:
+        named = self._administrators
+        if named is not None and not connection.certified & (named | self.member.members):
+            answer(Status.REFUSED, b"this needs the certificate of an administrator or a member")
+        elif not self.is_serving:
+            answer(Status.NOT_LEADER, b"")
+        elif kind is Kind.SEAL:
+            try:
+                self._seal.request_received(connection, body, answer, bool(connection.certified & (named or set())))
+            except StorageFailed as error:
+                self._stop(error)
+        elif kind is _SUBMIT:
+            self._request(connection.sender, kind, body, self._exports.capturing(connection, answer))
+        elif kind in EXPORT_KINDS:
+            self._exports.request_received(connection, kind, body, answer)
+        else:
+            self._request(connection.sender, kind, body, answer)
+
+    def request_here(self, client: str, kind: Kind, body: bytes, answer: Answer) -> None:
+        """Handle a request of this replica's own program."""
+
+        def answer_unless_sealed(status: Status, result: bytes) -> None:
+            if self._seal.withholds(client, kind, status):
+                status, result = Status.UNDECIDED, b""
+            answer(status, result)
+
+        self._request(client, kind, body, answer_unless_sealed)
+
+    def _request(self, client: str, kind: Kind, body: bytes, answer: Answer) -> None:
+        if kind is _STATUS and (status := self._status()) is not None:
+            answer(Status.DONE, msgspec.json.encode(status))
+        elif self.is_serving and not (self._seal.is_set and self._seal.withholds(client, kind, Status.DONE)):
+            self.member.request_received(client, kind, body, answer)
+            self._has_input()
+        elif kind is not Kind.MESSAGE:
+            answer(Status.NOT_LEADER, b"")

@@ -1,0 +1,13 @@
+"""Reads the end of a stopped server's log, for recovery from a lost majority."""
+
+from __future__ import annotations
+
+from ..replication import Decided, Tail
+from .core import ZabCore
+
+
+def undecided_commands(core: ZabCore, _is_commuting: bool) -> Tail:
+    """Return the stored commands after those that `core` has applied."""
+    history = core.history
+    numbered = enumerate(history.slice(core.applied, history.last), core.applied + 1)
+    return (history.current_epoch, history.last), [Decided(place, one.command) for place, one in numbered]
