@@ -21,7 +21,7 @@ from ..errors import ServiceError, StorageDamaged, reason_of
 from ..network.handshake import parse_address
 from ..storage.backups import Backup, write_backup
 from ..storage.disk import fence, file_name, read_owner
-from ..storage.files import create
+from ..storage.files import copy_access, create
 
 PROBE_SECONDS = 2.0
 
@@ -66,6 +66,8 @@ def install(file: Path, successor: Cluster, backup: Backup, folders: Iterable[Pa
 def prepare(file: Path, successor: Cluster, backup: Backup) -> None:
     """Write the first state of `successor`, and keep a copy of `file`. Raises ServiceError and OSError."""
     write_backup(file.parent / successor.backup, backup)
+    # Members must read it, but the service's data is not for everybody who may read the cluster file.
+    copy_access(file, file.parent / successor.backup, 0o660)
     keep(file, file.with_name(f"{file_name(successor.replaces[-1])}.json"))
 
 
@@ -78,6 +80,7 @@ def keep(path: Path, copy: Path) -> None:
         number += 1
         place = copy.with_name(f"{copy.name}.{number}")
     create(place, [content])
+    copy_access(path, place)
 
 
 def folders_beside(file: Path, cluster: Cluster) -> list[Path]:

@@ -2,11 +2,20 @@
 
 from __future__ import annotations
 
+import math
+import os
 import ssl
+import time
 from dataclasses import dataclass
 from pathlib import Path
+from typing import Any
 
-from ..errors import ServiceError
+from ..errors import ServiceError, reason_of
+from ..logs import Log
+from .expiry import Expiry
+
+REFUSAL_SECONDS = 10.0
+"""The same reason for refusing a certificate is logged once in this time, because clients keep trying."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -14,33 +23,96 @@ class Tls:
     """The PEM files that authenticate one member or client.
 
     `certificate` is signed by `authority`, which the whole cluster shares. A member's certificate has its name as a DNS
-    subject alternative name; a client's may have any other. `key` has no passphrase.
+    subject alternative name; a client's may have any other. `key` has no passphrase. The files may be replaced at
+    any time: each new connection uses the latest ones that fit together.
     """
 
     certificate: str | Path
     key: str | Path
     authority: str | Path
 
-    def accepting(self) -> ssl.SSLContext:
+    def accepting(self) -> ReloadingContext:
         """Return the context for incoming connections. Raises ServiceError if a file is invalid."""
-        context = self._load(ssl.PROTOCOL_TLS_SERVER)
-        context.verify_mode = ssl.CERT_REQUIRED
-        return context
+        return ReloadingContext(ssl.PROTOCOL_TLS_SERVER, self)
 
-    def connecting(self) -> ssl.SSLContext:
+    def connecting(self) -> ReloadingContext:
         """Return the context for outgoing connections. Pass the member's name as `server_hostname`."""
-        return self._load(ssl.PROTOCOL_TLS_CLIENT)
+        return ReloadingContext(ssl.PROTOCOL_TLS_CLIENT, self)
 
-    def _load(self, side: int) -> ssl.SSLContext:
-        context = ssl.SSLContext(side)
-        context.minimum_version = ssl.TLSVersion.TLSv1_3
+
+class ReloadingContext(ssl.SSLContext):
+    """A context that gives each connection of an event loop the current content of the files in `tls`.
+
+    A context cannot forget an authority, and a failed load may leave it without a key. So each reload makes a new one.
+    """
+
+    def __init__(self, protocol: int, tls: Tls) -> None:
+        self.log = Log()
+        self._paths = [Path(one).absolute() for one in (tls.certificate, tls.key, tls.authority)]
+        self._versions = self._read_versions()
+        self._current, self.expiry = self._load(self)
+        self._problem = ""
+        self._refused_at: dict[str, float] = {}
+
+    def refresh(self) -> None:
+        """Load the files if they have changed, and announce an expiry that is near."""
+        if (versions := self._read_versions()) != self._versions:
+            try:
+                self._current, self.expiry = self._load(ssl.SSLContext(self.protocol))
+            except ServiceError as error:
+                if str(error) != self._problem:
+                    self._problem = str(error)
+                    self.log.error("cannot reload the certificate, so the old one stays", extra={"reason": str(error)})
+            else:
+                self._versions, self._problem = versions, ""
+                self.log.info("reloaded the certificate", extra={"expires": self.expiry.date})
+        self.expiry.announce(self.log)
+
+    def wrap_bio(self, *args: Any, **kwargs: Any) -> ssl.SSLObject:
+        self.refresh()
+        session = ssl.SSLContext.wrap_bio(self._current, *args, **kwargs)
+        if isinstance(session, _AcceptedSession):
+            session.listener = self
+        return session
+
+    def note_refusal(self, reason: str) -> None:
+        """Log that the other side's certificate was refused."""
+        if time.monotonic() - self._refused_at.get(reason, -math.inf) >= REFUSAL_SECONDS:
+            self._refused_at[reason] = time.monotonic()
+            self.log.warning("refused a certificate", extra={"reason": reason})
+
+    def _read_versions(self) -> object:
         try:
-            context.load_cert_chain(self.certificate, self.key, password=_no_passphrase)
-            context.load_verify_locations(self.authority)
+            return [(one.st_ino, one.st_ctime_ns, one.st_size) for one in map(os.stat, self._paths)]
+        except OSError as error:
+            return reason_of(error)
+
+    def _load(self, context: ssl.SSLContext) -> tuple[ssl.SSLContext, Expiry]:
+        certificate, key, authority = self._paths
+        context.minimum_version = ssl.TLSVersion.TLSv1_3
+        context.verify_mode = ssl.CERT_REQUIRED
+        if context.protocol == ssl.PROTOCOL_TLS_SERVER:
+            context.sslobject_class = _AcceptedSession
+        try:
+            context.load_cert_chain(certificate, key, password=_no_passphrase)
+            context.load_verify_locations(authority)
         except (OSError, ValueError) as error:
-            files = f"{self.certificate}, {self.key}, {self.authority}"
+            files = f"{certificate}, {key}, {authority}"
             raise ServiceError(f"no certificate, key and authority in {files}: {error}") from error
-        return context
+        return context, Expiry(certificate, authority)
+
+
+class _AcceptedSession(ssl.SSLObject):
+    """Reports a refused certificate, because event loops drop a failed handshake silently."""
+
+    listener: ReloadingContext
+
+    def do_handshake(self) -> None:
+        try:
+            super().do_handshake()
+        except ssl.SSLCertVerificationError as error:
+            self.listener.note_refusal(error.verify_message)
+            raise
 
 
 def names_in(certificate: object) -> frozenset[str]:

@@ -8,7 +8,6 @@ from __future__ import annotations
 
 import asyncio
 import resource
-import ssl
 import sys
 from abc import ABC, abstractmethod
 from collections.abc import Mapping
@@ -31,6 +30,8 @@ from .handshake import (
 )
 from .link import Link
 
+CERTIFICATE_SECONDS = 1.0
+"""The interval at which the files of the certificate are checked, besides at each new connection."""
 OVERLOAD = "overload"
 """The reason for which all connections are held while too many inputs wait."""
 RESERVED_DESCRIPTORS = 256
@@ -182,7 +183,11 @@ class Transport:
         self.gatekeeper = gatekeeper
         self.frame_limit = frame_limit
         self.log = Log(member=identity.name)
-        self.connecting: ssl.SSLContext | None = identity.tls.connecting() if identity.tls else None
+        self.connecting = self.accepting = None
+        if identity.tls:
+            self.connecting, self.accepting = identity.tls.connecting(), identity.tls.accepting()
+            self.connecting.log = self.accepting.log = self.log
+        self._certificate_timer: asyncio.TimerHandle | None = None
         self.incoming: set[Incoming] = set()
         self.links: dict[str, Link[Outgoing]] = {}
         descriptors, _ = resource.getrlimit(resource.RLIMIT_NOFILE)
@@ -200,7 +205,7 @@ class Transport:
     async def listen(self, address: str) -> None:
         """Accept connections at `address`. Raises ServiceError."""
         host, port = parse_address(address)
-        context = self.identity.tls.accepting() if self.identity.tls else None
+        context = self.accepting
         timeout = HANDSHAKE_SECONDS if context else None
         try:
             self._server = await asyncio.get_running_loop().create_server(
@@ -208,6 +213,13 @@ class Transport:
             )
         except OSError as error:
             raise ServiceError(f"cannot listen at {address}: {reason_of(error)}") from error
+        self._watch_certificate()
+
+    def _watch_certificate(self) -> None:
+        if self.accepting is not None:
+            self.accepting.refresh()
+            loop = asyncio.get_running_loop()
+            self._certificate_timer = loop.call_later(CERTIFICATE_SECONDS, self._watch_certificate)
 
     async def connect(self, addresses: Mapping[str, str]) -> None:
         """Keep connections to these members, and to no others."""
@@ -289,6 +301,8 @@ class Transport:
 
     async def close(self) -> None:
         """End all connections."""
+        if self._certificate_timer is not None:
+            self._certificate_timer.cancel()
         if self._server is not None:
             self._server.close()
         await self.connect({})

@@ -10,12 +10,13 @@
     old-CLUSTER/    the folder as it was in a cluster that has been replaced
 
 Notes are files with their own names. Every file except the newest segment is written as a draft, synced and renamed.
-Each start rewrites the newest segment: after a failed fsync the page cache may hold data that the disk does not, and
+Each start rewrites the last batch: after a failed fsync the page cache may hold data that the disk does not, and
 recovered data must be durable before anything depends on it.
 """
 
 from __future__ import annotations
 
+import errno
 import fcntl
 import itertools
 import json
@@ -25,10 +26,11 @@ from pathlib import Path
 from typing import ParamSpec, TypeVar
 
 from ..errors import StorageDamaged, StorageFailed, StorageRefused, reason_of
-from .files import DRAFT_SUFFIX, make_folder, replace, sync, sync_folder, use_draft, write_all, write_draft
+from .files import DRAFT_SUFFIX, copy_access, make_folder, replace, sync, sync_folder, use_draft, write_all, write_draft
 from .interface import NOTES, REPLACED, Recovered
 from .segments import (
     SEGMENT_HEADER_BYTES,
+    Segment,
     SegmentHeader,
     encode_batch,
     encode_checkpoint,
@@ -99,6 +101,19 @@ class DiskStorage:
             self.close()
             raise
 
+    def inspect(self) -> Recovered:
+        """Return what `recover` would, but change no file. The storage cannot be written afterwards."""
+        self._failure = OSError(errno.EROFS, "the folder is open for reading only")
+        try:
+            if (self.folder / _LOCK).exists():
+                self._lock = _take_lock(self.folder, is_shared=True)
+            _, found = read_owner(self.folder) or (0, {})
+            if found != self._identity:
+                raise self._foreign(found)
+            return self._read()[0]
+        except OSError as error:
+            raise StorageRefused(f"{error.filename or self.folder}: {reason_of(error)}") from error
+
     def append(self, records: Sequence[bytes]) -> None:
         self._upgrade()
         self._guarded(self._append, records)
@@ -160,9 +175,7 @@ class DiskStorage:
             if found == self._identity:
                 return
             if found.get("cluster") not in self._replaces or found.get("member") != self._identity.get("member"):
-                raise StorageRefused(
-                    f"{self.folder}: this is the folder of {_described(found)}, not of {_described(self._identity)}"
-                )
+                raise self._foreign(found)
             _fence(self.folder, found, self._identity["cluster"])
             self._archive(found["cluster"])
         first = self._path(_LOG, 1)
@@ -172,6 +185,11 @@ class DiskStorage:
         os.close(replace(first, [SegmentHeader.draw(1, 0).to_bytes()]))
         _write_identity(self.folder, self._identity)
         self._format = FORMAT
+
+    def _foreign(self, owner: Mapping[str, str]) -> StorageRefused:
+        return StorageRefused(
+            f"{self.folder}: this is the folder of {_described(owner)}, not of {_described(self._identity)}"
+        )
 
     def _archive(self, cluster: str) -> None:
         """Move the storage's files to a subfolder, because the folder itself may be a mount point.
@@ -203,11 +221,19 @@ class DiskStorage:
     def _recover(self) -> Recovered:
         for draft in self.folder.glob("*" + DRAFT_SUFFIX):
             draft.unlink()
+        recovered, first, newest = self._read()
+        self._reopen(newest)
+        self._drop_before(first)
+        return recovered
+
+    def _read(self) -> tuple[Recovered, int, Segment]:
+        """Return the stored data, the number of its first segment, and its newest segment."""
         checkpoints = self._numbered(_CHECKPOINT)
         first = max(checkpoints, default=1)
         state = read_checkpoint(checkpoints[first], first) if checkpoints else None
         last = max(first, self._last_segment(), *self._numbered(_LOG))
         records: list[bytes] = []
+        segment = None
         for number in range(first, last + 1):
             path = self._path(_LOG, number)
             if not path.exists():
@@ -217,11 +243,9 @@ class DiskStorage:
                 raise StorageDamaged(path, 0, f"batch {self._next_batch} is missing before it")
             records += segment.records
             self._header, self._next_batch = segment.header, segment.next_batch
-            if number == last:
-                self.recovered_writes = segment.next_batch
-                self._write_again(path, segment.end)
-        self._drop_before(first)
-        return Recovered(state, tuple(records))
+        assert segment is not None
+        self.recovered_writes = segment.next_batch
+        return Recovered(state, tuple(records)), first, segment
 
     def _last_segment(self) -> int:
         """Return the number of the newest segment that was begun. Folders of earlier releases lack this note."""
@@ -230,11 +254,26 @@ class DiskStorage:
             raise StorageDamaged(self.folder / _LAST_SEGMENT, 0, "not a number")
         return int(content)
 
-    def _write_again(self, path: Path, end: int) -> None:
-        content = path.read_bytes()[:end]
+    def _reopen(self, segment: Segment) -> None:
+        """Cut off a torn tail, make the last batch durable, and add an empty one. Earlier batches are durable."""
+        path = self._path(_LOG, segment.header.number)
+        content = path.read_bytes()[: segment.end]
+        if path.stat().st_nlink > 1:  # A copy that is made of hard links must not change.
+            os.close(replace(path, [content]))
         seal = encode_batch(self._header.salt, self._next_batch, ())
-        self._descriptor = replace(path, [content, seal])
-        self._size = end + len(seal)
+        descriptor = os.open(path, os.O_RDWR)
+        try:
+            os.ftruncate(descriptor, segment.end)
+            os.lseek(descriptor, segment.last, os.SEEK_SET)
+            for batch in (content[segment.last :], seal):
+                write_all(descriptor, batch)
+                sync(descriptor)
+            sync_folder(self.folder)
+        except BaseException:
+            os.close(descriptor)
+            raise
+        self._descriptor = descriptor
+        self._size = segment.end + len(seal)
         self._next_batch += 1
 
     # Writing ---------------------------------------------------------------------------------------------------------
@@ -346,16 +385,17 @@ def _fence(folder: Path, identity: Mapping[str, str], successor: str) -> None:
     _write_identity(folder, identity)
     reason = f"the cluster {successor!r} has replaced this one; start the member with the new cluster file\n"
     os.close(replace(folder / REPLACED, [reason.encode()]))
+    copy_access(folder / _IDENTITY, folder / REPLACED)
 
 
 def _write_identity(folder: Path, identity: Mapping[str, str]) -> None:
     os.close(replace(folder / _IDENTITY, [json.dumps({**_FORMAT_FIELDS, **identity}, indent=1).encode() + b"\n"]))
 
 
-def _take_lock(folder: Path) -> int:
-    descriptor = os.open(folder / _LOCK, os.O_RDWR | os.O_CREAT, 0o600)
+def _take_lock(folder: Path, *, is_shared: bool = False) -> int:
+    descriptor = os.open(folder / _LOCK, os.O_RDONLY if is_shared else os.O_RDWR | os.O_CREAT, 0o600)
     try:
-        fcntl.flock(descriptor, fcntl.LOCK_EX | fcntl.LOCK_NB)
+        fcntl.flock(descriptor, (fcntl.LOCK_SH if is_shared else fcntl.LOCK_EX) | fcntl.LOCK_NB)
     except BlockingIOError:
         os.close(descriptor)
         raise StorageRefused(f"{folder}: another process uses this folder") from None

@@ -2,14 +2,23 @@
 
 from __future__ import annotations
 
+import ctypes
+import errno
 import fcntl
 import os
 import secrets
+import stat
+import struct
 import sys
 from collections.abc import Iterable
+from contextlib import suppress
 from pathlib import Path
 
 DRAFT_SUFFIX = ".draft"
+_UNSUPPORTED = errno.ENOTSUP, errno.EOPNOTSUPP, errno.ENOTTY, errno.EINVAL
+_AT_FDCWD, _STATX_BTIME = -100, 0x800
+_STATX = struct.Struct("=I76xqI164x")
+"""Linux's `struct statx`: the mask of valid fields, and the birth time in seconds and nanoseconds."""
 
 
 def write_all(descriptor: int, data: bytes | memoryview) -> None:
@@ -19,24 +28,32 @@ def write_all(descriptor: int, data: bytes | memoryview) -> None:
         view = view[os.write(descriptor, view) :]
 
 
-if sys.platform == "darwin":
-
-    def sync(descriptor: int) -> None:
-        """Make the file's content durable. On macOS, fsync alone leaves it in the drive's cache."""
-        fcntl.fcntl(descriptor, fcntl.F_FULLFSYNC)
-
-else:
-
-    def sync(descriptor: int) -> None:
-        """Make the file's content durable."""
+def sync(descriptor: int) -> None:
+    """Make the file's content durable."""
+    if sys.platform == "darwin":
+        _sync_fully(descriptor)
+    else:
         os.fdatasync(descriptor)
+
+
+def _sync_fully(descriptor: int) -> None:
+    """Make content and metadata durable. On macOS, fsync alone leaves them in the drive's cache."""
+    if sys.platform == "darwin":
+        try:
+            fcntl.fcntl(descriptor, fcntl.F_FULLFSYNC)
+            return
+        except OSError as error:
+            # Some file systems, such as SMB, lack it. After a real failure, fsync could report a false success.
+            if error.errno not in _UNSUPPORTED:
+                raise
+    os.fsync(descriptor)
 
 
 def sync_folder(folder: Path) -> None:
     """Make the names in `folder` durable."""
     descriptor = os.open(folder, os.O_RDONLY)
     try:
-        os.fsync(descriptor)
+        _sync_fully(descriptor)
     finally:
         os.close(descriptor)
 
@@ -87,9 +104,47 @@ def write_draft(path: Path, parts: Iterable[bytes]) -> int:
 
 
 def use_draft(path: Path, draft: Path | None = None) -> None:
-    """Rename `draft`, by default the one that `write_draft` wrote, to `path`, durably."""
-    (draft or _draft_of(path)).replace(path)
+    """Rename `draft`, by default the one that `write_draft` wrote, to `path`, durably. Keep its permissions."""
+    draft = draft or _draft_of(path)
+    if path.exists():
+        copy_access(path, draft)
+    draft.replace(path)
     sync_folder(path.parent)
+
+
+def copy_access(model: Path, path: Path, mask: int = 0o777) -> None:
+    """Give `path` the mode of `model` within `mask`, and its owner and group where that is allowed. Raises OSError."""
+    wanted, found = model.stat(), path.stat()
+    mode = wanted.st_mode & mask
+    if wanted.st_gid != found.st_gid:
+        try:
+            os.chown(path, -1, wanted.st_gid)
+        except OSError:  # The file stays in another group, which gets only the rights that everybody has.
+            mode = mode & ~stat.S_IRWXG | (mode & stat.S_IRWXO) << 3
+    if mode != stat.S_IMODE(found.st_mode):
+        path.chmod(mode)
+    if wanted.st_uid != found.st_uid:
+        with suppress(OSError):  # Only a privileged user may give a file away.
+            os.chown(path, wanted.st_uid, -1)
+
+
+def birth_stamp(path: Path) -> bytes:
+    """Return a word that survives chmod and chown, and that no copy of the file has.
+
+    It is empty if there is no such file, or if the file system does not record when files were created.
+    """
+    try:
+        status = path.stat()
+    except OSError:
+        return b""
+    seconds = getattr(status, "st_birthtime", 0)
+    if sys.platform == "linux" and (statx := getattr(ctypes.CDLL(None), "statx", None)):
+        buffer = ctypes.create_string_buffer(_STATX.size)
+        if statx(_AT_FDCWD, os.fsencode(path), 0, _STATX_BTIME, buffer) == 0:
+            valid, whole, nanoseconds = _STATX.unpack(buffer.raw)
+            seconds = whole + nanoseconds / 1e9 if valid & _STATX_BTIME else 0
+    # On macOS a copy can keep the birth time, but gets an inode that was never used. On Linux it is the reverse.
+    return f"{status.st_ino}:{seconds}:{status.st_mtime_ns}".encode() if seconds > 0 else b""
 
 
 def _draft_of(path: Path) -> Path:

@@ -1,7 +1,7 @@
 """The durable knowledge of a member about itself and its cluster, kept as notes beside the log.
 
     member.json   the cluster's founders and initial state, the folder's history, and the sightings of other members
-    location      identifies the folder's files, so that a copy is noticed
+    location      identifies the folder's files, so that a copy is noticed; after a clean stop, also member.json
     upgraded      exists once every member has run a version that has these notes
     machine       the class of the state machine, so that no command replays the log on another
     bodies        digests of the bodies of a service class's commands; see `versions`
@@ -17,12 +17,14 @@ from collections.abc import Collection
 
 import msgspec  # pyright: ignore[reportMissingImports]
 
-from ..errors import ServiceError, StorageDamaged, StorageRefused
+from ..errors import ServiceError, StorageDamaged, StorageRefused, reason_of
+from .files import birth_stamp
 from .interface import LOCATION, MACHINE, MEMBER, REPLACED, STOPPED, UPGRADED, Notebook
 from .lineage import Lineage, Sighting
 
 FORMAT = 1
 MANUAL = "see docs/operations.md"
+_STOPPED_WITH = b"\nstopped with "
 
 
 class Origin(msgspec.Struct, frozen=True):
@@ -93,7 +95,7 @@ class Roster:
         self.origin, self.sightings = origin if is_new and not note.sightings else note.origin, note.sightings
         self._lineage = note.lineage.restarted(notebook.recovered_writes)
         before, now = notebook.read_note(LOCATION), notebook.location.encode()
-        self.is_copy, self._is_open = before not in (None, now), note.is_open
+        self.is_copy, self._is_open = before is not None and _is_copy(notebook, before, note), note.is_open
         # Others store each new run at once, but learn of progress within a run late, and may forget it in a crash.
         if note.is_open and before is not None and before.split()[:1] != now.split()[:1]:
             raise StorageRefused(
@@ -114,6 +116,8 @@ class Roster:
 
     def begin_run(self) -> None:
         """Store the new run. This must precede the first report."""
+        if self._notebook is not None:
+            _outdate_links(self._notebook)
         self._is_open |= not self.is_copy
         self._write()
         if not self.is_copy:
@@ -123,6 +127,9 @@ class Roster:
         """Store that the member has stopped cleanly, and will cast no further vote in this run."""
         self._is_open &= self.is_copy
         self._write()
+        notebook = self._notebook
+        if notebook is not None and not self.is_copy and (stamp := birth_stamp(notebook.path_of_note(MEMBER))):
+            notebook.write_note(LOCATION, notebook.location.encode() + _STOPPED_WITH + stamp)
 
     def accept_location(self) -> None:
         """Stop treating the folder as a copy."""
@@ -211,6 +218,28 @@ def require_machine(notebook: Notebook | None, name: str, advice: str) -> None:
             f"{path.parent} has the data of the state machine {found}, not of {name}; {advice}."
             f" If both have the same commands and state, delete {path}"
         )
+
+
+def _is_copy(notebook: Notebook, recorded: bytes, note: _Note) -> bool:
+    """Return True unless the folder is certainly the one whose location was `recorded`.
+
+    Every run replaces member.json, so if that is still the very file of the last clean stop, no run has followed.
+    After a crash, a chmod looks the same as an older copy that was written over the files.
+    """
+    location, _, stamp = recorded.partition(_STOPPED_WITH)
+    if stamp and not note.is_open and (found := birth_stamp(notebook.path_of_note(MEMBER))):
+        return found != stamp
+    return location != notebook.location.encode()
+
+
+def _outdate_links(notebook: Notebook) -> None:
+    """Change the stamp of member.json if it lives on in a copy that is made of hard links."""
+    path = notebook.path_of_note(MEMBER)
+    try:
+        if path.exists() and path.stat().st_nlink > 1:
+            path.touch()
+    except OSError as error:
+        raise StorageRefused(f"{path}: {reason_of(error)}") from error
 
 
 def _read(notebook: Notebook) -> _Note | None:

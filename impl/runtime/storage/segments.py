@@ -56,10 +56,11 @@ class SegmentHeader:
 
 @dataclass(frozen=True, slots=True)
 class Segment:
-    """The content of a segment. Its last complete batch ends at `end`, and `next_batch` is the next number."""
+    """The content of a segment. Its last complete batch spans `last` to `end`; `next_batch` is the next number."""
 
     header: SegmentHeader
     records: list[bytes]
+    last: int
     end: int
     next_batch: int
 
@@ -83,7 +84,8 @@ def read_segment(path: Path, number: int, *, is_last: bool) -> Segment:
     if header.number != number:
         raise StorageDamaged(path, 0, f"it is segment {header.number}")
     records: list[bytes] = []
-    at, next_batch = SEGMENT_HEADER_BYTES, header.first_batch
+    last = at = SEGMENT_HEADER_BYTES
+    next_batch = header.first_batch
     while at < len(data):
         batch = _read_batch(data, at, header.salt)
         if batch is None:
@@ -94,9 +96,9 @@ def read_segment(path: Path, number: int, *, is_last: bool) -> Segment:
         if found != next_batch:
             raise StorageDamaged(path, at, f"batch {next_batch} is missing, {found} is in its place")
         records += _records(payload)
-        at += _BATCH_HEADER_BYTES + len(payload)
+        last, at = at, at + _BATCH_HEADER_BYTES + len(payload)
         next_batch += 1
-    return Segment(header, records, at, next_batch)
+    return Segment(header, records, last, at, next_batch)
 
 
 def encode_checkpoint(number: int, state: bytes) -> tuple[bytes, bytes]:

@@ -1,0 +1,65 @@
+"""Finds out when a certificate expires, and announces that in the log."""
+
+from __future__ import annotations
+
+import math
+import time
+from datetime import UTC, datetime
+from pathlib import Path
+
+from ..errors import reason_of
+from ..logs import Log
+
+WARNING_SHARE, MAX_WARNING_SECONDS = 0.2, 30 * 86_400
+"""Warnings begin when this share of the lifetime is left, so that a routine renewal comes before them."""
+REPEAT_SECONDS = 3600
+
+
+class Expiry:
+    """The first expiry in the chain from `certificate` to `authority`. `seconds` is its Unix time, if that is known."""
+
+    def __init__(self, certificate: Path, authority: Path) -> None:
+        self.seconds: float | None = None
+        self._announced, self._announced_at = "", -math.inf
+        try:
+            self.seconds, begin, file = _first_to_expire(certificate, authority)
+        except (ImportError, OSError, ValueError) as error:  # OpenSSL has accepted the files, so they stay in use.
+            self._warns_from = -math.inf
+            self._fields = {"file": str(certificate), "reason": reason_of(error)}
+        else:
+            self._warns_from = self.seconds - min(MAX_WARNING_SECONDS, WARNING_SHARE * (self.seconds - begin))
+            self._fields = {"file": str(file), "expires": self.date}
+
+    @property
+    def date(self) -> str | None:
+        """The time of the expiry in ISO 8601."""
+        return None if self.seconds is None else datetime.fromtimestamp(self.seconds, UTC).isoformat()
+
+    def announce(self, log: Log) -> None:
+        """Log an expiry that is near, past or unknown, unless that was done recently."""
+        if time.time() < self._warns_from:
+            return
+        if self.seconds is None:
+            write, text = log.warning, "cannot tell when a certificate expires"
+        elif time.time() < self.seconds:
+            write, text = log.warning, "a certificate expires soon"
+        else:
+            write, text = log.error, "a certificate has expired"
+        if text != self._announced or time.monotonic() - self._announced_at >= REPEAT_SECONDS:
+            self._announced, self._announced_at = text, time.monotonic()
+            write(text, extra=self._fields)
+
+
+def _first_to_expire(certificate: Path, authority: Path) -> tuple[float, float, Path]:
+    """Return the end and the beginning of the validity of that certificate, and its file."""
+    from cryptography.x509 import load_pem_x509_certificates  # pyright: ignore[reportMissingImports]
+
+    own, *others = [
+        (one, file) for file in (certificate, authority) for one in load_pem_x509_certificates(file.read_bytes())
+    ]
+    # While an authority is being renewed, the file has both of its certificates. The later one counts.
+    issuers = {one.subject: (one, file) for one, file in sorted(others, key=lambda pair: pair[0].not_valid_after_utc)}
+    chain = [own]
+    while issuer := issuers.pop(chain[-1][0].issuer, None):
+        chain.append(issuer)
+    return min((one.not_valid_after_utc.timestamp(), one.not_valid_before_utc.timestamp(), file) for one, file in chain)
