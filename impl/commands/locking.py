@@ -16,6 +16,7 @@ import click
 from ..runtime.errors import LeaseExpired
 from ..runtime.store import AsyncStore, Tenure
 from .common import ANSWER_IS_NO
+from .process_tree import ProcessTree, watchdog
 
 FORWARDED = signal.SIGTERM, signal.SIGINT, signal.SIGHUP, signal.SIGQUIT, signal.SIGUSR1, signal.SIGUSR2
 POLL_SECONDS = 0.02
@@ -51,7 +52,8 @@ class LockedProgram:
                     click.echo(str(error), err=True)
                     return ANSWER_IS_NO
                 await self._confirm_lease(name)
-                code = await self._supervise(self._start(token), name)
+                with watchdog() as pipe:
+                    code = await self._supervise(self._start(token, pipe), name)
         except asyncio.CancelledError:
             if not self._early_signal:
                 raise
@@ -70,13 +72,21 @@ class LockedProgram:
                 raise LeaseExpired(f"the lease of the lock {name!r} was not renewed in time; try a longer --ttl")
             await asyncio.sleep(POLL_SECONDS)
 
-    def _start(self, token: int) -> subprocess.Popen[bytes]:
+    def _start(self, token: int, pipe: int) -> subprocess.Popen[bytes]:
+        # This helps if the watchdog is killed too. Without a session, the watchdog could not find the orphans.
+        die_with_parent = _dying_with_parent() if self._has_own_group else None
+
+        def prepare() -> None:
+            os.write(pipe, b"%d\n" % os.getpid())
+            if die_with_parent is not None:
+                die_with_parent()
+
         try:
             self._process = subprocess.Popen(
                 self._command,
                 env=os.environ | {"COMITIA_TOKEN": str(token)},
-                process_group=0 if self._has_own_group else None,
-                preexec_fn=_dying_with_parent(),  # noqa: PLW1509 (it makes one system call, and takes no lock)
+                start_new_session=self._has_own_group,
+                preexec_fn=prepare,  # noqa: PLW1509 (it makes only system calls, and takes no lock)
             )
         except OSError as error:
             raise click.UsageError(f"{self._command[0]}: {error.strerror}") from error
@@ -88,10 +98,11 @@ class LockedProgram:
             await asyncio.sleep(POLL_SECONDS)
         if process.returncode is not None:
             return process.returncode
-        self._send(signal.SIGTERM)
+        tree = ProcessTree(process.pid)
+        tree.send(signal.SIGTERM)
         with suppress(subprocess.TimeoutExpired):
             await asyncio.to_thread(process.wait, max(0, self._tenure.seconds_left - POLL_SECONDS))
-        self._send(signal.SIGKILL)
+        tree.kill()
         await asyncio.to_thread(process.wait)
         raise LeaseExpired(f"the lease of the lock {name!r} was not renewed in time, so {self._command[0]} was stopped")
 

@@ -49,7 +49,7 @@ Result = TypeVar("Result")
 @click.argument("name")
 @cluster_option
 @click.option("--folder", type=click.Path(path_type=Path, file_okay=False), help="Its data.  [default: beside FILE]")
-@click.option("--metrics", metavar="HOST:PORT", help="Serve Prometheus metrics there.")
+@click.option("--metrics", metavar="HOST:PORT", help="Serve Prometheus metrics and /health there.")
 @click.option("--log", "log_kind", type=click.Choice(["text", "json"]), default="text", show_default=True)
 @click.option("--log-level", type=click.Choice(["debug", "info", "warning"]), default="info", show_default=True)
 @click.option("--trace", type=click.Path(path_type=Path, dir_okay=False), help="Write its part of a trace there.")
@@ -89,6 +89,9 @@ def node(
 
         write_logs(log_kind, log_level)
         _prefer_throughput()
+        if certificate is not None:
+            # Renewal hooks send it. The member notices new files by itself.
+            signal.signal(signal.SIGHUP, signal.SIG_IGN)
 
         async def serve() -> bool:
             replica = open_replica(
@@ -482,18 +485,20 @@ def status(ctx: click.Context) -> None:
     import json
 
     async def ask(one: ServiceClient) -> list[dict[str, Any]]:
-        from ..runtime import ServiceError
+        from ..runtime.admin.status import statuses
 
-        async def member(name: str) -> dict[str, Any]:
-            try:
-                return await one.status(name, 2)
-            except ServiceError as error:
-                return {"name": name, "error": str(error)}
-
-        return await asyncio.gather(*map(member, one.nodes))
+        return await statuses(one)
 
     for found in ctx.obj(ask):
         click.echo(json.dumps(found, ensure_ascii=False))
+
+
+@client.command()
+@click.pass_context
+def health(ctx: click.Context) -> None:
+    """Exit with 0 if a quorum serves, and with 3 if none does within the timeout."""
+    ctx.obj(lambda one: one.check_health())
+    click.echo("a quorum serves")
 
 
 @client.command()

@@ -28,6 +28,7 @@ from .members.operations import (
     APPLIED,
     COMMAND,
     FAILED,
+    MARKER,
     MAX_OPERATION_BYTES,
     NO_SUCH_OPERATION,
     QUERY,
@@ -180,6 +181,13 @@ class ByzantineClient:
         """Return the state machine's answer to `query`, which is ordered like a command."""
         require_size("query", query, self._limit)
         return await self._invoke(QUERY + query, timeout)
+
+    async def check_health(self, timeout: float | None = None) -> None:
+        """Have a quorum store and order a request that changes nothing. Raises NotLeader if none does in time."""
+        try:
+            await self._request(MARKER, self.timeout if timeout is None else timeout)
+        except OutcomeUnknown:
+            raise NotLeader(None, self._answers()) from None
 
     async def find_leader(self, timeout: float | None = None) -> str:
         """Wait until a replica knows the primary, and return its name."""

@@ -10,6 +10,7 @@ import threading
 import time
 import uuid
 from collections.abc import Awaitable, Callable, Mapping
+from contextlib import suppress
 from functools import partial
 from types import TracebackType
 from typing import Any, TypeAlias
@@ -43,6 +44,8 @@ MAX_ANSWER_BYTES = 2**28
 MAX_QUERY_BYTES = REQUEST_BYTES - 64
 """A member ends a connection that carries a larger request."""
 
+_PROBE = envelope(2**63 - 1, 0, 0, b"")
+"""A command of a session that never exists. Members of every release order it, and then answer EXPIRED."""
 _NOBODY = None, 0.0, 0.0
 # Python 3.11 is slow to look up enumeration members, and every command needs these.
 _SUBMIT, _DONE = Kind.SUBMIT, Status.DONE
@@ -288,6 +291,11 @@ class Client:
         except (OSError, ValueError) as error:
             raise ServiceError(f"{name} does not answer: {reason_of(error)}") from error
 
+    async def check_health(self, timeout: float | None = None) -> None:
+        """Have a quorum store and order a request that changes nothing. Raises NotLeader if none does in time."""
+        with suppress(_SessionOver):
+            await self._deliver(_SUBMIT, _PROBE, self._deadline(timeout), changes=False)
+
     async def find_leader(self, timeout: float | None = None) -> str:
         """Wait for a leader, and return its name."""
         return (await self._leader_status(self._deadline(timeout)))["leader"]
@@ -423,6 +431,10 @@ class Client:
                 raise NotLeader(self.leader, answers)
             await asyncio.sleep(pause * random.uniform(0.5, 1))
             pause = min(2 * pause, MAX_PAUSE_SECONDS)
+
+    def add_node(self, name: str, address: str) -> None:
+        """Use `address` for the member `name` from now on. The membership does not change."""
+        self._learn(f"{name} {address}")
 
     def _learn(self, place: str) -> str | None:
         """Return the leader named in a redirect, and remember its address, because it may have joined recently."""

@@ -3,10 +3,12 @@
 from __future__ import annotations
 
 import asyncio
+import fcntl
 import logging
 import os
 import signal
 import sys
+import termios
 from contextlib import AsyncExitStack, asynccontextmanager
 from dataclasses import dataclass, field
 
@@ -144,10 +146,10 @@ def test_the_store_does_not_replace_a_member_of_another_service(tmp_path):
 
 
 @asynccontextmanager
-async def client_process(file, *arguments, stdout=asyncio.subprocess.PIPE):
+async def client_process(file, *arguments, stdout=asyncio.subprocess.PIPE, **options):
     line = sys.executable, "-c", "from comitia.checker.start import main; main()", "client", "--cluster", file
     pipes = {"stdin": asyncio.subprocess.PIPE, "stdout": stdout}
-    process = await asyncio.create_subprocess_exec(*line, *arguments, **pipes, start_new_session=True)
+    process = await asyncio.create_subprocess_exec(*line, *arguments, **pipes, **options, start_new_session=True)
     try:
         yield process
     finally:
@@ -196,6 +198,27 @@ def test_a_program_and_its_children_are_stopped_when_the_lease_runs_out(tmp_path
             assert await holder.stdout.read() == b"" and await holder.wait() == 255
 
     run(main)
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("has_terminal", [False, True])
+def test_a_program_and_its_children_end_with_a_killed_lock_command(tmp_path, has_terminal):
+    child = "import os, time; os.setpgrp(); print('in', flush=True); time.sleep(40); print('survived')"
+    program = "sh", "-c", 'trap "" HUP; "$0" -c "$1"; echo survived', sys.executable, child
+    master, terminal = os.openpty()
+    attach = (lambda: fcntl.ioctl(terminal, termios.TIOCSCTTY, 0)) if has_terminal else None
+
+    async def main():
+        async with (
+            deployed(tmp_path, "raft", size=1, machine=KeyValueStore) as cluster,
+            client_process(cluster.file, "lock", "--ttl", "60", "J", "--", *program, preexec_fn=attach) as holder,
+        ):
+            assert await holder.stdout.readline() == b"in\n"
+            holder.kill()
+            assert await holder.stdout.read() == b""
+
+    with open(master), open(terminal):
+        run(main)
 
 
 @pytest.mark.slow(quick=1)
