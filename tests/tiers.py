@@ -71,6 +71,8 @@ def slow_cases(items, offset):
 def pytest_collection_modifyitems(config, items):
     offset = rotation(config)
     omitted = set() if config.getoption("--all-cases") else outside_sample(items, offset)
+    if not config.getoption("--all-cases"):
+        omitted |= {item for item in items if item.get_closest_marker("full")}
     sample = [item for item in items if item not in omitted]
     slow = slow_cases(sample, offset)
     tier = config.getoption("--tier") or ("all" if config.args_source == config.ArgsSource.ARGS else "quick")
