@@ -4,8 +4,8 @@ from __future__ import annotations
 
 import pytest
 
-from .checkers import Forecast, run_comitia, timed
-from .corpus import Model
+from ..tools.benchmarks.checkers import Forecast, run_comitia, timed
+from ..tools.benchmarks.corpus import Model
 
 
 @pytest.mark.parametrize(

@@ -7,7 +7,7 @@ import json
 import pytest
 from click.testing import CliRunner
 
-from . import services
+from ..tools.benchmarks import services
 
 
 @pytest.mark.slow

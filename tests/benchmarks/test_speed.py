@@ -10,10 +10,10 @@ import pytest
 from click.testing import CliRunner
 
 from ..checker.interpreted.models import COUNTER, COUNTER_CONFIG
-from . import speed
-from .checkers import Run, RunLog
-from .corpus import HALVES, Model, half_of, models_in
-from .speed import Row, measure, report, selected
+from ..tools.benchmarks import speed
+from ..tools.benchmarks.checkers import Run, RunLog
+from ..tools.benchmarks.corpus import HALVES, Model, half_of, models_in
+from ..tools.benchmarks.speed import Row, measure, report, selected
 
 
 def write(folder, files):

@@ -13,7 +13,7 @@ from comitia.checker.interpreted import vacuity
 from comitia.checker.targets.catalog import find_target
 from comitia.checker.targets.expected_warnings import KINDS, count_topics, expected_among, read_topics
 
-from ..differential.record_catalog import with_warnings
+from ..tools.record_catalog import with_warnings
 
 MODEL = "multipaxos/with-refuse-old-accept"
 VACUOUS = r"""---- MODULE Vacuous ----

@@ -11,9 +11,7 @@ from typing import Any
 from comitia.checker.conformance.validation import Validator, Verdict
 from comitia.impl.simulator.registry import SIMULATORS
 
-from .campaign import assert_all_pass, run_seeds
-from .harness import SPECS, numbered, replay
-from .kill_table import (
+from ..tools.kill_table import (
     NONE,
     PROTOCOLS,
     correct_core_passes,
@@ -23,6 +21,8 @@ from .kill_table import (
     scenario_of,
     simulate,
 )
+from .harness import SPECS, numbered, replay
+from .runs import assert_all_pass, run_seeds
 
 
 def assert_all_conform(protocol: str, seeds: range) -> tuple[Counter[str], set[str]]:

@@ -7,7 +7,7 @@ from collections.abc import Iterable
 from comitia.impl.protocols import CoreFactory, ReplicationProtocol
 from comitia.impl.simulator.replication import SCENARIOS, simulator_of
 
-from .campaign import assert_all_pass, first_failure, run_seeds
+from .runs import assert_all_pass, first_failure, run_seeds
 
 
 def assert_campaign_passes(protocol: ReplicationProtocol, runs: int, scenarios: Iterable[str] = SCENARIOS) -> None:

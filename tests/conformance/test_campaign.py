@@ -7,7 +7,7 @@ from pathlib import Path
 
 import pytest
 
-from . import campaign
+from ..tools.campaigns import protocols as campaign
 
 
 def test_a_campaign_resumes_and_reports_earlier_failures(tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> None:

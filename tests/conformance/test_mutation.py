@@ -6,8 +6,8 @@ from dataclasses import replace
 
 import pytest
 
+from ..tools.campaigns.mutation import KILLED, UNCHANGED, drawn_mutants, judge, real_runs
 from .mutants import apply, mutants_of
-from .mutation import KILLED, UNCHANGED, drawn_mutants, judge, real_runs
 
 SOURCE = """
 class Quorum:

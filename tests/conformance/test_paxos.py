@@ -1,11 +1,7 @@
-"""Tests that runs of the Paxos implementation conform to Paxos.tla, and that the seeded bugs are detected.
-
-To validate more seeds: python -m tests.conformance.test_paxos 2000
-"""
+"""Tests that runs of the Paxos implementation conform to Paxos.tla, and that the seeded bugs are detected."""
 
 from __future__ import annotations
 
-import sys
 from dataclasses import replace
 from functools import partial
 
@@ -70,7 +66,3 @@ def test_the_agreement_oracle_detects_the_bug(bug: str) -> None:
     with pytest.raises(OracleViolation, match="agreement"):
         for seed in range(MAX_SEEDS):
             simulate(seed, scenario_of(seed, bug), make_core=SEEDED[bug])
-
-
-if __name__ == "__main__":
-    run(load_validator(SPECS / "paxos" / "Paxos.tla"), range(int(sys.argv[1])))

@@ -11,10 +11,10 @@ from comitia.impl.simulator.pbft.scenarios import SCENARIOS
 from comitia.model.diagnostics import TraceError
 
 from ..impl.pbft.seeded import SEEDED_BUGS
+from ..tools.kill_table import published
 from .attacks import assert_all_conform, assert_changes_are_refused, assert_published_seeds_expose
-from .campaign import unexpected_warnings
 from .harness import PBFT, pbft_validator, replay
-from .kill_table import published
+from .runs import unexpected_warnings
 
 RUNS = 100
 CHUNKS = 4

@@ -5,9 +5,9 @@ from __future__ import annotations
 import pytest
 from comitia.checker.conformance.validation import Verdict, load_validator
 
+from ..tools.campaigns.seeded_faults import LEASE_LOCK, Outcome, outcomes
 from . import lock_service
 from .harness import numbered, replay
-from .seeded_faults import LEASE_LOCK, Outcome, outcomes
 
 FAULTS, MOST_MISSED = 50, 5
 

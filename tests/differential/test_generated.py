@@ -17,7 +17,7 @@ import pytest
 from comitia.checker.codegen.optimisations import Optimisations
 from comitia.model.diagnostics import InputError
 
-from . import campaign
+from ..tools.campaigns import engines as campaign
 from .generator.specs import Spec, generate
 from .runner.bench import RUNS, Bench, Setup
 from .runner.comparison import TLC, WORKAROUNDS, differences, with_workarounds

@@ -14,7 +14,7 @@ from comitia.checker.interactive.session import Session
 from comitia.checker.page.options import DiagramOptions
 from comitia.checker.targets.catalog import find_target
 
-from .browser import chromium, write_page
+from ..tools.browser import chromium, write_page
 
 HOSTILE = "</script><img src=x onerror=alert(1)><!--'"
 BIG = 2**70 + 1

@@ -10,8 +10,8 @@ from comitia.checker.commands.cli import main
 from comitia.checker.symbolic.anysize import ground
 from comitia.checker.symbolic.solver import TextSolver
 
-from .any_size import generated_outcome
-from .campaigns import AGREES
+from ..tools.campaigns.symbolic.any_size import generated_outcome
+from ..tools.campaigns.symbolic.outcomes import AGREES
 
 ELECTION = r"""---- MODULE Election ----
 EXTENDS Integers, FiniteSets, Sequences, TLC

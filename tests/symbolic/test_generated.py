@@ -4,8 +4,8 @@ import comitia
 import pytest
 from comitia.checker.targets.catalog import find_target
 
-from .campaigns import AGREES
-from .generated import OUTCOMES
+from ..tools.campaigns.symbolic.generated import OUTCOMES
+from ..tools.campaigns.symbolic.outcomes import AGREES
 
 
 @pytest.mark.slow

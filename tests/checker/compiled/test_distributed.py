@@ -11,7 +11,7 @@ from pathlib import Path
 
 import pytest
 
-from ...benchmarks.scale import ISOLATED, mpiexec
+from ...tools.benchmarks.scale import ISOLATED, mpiexec
 from .test_external import PLAIN, VIOLATED, mail
 
 pytestmark = [pytest.mark.slow, pytest.mark.usefixtures("compiler", "namespaces")]

@@ -30,8 +30,8 @@ from comitia.checker.runs.compiled import CompiledEngine
 from comitia.checker.runs.interpreted import InterpretedEngine
 from comitia.model.problem import Problem
 
-from ...benchmarks.scale import MODELS, command, measure
-from ...differential.scale import facts, on_disk
+from ...tools.benchmarks.scale import MODELS, command, measure
+from ...tools.campaigns.disk_search import facts, on_disk
 from ..interpreted.models import problem
 
 pytestmark = pytest.mark.usefixtures("compiler")

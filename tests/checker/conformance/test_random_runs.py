@@ -6,7 +6,7 @@ from pathlib import Path
 
 import pytest
 
-from .campaign import run_block
+from ...tools.campaigns.validation import run_block
 
 
 @pytest.mark.slow(quick=1)

@@ -13,7 +13,7 @@ from unittest.mock import patch
 from comitia.impl.simulator.entry import Simulator
 from comitia.impl.simulator.registry import SIMULATORS
 
-from ..campaign import Outcome, run_seed
+from ..runs import Outcome, run_seed
 
 Edit = tuple[Callable[..., Any], str, str]
 """A method, a piece of its source, and the replacement for that piece."""

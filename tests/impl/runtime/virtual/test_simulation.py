@@ -17,7 +17,7 @@ ROOT = Path(__file__).parents[4]
 
 def simulate(out: Path, *words: str) -> list[dict]:
     """Run seeds, and return all outcomes in the file `out`."""
-    command = [sys.executable, "-m", __package__, "--no-upgrade", "--out", str(out), *words]
+    command = [sys.executable, "-m", "tests.tools.campaigns.services", "--no-upgrade", "--out", str(out), *words]
     done = subprocess.run(command, cwd=ROOT, capture_output=True, text=True, check=False)
     assert "failed runs" in done.stdout, done.stderr
     outcomes = [json.loads(line) for line in out.read_bytes().splitlines()]

@@ -1,0 +1,1 @@
+"""Long comparisons and simulations. The tests run a few of their cases."""

@@ -1,0 +1,162 @@
+"""Compares searches on disk with searches in memory, on bundled models and generated specs; see CONTRIBUTING.md."""
+
+from __future__ import annotations
+
+import argparse
+import json
+import os
+import sys
+import tempfile
+from collections import Counter
+from collections.abc import Iterator
+from contextlib import contextmanager
+from copy import copy
+from fnmatch import fnmatch
+from functools import partial
+from pathlib import Path
+from random import Random
+from unittest import mock
+
+from comitia.checker.compiled.driver.process import EncodingOverflow, UnorderedString
+from comitia.checker.compiled.external import files, mpi, seen, slices
+from comitia.checker.compiled.external.mpi import World
+from comitia.checker.compiled.external.ranks import JOINED, Resources, Task
+from comitia.checker.compiled.toolchain.build import FLAGS_VARIABLE
+from comitia.checker.engine.interface import Interruption, Limits, Options
+from comitia.checker.results.check_result import CheckResult
+from comitia.checker.runs import spilling
+from comitia.checker.runs.compiled import CompiledEngine
+from comitia.checker.runs.compiled_search import CompiledSearch
+from comitia.checker.targets.catalog import catalog, find_target
+from comitia.checker.targets.loading import load_problem
+from comitia.model.diagnostics import SpecError
+from comitia.model.problem import Problem
+
+from ...checker.interpreted.models import behaviour, essence
+from ...differential.generator.specs import generate
+
+SEARCH = CompiledSearch._search
+OPTIMISED_STATES = 50_000
+"""A model that generates fewer states is compiled without optimisation, which is quicker."""
+
+
+@contextmanager
+def on_disk(slice_states: int) -> Iterator[None]:
+    """Move searches to disk at once, as if the memory sufficed for only `slice_states` states at a time."""
+    with (
+        mock.patch.multiple(spilling, SPILL_SHARE=0, BLOCK_STATES=slice_states // 6 + 1),
+        mock.patch.multiple(slices, FIRST_SLICE=slice_states, MAX_SLICE=slice_states),
+        mock.patch.multiple(seen, PAGE_KEYS=slice_states // 4 + 1, WINDOW_PAGES=3),
+    ):
+        yield
+
+
+def facts(result: CheckResult) -> object:
+    """Return what must not depend on where the states are stored."""
+    return (str(result.error), behaviour(result)) if result.error else essence(result)
+
+
+GROUPS: dict[int, World | None] = {1: None}
+"""For each number of ranks to compare, the first ranks of the job. One rank needs no MPI."""
+
+
+def split(world: World, size: int) -> World:
+    group = copy(world)
+    group._group, group.count = type(world._group)(world._group.Split(world.index // size)), size
+    group.leading = lambda task, executable: world.leading(partial(within, size, task), executable)
+    return group
+
+
+def within(size: int, task: Task, own: Resources, world: World) -> None:
+    if world.index < size:
+        task(own, GROUPS[size])
+
+
+def attempt(search: CompiledSearch, group: World | None, *arguments) -> CheckResult:
+    JOINED.set(group)
+    try:
+        return SEARCH(search, *arguments)
+    except (EncodingOverflow, UnorderedString):
+        raise  # the engine compiles the model again
+    except SpecError as error:
+        return search._run.error_result(error)
+
+
+def compare(problem: Problem, max_states: int, options: Options, random: Random) -> str:
+    """Run one compiled program in memory and on each group of ranks. Return the verdict, or what went wrong."""
+    outcomes = ["no search"]
+
+    def search_all(search: CompiledSearch, unit, executable: Path, limits: Limits) -> CheckResult:
+        expected = attempt(search, None, unit, executable, limits)
+        if options.keep_going:
+            limits = Limits(random.randint(1, 2 * expected.stats.distinct + 1))
+            expected = attempt(search, None, unit, executable, limits)
+        wanted = facts(expected)
+        is_in_memory = spilling._obstacle(search._run, unit, False)
+        outcomes.append("in memory" if is_in_memory else "one rank" if unit.sites else str(expected.verdict))
+        for size in () if is_in_memory else [1] if unit.sites else GROUPS:
+            with on_disk(expected.stats.distinct // (size * random.randint(2, 10)) + 1):
+                found = attempt(search, GROUPS[size], unit, executable, limits)
+            if facts(found) != wanted:
+                print(f"{limits} {options}\nin memory: {wanted}\n{size} ranks:   {facts(found)}", file=sys.stderr)
+                outcomes.append("different")
+            assert found.error or found.stats.usage.disk_bytes or not found.stats.generated
+        return expected
+
+    with mock.patch.object(CompiledSearch, "_search", search_all):
+        CompiledEngine(random.randint(1, 2)).check(problem, Limits(max_states), None, options)
+    return outcomes[-1]
+
+
+def run_case(case: str, max_states: int) -> str:
+    """Compare the searches of a bundled model, or of the spec that is generated from a number."""
+    random, options = Random(case), Options()
+    with tempfile.TemporaryDirectory() as folder, mock.patch.dict(os.environ):
+        if case.isdigit():
+            generate(int(case)).write(Path(folder))
+            options = Options(keep_going=random.random() < 0.3, fingerprint=random.choice(["64", "64", "128"]))
+        try:
+            target = find_target(f"{folder}/Main.tla" if case.isdigit() else case)
+            problem = load_problem(target)
+        except SpecError:
+            return "no search"
+        if target.model is not None and target.model.simulate:
+            return "no search"
+        if target.model is None or target.model.generated < OPTIMISED_STATES:
+            os.environ[FLAGS_VARIABLE] = "-O0"
+        if problem.view is not None:
+            options = Options(keep_going=options.keep_going)
+        problem.temporal_properties = []  # they would keep the search in memory
+        return compare(problem, max_states, options, random)
+
+
+def main() -> None:
+    parser = argparse.ArgumentParser(description=__doc__)
+    parser.add_argument("models", nargs="*", help="patterns for the names of bundled models")
+    parser.add_argument("--count", type=int, default=0, help="the number of generated specs")
+    parser.add_argument("--max-states", type=int, default=2_000_000)
+    parser.add_argument("--out", type=Path, required=True, help="the log, from which the comparison resumes")
+    parser.add_argument("--ranks", type=int, nargs="+", help="under mpiexec, also use each of these numbers of ranks")
+    given = parser.parse_args()
+    files.RESERVE_BYTES, mpi.MIN_SLEEP_SECONDS = 1, 0.0003  # saves processor time in thousands of short searches
+    if not given.ranks:
+        sys.exit(run_all(given))
+    world = World(Interruption())
+    GROUPS.update((size, split(world, size)) for size in given.ranks)
+    sys.exit(world.run(lambda: run_all(given), 1, Options()))
+
+
+def run_all(given: argparse.Namespace) -> int:
+    cases = [model.name for model in catalog() if any(fnmatch(model.name, pattern) for pattern in given.models)]
+    done = dict(map(json.loads, given.out.read_text().splitlines())) if given.out.exists() else {}
+    for case in [*cases, *map(str, range(given.count))]:
+        if case not in done:
+            done[case] = run_case(case, given.max_states)
+            with given.out.open("a") as log:
+                print(json.dumps([case, done[case]]), file=log)
+    print(dict(Counter(done.values())))
+    return int("different" in done.values())
+
+
+if __name__ == "__main__":
+    main()

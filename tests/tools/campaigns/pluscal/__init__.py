@@ -1,0 +1,1 @@
+"""Comparisons with the official PlusCal translator."""

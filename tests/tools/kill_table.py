@@ -1,0 +1,206 @@
+"""Builds the table of seeded bugs for PBFT, Tendermint or HotStuff.
+
+Each bug removes one guard from the implementation. The buggy implementation is simulated with Byzantine replicas, one
+random seed after another. The table gives the first seed with which one of the simulator's own checks (an oracle)
+fails, and the first with which trace validation fails. An oracle's failure counts only if the correct implementation
+passes with the same seed.
+
+    python -m tests.tools.kill_table pbft                                   prints the table
+    python -m tests.tools.kill_table pbft --write specs/pbft/README.md      updates the table in that file
+"""
+
+from __future__ import annotations
+
+import argparse
+from collections.abc import Callable, Iterable, Iterator, Mapping
+from dataclasses import dataclass, replace
+from pathlib import Path
+from typing import Any
+
+from comitia.checker.commands.kills import with_table
+from comitia.checker.conformance.validation import Validator, Verdict
+from comitia.impl.hotstuff import BasicHotStuffCore
+from comitia.impl.simulator import OracleViolation, hotstuff, pbft, tendermint
+from comitia.impl.simulator.agreement import AgreementScenario, Attack, attack_scenario
+from comitia.impl.simulator.pbft.scenarios import attack_scenario as pbft_attack
+
+from ..conformance.harness import hotstuff_validator, pbft_validator, replay, tendermint_validator
+from ..impl.hotstuff.seeded import SEEDED_BUGS as HOTSTUFF_BUGS
+from ..impl.pbft.seeded import SEEDED_BUGS as PBFT_BUGS
+from ..impl.pbft.seeded import SeededBug as PbftBug
+from ..impl.seeded import SeededBug as AgreementBug
+from ..impl.tendermint.seeded import SEEDED_BUGS as TENDERMINT_BUGS
+
+SeededBug = PbftBug | AgreementBug
+AnyScenario = pbft.PbftScenario | AgreementScenario
+
+KIND = "implementation"
+HEADINGS = ("guard", "without it, a replica or client", "attack", "oracle: first seed", "trace validation: first seed")
+MAX_SEEDS = 30
+NONE = "–"
+STORM: dict[str, Any] = {
+    "safety_phase_ms": 1200,
+    "commands": 12,
+    "partition_interval_ms": (15, 50),
+    "partition_ms": (40, 140),
+}
+ROUNDS: dict[str, Any] = {
+    "has_round_faults": True,
+    "safety_phase_ms": 700,
+    "partition_interval_ms": None,
+    "request_timeout_ticks": 4,
+    "clients": 3,
+}
+
+
+@dataclass(frozen=True, slots=True)
+class Protocol:
+    """The bugs that can be injected into one protocol, with the validator and the simulator that must detect them."""
+
+    bugs: Mapping[str, SeededBug]
+    load: Callable[[], Validator]
+    simulate: Callable[..., Any]
+    scenario: type[Any]
+
+
+PROTOCOLS: dict[str, Protocol] = {
+    "pbft": Protocol(PBFT_BUGS, pbft_validator, pbft.simulate, pbft.PbftScenario),
+    "tendermint": Protocol(TENDERMINT_BUGS, tendermint_validator, tendermint.simulate, tendermint.TendermintScenario),
+    "hotstuff": Protocol(HOTSTUFF_BUGS, hotstuff_validator, hotstuff.simulate, hotstuff.HotStuffScenario),
+}
+
+
+@dataclass(frozen=True, slots=True)
+class Row:
+    """The table row of one injected bug.
+
+    `by_oracle` and `by_trace` say what detected the bug and with which random seed. For example, `agreement: 3` means
+    that the simulator's agreement check failed with seed 3.
+    """
+
+    guard: str
+    bug: str
+    attack: str
+    by_oracle: str
+    by_trace: str
+
+    @property
+    def cells(self) -> tuple[str, ...]:
+        return (f"`{self.guard}`", self.bug, self.attack, self.by_oracle, self.by_trace)
+
+
+def scenario_of(protocol: str, bug: SeededBug) -> AnyScenario:
+    """Return the simulation settings, with Byzantine replicas, that expose `bug`.
+
+    A simulation ends with a phase in which the cluster must make progress. These settings make that phase far longer
+    than a correct cluster needs.
+    """
+    if isinstance(bug, AgreementBug):
+        kind = PROTOCOLS[protocol].scenario
+        attack = replace(attack_scenario(kind, Attack(bug.attack)), liveness_phase_ms=3000)
+        if issubclass(bug.make_core, BasicHotStuffCore):
+            attack = replace(attack, is_basic=True)
+        return replace(attack, safety_phase_ms=1500, has_round_faults=True) if bug.has_round_faults else attack
+    scenario = replace(pbft_attack(pbft.Attack(bug.attack), bug.replicas), liveness_phase_ms=8000)
+    return replace(scenario, **{"usual": {}, "storm": STORM, "rounds": ROUNDS}[bug.network])
+
+
+def simulate(seed: int, scenario: AnyScenario, bug: SeededBug | None = None, *, judge: bool = True) -> Any:
+    """Simulate one run with the injected `bug`, or with the correct implementation if `bug` is None."""
+    cores: dict[str, Any] = {}
+    if bug is not None:
+        cores["make_core"] = bug.make_core
+        if isinstance(bug, PbftBug):
+            cores["make_client"] = bug.make_client
+    run = next(protocol.simulate for protocol in PROTOCOLS.values() if protocol.scenario is type(scenario))
+    return run(seed, scenario, judge=judge, **cores)
+
+
+def failed_oracle(bug: SeededBug | None, scenario: AnyScenario, seed: int) -> str | None:
+    """Return the name of the simulator check (oracle) that fails in this run, or None if all pass."""
+    try:
+        simulate(seed, scenario, bug)
+    except OracleViolation as violation:
+        return violation.oracle
+    return None
+
+
+def refused_action(validator: Validator, bug: SeededBug, scenario: AnyScenario, seed: int) -> str | None:
+    """Return the action at which trace validation refuses the buggy run, or None if it conforms."""
+    run = simulate(seed, scenario, bug, judge=False)
+    result = replay(validator, run.trace_lines)
+    if result.verdict is Verdict.CONFORMS:
+        return None
+    assert result.verdict is Verdict.DOES_NOT_CONFORM
+    return run.recorder.events[min(result.explained, len(run.recorder.events) - 1)].action
+
+
+def correct_core_passes(scenario: AnyScenario, seed: int) -> bool:
+    """Return True if the implementation without an injected bug passes all of the simulator's checks with this seed."""
+    return failed_oracle(None, scenario, seed) is None
+
+
+def rows(protocol: str, max_seeds: int = MAX_SEEDS) -> Iterator[Row]:
+    """Compute the table row for each bug that can be injected into the protocol."""
+    validator = PROTOCOLS[protocol].load()
+    return (row_of(protocol, validator, bug, max_seeds) for bug in PROTOCOLS[protocol].bugs.values())
+
+
+def row_of(protocol: str, validator: Validator, bug: SeededBug, max_seeds: int) -> Row:
+    """Return the table row that says how `bug` is detected, after simulating up to `max_seeds` random seeds.
+
+    The row gives the first seed that fails a simulator check, and the first seed that fails trace validation.
+    """
+    scenario = scenario_of(protocol, bug)
+    by_oracle = by_trace = NONE
+    for seed in range(max_seeds):
+        if by_oracle == NONE:
+            oracle = failed_oracle(bug, scenario, seed)
+            if oracle is not None and correct_core_passes(scenario, seed):
+                by_oracle = f"{oracle}: {seed}"
+        if by_trace == NONE:
+            action = refused_action(validator, bug, scenario, seed)
+            by_trace = NONE if action is None else f"{action}: {seed}"
+        if NONE not in (by_oracle, by_trace):
+            break
+    return Row(bug.guard, bug.text, bug.attack, by_oracle, by_trace)
+
+
+def published(readme: Path) -> dict[str, list[str]]:
+    """Parse the table of injected bugs in a protocol's README. Return the cells of each row, keyed by the removed
+    guard.
+    """
+    section = readme.read_text(encoding="utf-8").partition(f"<!-- kills: {KIND} -->\n")[2]
+    heading, _, *lines = [
+        line.strip("|").split(" | ") for line in section.partition("<!-- end of kills -->")[0].splitlines()
+    ]
+    assert [cell.strip() for cell in heading] == list(HEADINGS)
+    return {cells[0].strip(" `"): [cell.strip() for cell in cells[1:]] for cells in lines}
+
+
+def table_lines(found: Iterable[Row]) -> list[str]:
+    """Format the rows as a Markdown table."""
+    lines = [f"| {' | '.join(HEADINGS)} |", f"|{' --- |' * len(HEADINGS)}"]
+    return lines + [f"| {' | '.join(row.cells)} |" for row in found]
+
+
+def main() -> None:
+    """Print the table, and with `--write` update it in a file."""
+    parser = argparse.ArgumentParser(
+        prog="python -m tests.tools.kill_table", description="Find the first seed that exposes each seeded bug."
+    )
+    parser.add_argument("protocol", choices=list(PROTOCOLS))
+    parser.add_argument("--write", type=Path, metavar="FILE", help="update the table in this file")
+    parser.add_argument("--seeds", type=int, default=MAX_SEEDS, metavar="N", help="seeds to try")
+    arguments = parser.parse_args()
+    found: list[Row] = []
+    for row in rows(arguments.protocol, arguments.seeds):
+        print(" | ".join(row.cells), flush=True)
+        found.append(row)
+    if arguments.write is not None:
+        text = arguments.write.read_text(encoding="utf-8")
+        arguments.write.write_text(with_table(text, KIND, table_lines(found), arguments.write), encoding="utf-8")
+
+
+if __name__ == "__main__":
+    main()
