@@ -12,9 +12,9 @@ class Clock:
     def __init__(self) -> None:
         self.now_ms = 0
         self._scheduled = 0
-        self._queue: list[tuple[int, int, Callable[[], None]]] = []
+        self._queue: list[tuple[int, int, Callable[[], object]]] = []
 
-    def after(self, delay_ms: int, action: Callable[[], None]) -> None:
+    def after(self, delay_ms: int, action: Callable[[], object]) -> None:
         """Call `action` after `delay_ms`."""
         assert delay_ms >= 0
         self._scheduled += 1

@@ -1,10 +1,12 @@
-"""The records of `comitia measure`, the expected cost of PBFT, and a keyring that counts signatures and MACs."""
+"""The records of `comitia measure`, the costs in closed form, and a keyring that counts signatures and MACs."""
 
 from __future__ import annotations
 
 from collections import Counter
 from dataclasses import dataclass
 
+from ..protocols import ReplicationProtocol
+from ..quorum import byzantine_quorum
 from ..signing import Scheme, SymmetricKeyring
 
 AUTHENTICATORS = ("signatures made", "signatures checked", "codes made", "codes checked")
@@ -33,6 +35,64 @@ class Measurement:
     cost: Cost
     expected: Cost
     kinds: dict[str, float]
+
+
+def expected_raft(servers: int) -> Cost:
+    """Return the expected cost of a Raft decision.
+
+    Replication takes 2(n - 1) messages. The commit notifications and their answers take n - 1 each. The leader commits
+    after 2 delays, and the client adds 2 messages and 2 delays.
+    """
+    others = servers - 1
+    return Cost(2 * others + others + others, 2, 0, 0, 0, 0, 4)
+
+
+def expected_service(protocol: ReplicationProtocol, servers: int) -> Cost:
+    """Return the cost that the protocol declares, plus 2 messages and 2 delays for the client."""
+    return Cost(protocol.messages(servers), 2, 0, 0, 0, 0, protocol.delays + 2)
+
+
+def expected_conflict(protocol: ReplicationProtocol, servers: int) -> Cost:
+    """Return the expected cost of each of two concurrent commands."""
+    assert protocol.conflict_messages is not None
+    return Cost(protocol.conflict_messages(servers), 2, 0, 0, 0, 0, protocol.conflict_delays + 2)
+
+
+def expected_tendermint(servers: int) -> Cost:
+    """Return the expected cost of a Tendermint decision.
+
+    One proposal and two votes per server, each to n - 1 others, are (n - 1)(2n + 1) messages. The client adds n
+    requests and n replies, and waits 5 delays. The proposal, 2n votes and n replies are signed. A server verifies the
+    request and every message that arrives before it decides, which excludes the precommits beyond a quorum.
+    """
+    n, quorum = servers, byzantine_quorum(servers)
+    checked = n + (n - 1) + n * (n - 1) + n * (quorum - 1)
+    return Cost((n - 1) * (2 * n + 1), 2 * n, 1 + 2 * n + n, checked, 0, 0, 5)
+
+
+def expected_hotstuff(servers: int, blocks: int) -> Cost:
+    """Return the expected cost of a chained HotStuff command that needs the given number of blocks.
+
+    Each block takes n - 1 proposals and n - 1 votes. The client adds n requests and n replies. The other servers decide
+    seven delays after the first proposal, and the client's messages add two. A header and n votes per block, and n
+    replies, are signed. Besides the requests, n - 1 servers verify each block's header and certificate, and the next
+    leader verifies n - 1 votes.
+    """
+    n, quorum = servers, byzantine_quorum(servers)
+    checked = blocks * (n - 1) * (1 + quorum + 1) + n
+    return Cost(blocks * 2 * (n - 1), 2 * n, blocks * (1 + n) + n, checked, 0, 0, 9)
+
+
+def expected_basic_hotstuff(servers: int) -> Cost:
+    """Return the expected cost of a basic HotStuff decision.
+
+    It takes n - 1 proposals, n - 1 votes and n - 1 certificates in each of three phases, and n - 1 certificates for the
+    next leader. A header, 3n votes and n replies are signed. Besides the requests, n - 1 servers verify the header and
+    the votes in each certificate, and the leader verifies 3(n - 1) votes.
+    """
+    n, quorum = servers, byzantine_quorum(servers)
+    checked = n + (n - 1) * (1 + 3 + 3 * quorum)
+    return Cost(8 * (n - 1), 2 * n, 1 + 3 * n + n, checked, 0, 0, 9)
 
 
 def expected_pbft(servers: int, scheme: Scheme) -> Cost:

@@ -158,6 +158,17 @@ class Server(ABC, Generic[Core, Cause, Effects, Message, DurableState]):
         """Send one message after a while, even if the server has crashed by then."""
         self._clock.after(delay_ms, lambda: self.post(dest, message))
 
+    def _send_or_crash(self, effects: Effects, messages: list[tuple[str, Message]]) -> bool:
+        """Send the messages of a durable step. Return False if the server has crashed midway."""
+        crashes = effects.persist is not None and self._crashes.random() < self.crash_before_sending_share
+        if crashes:
+            messages = messages[: self._crashes.randint(0, len(messages))]
+        for dest, message in messages:
+            self.post(dest, message)
+        if crashes:
+            self.crash()
+        return not crashes
+
     def _schedule_tick(self, life: int, delay_ms: int) -> None:
         def tick() -> None:
             if self._lives == life and self.core is not None:
@@ -309,14 +320,7 @@ class Node(
         self._observer.stepped(self.node_id, task.cause, before, effects, after)
         if task.then is not None:
             task.then(effects)
-        messages = list(self.outgoing(effects))
-        crashes = effects.persist is not None and self._crashes.random() < self.crash_before_sending_share
-        if crashes:
-            messages = messages[: self._crashes.randint(0, len(messages))]
-        for dest, message in messages:
-            self.post(dest, message)
-        if crashes:
-            self.crash()
+        if not self._send_or_crash(effects, list(self.outgoing(effects))):
             return
         self._observer.applied(self.node_id, effects, after)
         follow_up = self.apply(effects)

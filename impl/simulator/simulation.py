@@ -96,7 +96,7 @@ class Simulation(Generic[Message]):
 
         self.clock.after(random.randint(*interval_ms), act)
 
-    def object(self, finding: Finding | None) -> None:
+    def report_finding(self, finding: Finding | None) -> None:
         """Record `finding`, and raise OracleViolation unless `judge` is false."""
         if finding is None:
             return

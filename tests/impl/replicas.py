@@ -8,6 +8,7 @@ from typing import Any
 
 from comitia.impl.agreement import DurableState, Effects
 from comitia.impl.signing import Authentication, Scheme, SymmetricKeyring
+from comitia.impl.simulator.adapters import AgreementAdapter
 
 NAMES = tuple("abcdefg")
 REPLICAS = NAMES[:4]
@@ -93,18 +94,16 @@ class Cluster:
         return effects
 
     def carry_out(self, name: str, effects: Effects[Any, Any, Any]) -> None:
-        if effects.persist is not None:
-            self.disks[name] = self.disks[name].after(effects.persist)
+        def send(dest, message):
+            self.sent += 1
+            self.queue.append((name, dest, message))
+
+        adapter = AgreementAdapter(self.cores[name], self.disks[name], send, self._observe, self.ledgers[name])
+        adapter.carry_out(effects)
+        self.disks[name] = adapter.disk
+
+    def _observe(self, effects):
         self.evidence += effects.evidence
-        for send in effects.send:
-            self.sent += len(send.dests)
-            self.queue.extend((name, dest, send.message) for dest in send.dests)
-        if effects.restore is not None:
-            self.ledgers[name].load(effects.restore.state)
-        if effects.decided is not None:
-            self.ledgers[name].decide(effects.decided.height, effects.decided.value)
-        if effects.restore or effects.decided:
-            self.carry_out(name, self.cores[name].applied_decision())
 
     def deliver(self) -> None:
         """Deliver messages until the queue is empty."""

@@ -88,7 +88,7 @@ class AgreementSimulation(AttackSimulation):
         else:
             self.run_phases()
             # The audit assumes valid certificates, which a run with a violation may lack.
-            self.object(None if self.findings else self._oracles.audit(self.cores[0]))
+            self.report_finding(None if self.findings else self._oracles.audit(self.cores[0]))
         return Run(
             self.seed,
             self._scenario,
@@ -115,12 +115,12 @@ class AgreementSimulation(AttackSimulation):
         self.clock.run_until(self._scenario.safety_phase_ms, lambda: bool(self._oracles.forks))
         self._side = None
         self.clock.run_until(self.clock.now_ms + _REUNION_MS)
-        self.object(self._oracles.check_blame(self.cores))
+        self.report_finding(self._oracles.check_blame(self.cores))
 
-    def object(self, finding: Finding | None) -> None:
+    def report_finding(self, finding: Finding | None) -> None:
         """Record or raise `finding`, unless it is a fork that the scenario provokes."""
         if finding is not None and (finding.oracle != "agreement" or self._scenario.theme is not Theme.SPLIT):
-            super().object(finding)
+            super().report_finding(finding)
 
     def _culprits(self) -> frozenset[str]:
         if self.config.is_quorum(self.correct) or self.config.is_quorum(self.faulty):
@@ -205,7 +205,7 @@ class AgreementSimulation(AttackSimulation):
         # A fork breaks the specification's invariants, so such a trace ends before a second replica decides.
         if len(self._deciders) < 2:
             self.recorder.record(self.derive_events(node, before, effects, after))
-        self.object(self._oracles.stepped(node, self.correct[node].core, effects))
+        self.report_finding(self._oracles.stepped(node, self.correct[node].core, effects))
         for reply in self.correct[node].ledger.replies:
             self.history.computed(reply.client, reply.timestamp, reply.result)
         if self.quorum and effects.persist is not None:
@@ -219,7 +219,9 @@ class AgreementSimulation(AttackSimulation):
         if member in self.correct and hasattr(statement, "place") and self.must_remember(core, statement):
             first = self._accepted[member].setdefault((claim.sender, type(statement), statement.place), statement)
             if contradict(first, statement):
-                self.object(Finding("evidence", f"{member} accepts both {first} and {statement} of {claim.sender}"))
+                self.report_finding(
+                    Finding("evidence", f"{member} accepts both {first} and {statement} of {claim.sender}")
+                )
 
     def state_in(self, message: Any) -> tuple[int, int] | None:
         if isinstance(message, Part):

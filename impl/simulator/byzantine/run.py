@@ -165,7 +165,7 @@ class AttackSimulation(ABC, Simulation[Any]):
 
     def check_claim(self, member: str, core: Any, claim: Signed[Any]) -> None:
         """Check the signed part of a message that a correct member has accepted from a faulty one."""
-        self.object(check_signed(core.authentication, claim))
+        self.report_finding(check_signed(core.authentication, claim))
 
     def is_safety_phase_over(self) -> bool:
         """Return True to end the safety phase before its time."""
@@ -173,7 +173,7 @@ class AttackSimulation(ABC, Simulation[Any]):
 
     def accepted(self, request: Request, result: bytes) -> None:
         """Check the result that a correct client has accepted."""
-        self.object(self.history.accepted(request, result))
+        self.report_finding(self.history.accepted(request, result))
 
     # Running ---------------------------------------------------------------------------------------------------------
 
@@ -189,11 +189,11 @@ class AttackSimulation(ABC, Simulation[Any]):
             has_caught_up, nodes = self.goal(), [self.correct[name] for name in self._connected]
             is_done = self._wait(end_ms, lambda: all(map(has_caught_up, nodes)))
         self._check_memory(*self.correct)
-        self.object(None if is_done else self._stuck())
+        self.report_finding(None if is_done else self._stuck())
         if is_done and self.scenario.has_budget:
             self.clock.run_until(self.clock.now_ms + _IDLE_MS)
             latencies, delay_ms = self.clients["c1"].latencies_ms, self.scenario.link.delay_ms[1]
-            self.object(
+            self.report_finding(
                 self.budget().check(latencies, self._messages_between_replicas, delay_ms, self.scenario.tick_ms)
             )
 
@@ -276,7 +276,7 @@ class AttackSimulation(ABC, Simulation[Any]):
         for name in names:
             core = self.correct[name].core
             if core is not None:
-                self.object(check_memory(name, core, self.max_items(core)))
+                self.report_finding(check_memory(name, core, self.max_items(core)))
 
     # Callbacks from the correct nodes --------------------------------------------------------------------------------
 
@@ -291,7 +291,7 @@ class AttackSimulation(ABC, Simulation[Any]):
                 self._collusion.learn(send.message)
             if node in self.quorum and (sizes := self.state_in(send.message)) is not None:
                 for dest in send.dests:
-                    self.object(self.transfers.sent(node, dest, *sizes) if dest in self.quorum else None)
+                    self.report_finding(self.transfers.sent(node, dest, *sizes) if dest in self.quorum else None)
 
     def applied(self, node: str, effects: Any, after: Any) -> None:
         """Do nothing: `stepped` has already checked what is applied."""
@@ -308,9 +308,9 @@ class AttackSimulation(ABC, Simulation[Any]):
     def answered(self, member: str, source: str, message: Any, refusal: Enum | None) -> None:
         """Check a correct member's answer to a message. A refusal is no step, so `stepped` does not see it."""
         if source in self.correct or source in self.clients:
-            self.object(check_accepted(member, source, message, refusal))
+            self.report_finding(check_accepted(member, source, message, refusal))
         elif id(message) in self._collusion.malformed:
-            self.object(check_malformed(member, message, refusal))
+            self.report_finding(check_malformed(member, message, refusal))
         elif refusal is None:
             core = (self.clients.get(member) or self.correct[member]).core
             claim = message if isinstance(message, Signed) else self.claim_in(core, message)

@@ -90,7 +90,9 @@ class _PaxosSimulation(Simulation[Message]):
             node.take(Wish(self._values[node_id]))
         self.clock.run_until(self.clock.now_ms + self._scenario.liveness_phase_ms, self._has_converged)
         if not self._has_converged():
-            self.object(Finding("liveness", f"no value everywhere within {self._scenario.liveness_phase_ms} ms"))
+            self.report_finding(
+                Finding("liveness", f"no value everywhere within {self._scenario.liveness_phase_ms} ms")
+            )
         states = [node.core.snapshot() for node in self._nodes.values() if node.core is not None]
         return Run(
             self.seed,
@@ -118,9 +120,11 @@ class _PaxosSimulation(Simulation[Message]):
         if effects.chosen is None:
             return
         if effects.chosen not in self._values.values():
-            self.object(Finding("validity", f"{node} learns {effects.chosen!r}, which nobody proposed"))
+            self.report_finding(Finding("validity", f"{node} learns {effects.chosen!r}, which nobody proposed"))
         if self._chosen not in (None, effects.chosen):
-            self.object(Finding("agreement", f"{node} learns {effects.chosen!r} where {self._chosen!r} is chosen"))
+            self.report_finding(
+                Finding("agreement", f"{node} learns {effects.chosen!r} where {self._chosen!r} is chosen")
+            )
         self._chosen = self._chosen or effects.chosen
 
     def applied(self, node: str, effects: Effects, after: Snapshot) -> None:

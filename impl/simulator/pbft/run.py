@@ -159,7 +159,7 @@ class _PbftSimulation(AttackSimulation):
 
     def check_step(self, node: str, cause: Input, before: Snapshot, effects: Effects, after: Snapshot) -> None:
         self.recorder.record(self._tracer.derive_events(node, cause, before, effects, after))
-        self.object(self._oracles.stepped(node, self.correct[node].core, cause, before, effects, after))
+        self.report_finding(self._oracles.stepped(node, self.correct[node].core, cause, before, effects, after))
         if effects.restore is not None and self.quorum:
             self.transfers.installed(node, len(effects.restore))
 
@@ -172,7 +172,7 @@ class _PbftSimulation(AttackSimulation):
 
     def check_restart(self, node: str, after: Snapshot) -> None:
         self.recorder.record([self._tracer.restart_event(self.correct[node].core)])
-        self.object(self._oracles.restarted(node, after))
+        self.report_finding(self._oracles.restarted(node, after))
 
     def claim_in(self, core: Any, message: Any) -> Signed[Any] | None:
         return message.pre_prepare if isinstance(message, Proposal) else None

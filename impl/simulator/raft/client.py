@@ -7,9 +7,10 @@ from collections import deque
 from collections.abc import Iterable, Mapping
 
 from ...raft import CommittedEntry, Effects, Refusal
+from ...raft.inputs import Proposal
 from ..clock import Clock
+from ..faults import AnyNode
 from ..scenarios import Range
-from .node import RaftNode
 
 # How long a client takes to turn to another server, and how often it does for one attempt.
 _REDIRECTION_MS = 5
@@ -23,7 +24,7 @@ class Client:
     without client sessions a second proposal could be applied twice.
     """
 
-    def __init__(self, clock: Clock, nodes: Mapping[str, RaftNode], random: random.Random, interval_ms: Range) -> None:
+    def __init__(self, clock: Clock, nodes: Mapping[str, AnyNode], random: random.Random, interval_ms: Range) -> None:
         self.acknowledged: list[bytes] = []
         self._clock = clock
         self._nodes = nodes
@@ -73,4 +74,4 @@ class Client:
             else:
                 self._commands.appendleft(command)
 
-        node.propose(command, answered)
+        node.take(Proposal(command), answered)

@@ -7,7 +7,7 @@ from collections.abc import Callable, Iterable
 from typing import Protocol
 
 from ...raft import Config, DurableState, Effects, Membership, Message, RaftCore, Snapshot
-from ...raft.inputs import Input, Proposal, Receipt, Tick, give
+from ...raft.inputs import Input, Receipt, Tick, give
 from ..clock import Clock
 from ..network import Envelope, Network
 from ..node import Node, Observer
@@ -72,7 +72,3 @@ class RaftNode(Node[RaftCore, Input, Effects, Snapshot, Message, DurableState]):
 
     def outgoing(self, effects: Effects) -> Iterable[tuple[str, Message]]:
         return ((message.dest, message) for message in effects.send)
-
-    def propose(self, command: bytes, then: Callable[[Effects], None]) -> None:
-        """A client's command arrives. `then` is told the effects when they are durable, unless there is a crash."""
-        self.take(Proposal(command), then)

@@ -71,13 +71,13 @@ class _RaftSimulation(Simulation[Message]):
 
     def stepped(self, node: str, cause: Input, before: Snapshot, effects: Effects, after: Snapshot) -> None:
         self.recorder.record(derive_events(node, cause, before, effects, after))
-        self.object(self._oracles.stepped(node, before, effects, after))
+        self.report_finding(self._oracles.stepped(node, before, effects, after))
 
     def applied(self, node: str, effects: Effects, after: Snapshot) -> None:
         for committed in effects.apply:
-            self.object(self._oracles.applied(node, committed))
+            self.report_finding(self._oracles.applied(node, committed))
             if self._client.server_applied(node, committed):
-                self.object(self._oracles.acknowledge(committed.index, committed.entry, after.current_term))
+                self.report_finding(self._oracles.acknowledge(committed.index, committed.entry, after.current_term))
 
     def crashed(self, node: str) -> None:
         self.recorder.record([crash_event(node)])
@@ -96,10 +96,10 @@ class _RaftSimulation(Simulation[Message]):
         self._faults.stop()
         self._client.set_commands(self._last_commands)
         self.clock.run_until(self.clock.now_ms + self._scenario.liveness_phase_ms, self._has_converged)
-        self.object(self._liveness())
+        self.report_finding(self._liveness())
         for node_id, node in self._nodes.items():
             assert node.core is not None
-            self.object(self._oracles.finished(node_id, node.core.snapshot()))
+            self.report_finding(self._oracles.finished(node_id, node.core.snapshot()))
 
     def _has_converged(self) -> bool:
         """One leader of the latest term, who has served a client since faults ceased, and whom all have caught up."""

@@ -20,7 +20,6 @@ from ...raft import (
     Position,
     RaftCore,
     Refusal,
-    Snapshot,
 )
 from ...raft.inputs import Compaction, Input, Receipt, Tick
 from ...raft.tracing import Tracer
@@ -28,10 +27,10 @@ from ...trace import Event
 from ..clock import Clock
 from ..garbling import Garbler
 from ..network import Envelope, Network
-from ..node import BatchingServer, Observer, Task
+from ..node import BatchingServer, Task
 from ..violations import Finding
 from .misuse import check_misuse
-from .node import CoreFactory, RaftNode
+from .node import CoreFactory
 from .scenarios import ServiceScenario
 
 
@@ -58,11 +57,12 @@ class Machine:
             self.commands.append(committed.entry.value.rstrip())
 
 
-class ServiceObserver(Observer[Input, Effects, Snapshot], Protocol):
+class ServiceObserver(Protocol):
     """The callbacks through which servers report to the run."""
 
-    def object(self, finding: Finding | None) -> None: ...
+    def report_finding(self, finding: Finding | None) -> None: ...
     def traced(self, events: Iterable[Event]) -> None: ...
+    def crashed(self, node: str) -> None: ...
     def handled(self, node: ServiceNode, core: RaftCore) -> None: ...
     def compacted(self, node: ServiceNode, snapshot: MachineSnapshot) -> None: ...
     def restored(self, node: ServiceNode, snapshot: MachineSnapshot) -> None: ...
@@ -71,7 +71,7 @@ class ServiceObserver(Observer[Input, Effects, Snapshot], Protocol):
     def read_failed(self, context: object) -> None: ...
 
 
-class ServiceNode(BatchingServer[RaftCore, Input, Effects, Message, DurableState], RaftNode):
+class ServiceNode(BatchingServer[RaftCore, Input, Effects, Message, DurableState]):
     """A server with its disk and its state machine; `core` is None while it is down."""
 
     def __init__(
@@ -84,7 +84,8 @@ class ServiceNode(BatchingServer[RaftCore, Input, Effects, Message, DurableState
         observer: ServiceObserver,
         stream: Callable[[str], random.Random],
     ) -> None:
-        super().__init__(node_id, scenario, make_core, clock, network, observer, stream)
+        super().__init__(node_id, scenario, clock, network, stream, DurableState())
+        self._make_core = make_core
         self._service = scenario
         self._listener = observer
         self._tick_ms = stream(f"{node_id}/clock").randint(scenario.tick_ms, scenario.slowest_tick_ms)
@@ -132,14 +133,22 @@ class ServiceNode(BatchingServer[RaftCore, Input, Effects, Message, DurableState
         self._has_run = True
         self._listener.traced(self._tracer.take())
 
+    def _crashed(self) -> None:
+        self._listener.crashed(self.node_id)
+
+    def receipt(self, envelope: Envelope[Message]) -> Input:
+        return Receipt(envelope.payload, envelope.message_id)
+
     def receive(self, envelope: Envelope[Message]) -> None:
         core = self.idle_core if self._service.has_bad_inputs else None
         if core is not None and (garbled := self._garbler.copies_of(envelope.payload)):
             for message in garbled:
                 if core.step(message).refused is None:
-                    self._listener.object(Finding("refusals", f"{self.node_id} does not refuse {message!r:.300}"))
+                    self._listener.report_finding(
+                        Finding("refusals", f"{self.node_id} does not refuse {message!r:.300}")
+                    )
             if self._crashes.random() < 0.2:
-                self._listener.object(check_misuse(core))
+                self._listener.report_finding(check_misuse(core))
         super().receive(envelope)
 
     def wipe(self) -> None:
@@ -157,7 +166,9 @@ class ServiceNode(BatchingServer[RaftCore, Input, Effects, Message, DurableState
         outcomes = effects.outcomes[ticks:]
         for cause, outcome in zip(inputs, effects.outcomes, strict=True):
             if outcome is not None and isinstance(cause, Receipt) and not _is_rejection(cause.message):
-                self._listener.object(Finding("refusals", f"{self.node_id} refuses {cause.message!r:.300}: {outcome}"))
+                self._listener.report_finding(
+                    Finding("refusals", f"{self.node_id} refuses {cause.message!r:.300}: {outcome}")
+                )
         self._listener.traced(self._tracer.take())
         self._listener.handled(self, core)
         for message in effects.early:
@@ -199,14 +210,7 @@ class ServiceNode(BatchingServer[RaftCore, Input, Effects, Message, DurableState
             if task.then is not None:
                 is_refused = isinstance(outcome, Refusal)
                 task.then(Effects(refused=outcome) if is_refused else Effects(position=outcome))
-        messages = effects.send
-        crashes = effects.persist is not None and self._crashes.random() < self.crash_before_sending_share
-        if crashes:
-            messages = messages[: self._crashes.randint(0, len(messages))]
-        for message in messages:
-            self.post(message.dest, message)
-        if crashes:
-            self.crash()
+        self._send_or_crash(effects, [(message.dest, message) for message in effects.send])
 
     def _left_by_crash(self, durable: DurableState, persist: Persist) -> DurableState:
         """Keep none, a prefix or all of the write. `DurableState.after` gives the order of its parts."""

@@ -18,20 +18,17 @@ Some scenarios add the checks of `comitia.impl.simulator.quiet`.
 from __future__ import annotations
 
 import random
-from collections.abc import Collection, Iterable
+from collections.abc import Collection
 from dataclasses import dataclass
 
-from ...raft import CommittedEntry, Effects, Entry, MachineSnapshot, Membership, Message, RaftCore, Role, Snapshot
-from ...raft.inputs import Change, Input, Proposals, Read, Transfer
+from ...raft import CommittedEntry, Effects, Entry, MachineSnapshot, Membership, Message, RaftCore, Role
+from ...raft.inputs import Change, Proposals, Read, Transfer
 from ...raft.messages import HeartbeatResponse, PreVoteResponse
 from ...raft.tracing import make_extended_header
-from ...trace import Event
-from ..faults import FaultInjector
-from ..load import Fate, OpenLoop, Ticket, TrafficMeter
+from ...trace import Header
+from ..load import Fate, Ticket
 from ..network import Envelope
-from ..quiet import QuietPhase
-from ..resources import check_memory
-from ..simulation import Simulation
+from ..service import ServicePhases
 from ..violations import Finding
 from .client import Client
 from .node import CoreFactory
@@ -49,8 +46,10 @@ class _Read:
     ticket: Ticket | None = None
 
 
-class ServiceSimulation(Simulation[Message]):
+class ServiceSimulation(ServicePhases[ServiceNode]):
     """A cluster of `make_core` in one scenario."""
+
+    _scenario: ServiceScenario
 
     def __init__(self, seed: int, scenario: ServiceScenario, make_core: CoreFactory, judge: bool) -> None:
         commands = [f"command {number}".encode() for number in range(1, scenario.commands + LAST_COMMANDS + 1)]
@@ -60,57 +59,45 @@ class ServiceSimulation(Simulation[Message]):
         self._scenario = scenario
         self._commands = commands
         self._last_commands = commands[scenario.commands :]
-        self._nodes = {
+        self._servers = {
             node_id: ServiceNode(node_id, scenario, make_core, self.clock, self.network, self, stream)
             for node_id in scenario.all_ids
         }
-        self.addresses.update(self._nodes)
-        self._client = Client(self.clock, self._nodes, stream("client"), scenario.command_interval_ms)
+        self._client = Client(self.clock, self._servers, stream("client"), scenario.command_interval_ms)
         self._client.set_commands(commands[: scenario.commands])
-        self._faults = FaultInjector(scenario, self.clock, list(self._nodes.values()), self.network, stream("faults"))
+        self._add_faults_and_load()
         self._leaders: dict[int, str] = {}
         self._committed: dict[int, Entry] = {}
         # The last index that any client has been told of, by a write or by a read.
         self._answered = 0
-        self._load = OpenLoop(scenario.workload, self.clock, stream("load"), self._nodes, self._send_load)
         # The term and the ticket of each open-loop write that a leader has taken, by index.
-        self._writes: dict[str, dict[int, tuple[int, Ticket]]] = {node_id: {} for node_id in self._nodes}
-        self._traffic = TrafficMeter(scenario.workload)
+        self._writes: dict[str, dict[int, tuple[int, Ticket]]] = {node_id: {} for node_id in self._servers}
         self.network.tap = self._sent
-        self._leased_until_ms = dict.fromkeys(self._nodes, 0)
-        self._quorum: tuple[str, ...] = ()
+        self._leased_until_ms = dict.fromkeys(self._servers, 0)
         # The last committed membership with its index, and the memberships that leaders have appended, by index.
         self._first = first
         self._settled = 0, first
         self._appended: set[tuple[int, Membership]] = set()
-        self._operator = Operator(self._nodes, self._is_quorum)
+        self._operator = Operator(self._servers, self._is_quorum)
         self._is_quiet = False
 
     def run(self) -> Run:
         """Simulate both phases. Raises OracleViolation."""
-        for node in self._nodes.values():
+        for node in self._servers.values():
             node.start()
         scenario = self._scenario
         self.repeat(scenario.read_interval_ms, self._read, self.randomness.stream("reads"))
         self.repeat(scenario.pause_interval_ms, self._pause, self.randomness.stream("pauses"))
         self.repeat(scenario.churn_interval_ms, self._churn, self.randomness.stream("churn"))
-        self.clock.run_until(scenario.safety_phase_ms)
-        self._quorum = self._faults.end_chaos(self._is_quorum)
+        self._run_with_faults(self._is_quorum)
         self._client.set_commands(self._last_commands)
-        self._traffic.watch(self._quorum)
-        self._load.watch(self._quorum)
-        if scenario.workload.interval_ms is not None:
-            self._run_under_load()
+        self._run_under_load(len(self._committed), lambda: sum(one.startswith(b"load") for one in self._commands))
         self.clock.run_until(self.clock.now_ms + scenario.liveness_phase_ms, self._has_converged)
-        self.object(self._end())
-        if scenario.quiet is not None:
-            self._is_quiet, self._quorum = True, scenario.node_ids
-            self._load.stop()
-            self._client.set_commands(())
-            quiet = QuietPhase(self, scenario, scenario.quiet, self._nodes, self._load, self._has_converged)
-            self.object(quiet.run(self._faults))
-        self._name_commands()
-        cores = [node.core for node in self._nodes.values() if node.core is not None]
+        self.report_finding(self._end())
+        self._is_quiet = True
+        self._client.set_commands(())
+        self._run_quietly(self._has_converged)
+        cores = [node.core for node in self._servers.values() if node.core is not None]
         return Run(
             self.seed,
             scenario,
@@ -123,40 +110,21 @@ class ServiceSimulation(Simulation[Message]):
             findings=tuple(self.findings),
         )
 
-    def object(self, finding: Finding | None) -> None:
-        if finding is not None:
-            self._name_commands()
-        super().object(finding)
-
-    def _name_commands(self) -> None:
-        """Put the commands that have been proposed into the header of the trace."""
-        self.recorder.header = make_extended_header(self._scenario.all_ids, self._commands, self._first)
+    def _header(self) -> Header:
+        return make_extended_header(self._scenario.all_ids, self._commands, self._first)
 
     def _is_quorum(self, members: Collection[str]) -> bool:
         """Return True if `members` are a quorum of the committed membership, and of each one that may still follow."""
         index, settled = self._settled
-        members = [name for name in members if self._nodes[name].has_joined]
+        members = [name for name in members if self._servers[name].has_joined]
         return settled.is_quorum(members) and all(one.is_quorum(members) for at, one in self._appended if at > index)
 
-    def _run_under_load(self) -> None:
-        """Check progress, memory and traffic while the open-loop load continues."""
-        scenario, committed = self._scenario, len(self._committed)
-
-        def has_progressed() -> bool:
-            members = self._members() if self._load.is_steady else None
-            return members is not None and all(core.last_applied >= committed for core in members)
-
-        self.clock.run_until(self.clock.now_ms + scenario.liveness_phase_ms, has_progressed)
-        if not has_progressed():
-            self.object(Finding("progress", f"{self._describe_stall()}; requests: {self._load.describe()}"))
-        self._load.stop()
-        for node_id, node in self._nodes.items():
-            if node.core is not None and scenario.max_items is not None:
-                self.object(check_memory(node_id, node.core, scenario.max_items))
-        self.object(self._traffic.check(sum(command.startswith(b"load") for command in self._commands)))
+    def _has_applied(self, commands: int) -> bool:
+        members = self._members()
+        return members is not None and all(core.last_applied >= commands for core in members)
 
     def _send_load(self, ticket: Ticket) -> None:
-        node = self._nodes[ticket.server]
+        node = self._servers[ticket.server]
 
         def taken(effects: Effects) -> None:
             if effects.refused is not None:
@@ -170,31 +138,23 @@ class ServiceSimulation(Simulation[Message]):
             self._commands.append(f"load {ticket.number}".encode().ljust(self._scenario.workload.command_bytes))
             node.take(Proposals((self._commands[-1],)), taken)
 
-    # Reads, pauses and changes of membership -------------------------------------------------------------------------
-
-    @property
-    def _is_calm(self) -> bool:
-        return self.clock.now_ms >= self._scenario.safety_phase_ms
+    # Reads and changes of membership ---------------------------------------------------------------------------------
 
     def _read(self, random: random.Random) -> None:
         if self._is_quiet:
             return
-        node = random.choice(list(self._nodes.values()))
-        if node.core is not None and node.core.leader in self._nodes:
-            node = self._nodes[node.core.leader]
+        node = random.choice(list(self._servers.values()))
+        if node.core is not None and node.core.leader in self._servers:
+            node = self._servers[node.core.leader]
         node.take(Read(_Read(self._answered)))
-
-    def _pause(self, random: random.Random) -> None:
-        if not self._is_calm:
-            random.choice(list(self._nodes.values())).pause(random.randint(*self._scenario.pause_ms))
 
     def _churn(self, random: random.Random) -> None:
         """Ask a leader to hand over, or to change the membership."""
-        leaders = [node for node in self._nodes.values() if node.core is not None and node.core.role is Role.LEADER]
-        if self._is_calm or not leaders:
+        leaders = [node for node in self._servers.values() if node.core is not None and node.core.role is Role.LEADER]
+        if self.clock.now_ms >= self._scenario.safety_phase_ms or not leaders:
             return
         leader = random.choice(leaders)
-        others = [node_id for node_id in self._nodes if node_id != leader.node_id]
+        others = [node_id for node_id in self._servers if node_id != leader.node_id]
         core = leader.core
         assert core is not None
         if self._scenario.rejoins:
@@ -210,29 +170,29 @@ class ServiceSimulation(Simulation[Message]):
 
     # Callbacks from the servers --------------------------------------------------------------------------------------
 
-    def traced(self, events: Iterable[Event]) -> None:
-        self.recorder.record(events)
-
     def crashed(self, node: str) -> None:
         self._client.server_crashed(node)
-        self._load.crashed(node)
         self._writes[node].clear()
-        self._faults.restart_later(self._nodes[node])
+        super().crashed(node)
 
     def _sent(self, envelope: Envelope[Message]) -> None:
         self._traffic.sent(envelope)
-        message, core, now_ms = envelope.payload, self._nodes[envelope.source].core, self.clock.now_ms
+        message, core, now_ms = envelope.payload, self._servers[envelope.source].core, self.clock.now_ms
         if isinstance(message, HeartbeatResponse) and core is not None and core.leader == envelope.dest:
             self._leased_until_ms[envelope.source] = now_ms + self._scenario.lease_ticks * self._scenario.tick_ms
         is_support = isinstance(message, PreVoteResponse) and message.vote_granted
         if is_support and now_ms < self._leased_until_ms[envelope.source]:
-            self.object(Finding("lease", f"{envelope.source} supports {envelope.dest} during a lease that it gave"))
+            self.report_finding(
+                Finding("lease", f"{envelope.source} supports {envelope.dest} during a lease that it gave")
+            )
 
     def handled(self, node: ServiceNode, core: RaftCore) -> None:
         self._load.stepped(node.node_id)
         index = core.log.membership_index
         if index > core.log.snapshot_index and [one.value for one in core.log.slice(index, index)] != [core.membership]:
-            self.object(Finding("membership", f"{node.node_id} uses a membership that its log lacks at {index}"))
+            self.report_finding(
+                Finding("membership", f"{node.node_id} uses a membership that its log lacks at {index}")
+            )
         if core.role is not Role.LEADER:
             while self._writes[node.node_id]:
                 _, (_, ticket) = self._writes[node.node_id].popitem()
@@ -240,21 +200,25 @@ class ServiceSimulation(Simulation[Message]):
             return
         other = self._leaders.setdefault(core.current_term, node.node_id)
         if other != node.node_id:
-            self.object(Finding("election safety", f"{other} and {node.node_id} both lead term {core.current_term}"))
+            self.report_finding(
+                Finding("election safety", f"{other} and {node.node_id} both lead term {core.current_term}")
+            )
         if core.log.membership_index > core.commit_index:
             self._appended.add((core.log.membership_index, core.membership))
         for peer, index in core.match_index.items():
             # A leader does not notice at once that a voter has been wiped.
-            is_wiped_voter = not self._nodes[peer].has_joined and peer not in core.membership.learners
-            follower = None if is_wiped_voter else self._nodes[peer].core
+            is_wiped_voter = not self._servers[peer].has_joined and peer not in core.membership.learners
+            follower = None if is_wiped_voter else self._servers[peer].core
             if follower is not None and follower.current_term == core.current_term and follower.log.last_index < index:
                 detail = f"{node.node_id} counts {index} entries for {peer}, which has {follower.log.last_index}"
-                self.object(Finding("log matching", detail))
+                self.report_finding(Finding("log matching", detail))
 
     def compacted(self, node: ServiceNode, snapshot: MachineSnapshot) -> None:
         values = (self._committed[index].value for index in range(snapshot.index, 0, -1))
         if snapshot.membership != next((one for one in values if isinstance(one, Membership)), self._first):
-            self.object(Finding("membership", f"{node.node_id} has a wrong one in its snapshot at {snapshot.index}"))
+            self.report_finding(
+                Finding("membership", f"{node.node_id} has a wrong one in its snapshot at {snapshot.index}")
+            )
 
     def restored(self, node: ServiceNode, snapshot: MachineSnapshot) -> None:
         entries = [self._committed[index] for index in range(1, snapshot.index + 1)]
@@ -262,13 +226,13 @@ class ServiceSimulation(Simulation[Message]):
         self._traffic.restored(node.node_id)
         if snapshot.data != b"\n".join(commands).ljust(self._scenario.workload.snapshot_bytes):
             detail = f"{node.node_id} gets a snapshot at {snapshot.index} that is not what the entries lead to"
-            self.object(Finding("state-machine safety", detail))
+            self.report_finding(Finding("state-machine safety", detail))
 
     def applied_entry(self, node: ServiceNode, committed: CommittedEntry) -> None:
         known = self._committed.setdefault(committed.index, committed.entry)
         if known != committed.entry:
             detail = f"{node.node_id} applies {committed.entry} at {committed.index}, where {known} is committed"
-            self.object(Finding("state-machine safety", detail))
+            self.report_finding(Finding("state-machine safety", detail))
         if self._client.server_applied(node.node_id, committed):
             self._answered = max(self._answered, committed.index)
         if isinstance(known.value, Membership) and committed.index > self._settled[0]:
@@ -286,7 +250,7 @@ class ServiceSimulation(Simulation[Message]):
         assert isinstance(context, _Read)
         if node.machine.applied < context.needed:
             detail = f"{node.node_id} answers a read at {node.machine.applied}, asked when {context.needed} was known"
-            self.object(Finding("linearizability", detail))
+            self.report_finding(Finding("linearizability", detail))
         self._answered = max(self._answered, node.machine.applied)
         if context.ticket is not None:
             self._load.settle(context.ticket, Fate.SERVED)
@@ -296,20 +260,11 @@ class ServiceSimulation(Simulation[Message]):
         if context.ticket is not None:
             self._load.settle(context.ticket, Fate.FAILED)
 
-    def restarted(self, node: str, after: Snapshot) -> None:
-        raise AssertionError("a service's servers tell their traces themselves")
-
-    def stepped(self, node: str, cause: Input, before: Snapshot, effects: Effects, after: Snapshot) -> None:
-        raise AssertionError("a service's servers tell their traces themselves")
-
-    def applied(self, node: str, effects: Effects, after: Snapshot) -> None:
-        raise AssertionError("a service's servers tell what they apply one by one")
-
     # The end ---------------------------------------------------------------------------------------------------------
 
     def _members(self) -> list[RaftCore] | None:
         """Return the cores of the leader and of the healed members that can hear it, or None if nobody leads."""
-        cores = {node_id: node.core for node_id, node in self._nodes.items() if node.core is not None}
+        cores = {node_id: node.core for node_id, node in self._servers.items() if node.core is not None}
         leaders = [core for core in cores.values() if core.role is Role.LEADER]
         if not leaders:
             return None
@@ -326,19 +281,14 @@ class ServiceSimulation(Simulation[Message]):
         leader = members[0]
         return all(core.last_applied == leader.log.last_index and core.leader == leader.node_id for core in members)
 
-    def _describe_stall(self) -> str:
-        states = ", ".join(
-            f"{node_id} {node.core.role.value} in term {node.core.current_term}, {node.core.commit_index} committed"
-            for node_id, node in self._nodes.items()
-            if node.core is not None
-        )
-        return f"{', '.join(self._quorum)} had no faults for {self._scenario.liveness_phase_ms} ms: {states}"
+    def _describe(self, core: RaftCore) -> str:
+        return f"{core.role.value} in term {core.current_term}, {core.commit_index} committed"
 
     def _end(self) -> Finding | None:
         if not self._has_converged():
             return Finding("liveness", f"not converged although {self._describe_stall()}")
         for core in self._members() or ():
-            commands = set(self._nodes[core.node_id].machine.commands)
+            commands = set(self._servers[core.node_id].machine.commands)
             lost = [command for command in self._client.acknowledged if command not in commands]
             if lost:
                 return Finding("acknowledged writes", f"{core.node_id} ends without {lost[0]!r}")

@@ -22,7 +22,7 @@ from .scenarios import ReplicationScenario
 class Listener(Protocol):
     """The callbacks through which servers report to the run."""
 
-    def object(self, finding: Finding | None) -> None: ...
+    def report_finding(self, finding: Finding | None) -> None: ...
     def traced(self, events: Iterable[Event]) -> None: ...
     def crashed(self, node: str) -> None: ...
     def stepped(self, node: str) -> None: ...
@@ -73,7 +73,7 @@ class ReplicatedServer(BatchingServer[Core, Input, Effects, Any, Any]):
 
     def receive(self, envelope: Envelope[Any]) -> None:
         if self._scenario.has_bad_inputs and self.idle_core and (garbled := self._garbler.copies_of(envelope.payload)):
-            self._listener.object(self._contract.ignores(garbled))
+            self._listener.report_finding(self._contract.ignores(garbled))
         super().receive(envelope)
 
     def _started(self, core: Core) -> None:
@@ -111,11 +111,11 @@ class ReplicatedServer(BatchingServer[Core, Input, Effects, Any, Any]):
         self._steps = self._tracer.take()
         before = self._disk.durable
         if scenario.checks_contract:
-            self._listener.object(self._contract.handled(inputs, effects))
+            self._listener.report_finding(self._contract.handled(inputs, effects))
 
         def durable() -> None:
             if scenario.checks_contract:
-                self._listener.object(self._contract.written(None if compacts else before, self._disk.durable))
+                self._listener.report_finding(self._contract.written(None if compacts else before, self._disk.durable))
             if compacts:
                 # Write a checkpoint, as a driver does that discards its old log.
                 self._disk.durable = core.durable_state()
@@ -129,15 +129,7 @@ class ReplicatedServer(BatchingServer[Core, Input, Effects, Any, Any]):
 
     def _carry_out(self, effects: Effects) -> None:
         self._listener.traced(self._steps)
-        messages = effects.send
-        crashes = effects.persist is not None and self._crashes.random() < self.crash_before_sending_share
-        if crashes:
-            messages = messages[: self._crashes.randint(0, len(messages))]
-        for message in messages:
-            self.post(message.dest, message)
-        if crashes:
-            self.crash()
-        else:
+        if self._send_or_crash(effects, [(message.dest, message) for message in effects.send]):
             self._serve(effects)
             self._listener.stepped(self.node_id)
 

@@ -12,7 +12,6 @@ The scenario `random` adds the checks of `contract` and of `comitia.impl.simulat
 
 from __future__ import annotations
 
-from collections.abc import Iterable
 from dataclasses import dataclass
 from functools import partial
 from itertools import permutations
@@ -22,14 +21,11 @@ from typing import Any
 from ...protocols import CoreFactory, ReplicationProtocol, find_protocol
 from ...quorum import majority
 from ...replication import Decided, Proposal, Read
-from ...trace import Event
+from ...trace import Header
 from .. import simulation
 from ..entry import Simulator
-from ..faults import FaultInjector
-from ..load import Fate, OpenLoop, Ticket, TrafficMeter
-from ..quiet import QuietPhase
-from ..resources import check_memory
-from ..simulation import Simulation
+from ..load import Fate, Ticket
+from ..service import ServicePhases
 from ..violations import Finding
 from .clients import Client, History
 from .machine import EVERY_KEY, Request, keys_of
@@ -86,7 +82,9 @@ class _Load:
     needed: dict[str, int]
 
 
-class _ServiceSimulation(Simulation[Any]):
+class _ServiceSimulation(ServicePhases[ReplicatedServer]):
+    _scenario: ReplicationScenario
+
     def __init__(
         self,
         protocol: ReplicationProtocol,
@@ -108,17 +106,12 @@ class _ServiceSimulation(Simulation[Any]):
             node_id: ReplicatedServer(node_id, scenario, protocol, make_core, self.clock, self.network, self, stream)
             for node_id in scenario.node_ids
         }
-        self.addresses.update(self._servers)
         self._clients = {
             name: Client(name, scenario, self._servers, self.clock, stream(name), self._history)
             for name in (f"c{number}" for number in range(1, scenario.clients + 1))
         }
-        self._faults = FaultInjector(scenario, self.clock, list(self._servers.values()), self.network, stream("faults"))
+        self._add_faults_and_load()
         self._keys = stream("keys")
-        self._load = OpenLoop(scenario.workload, self.clock, stream("load"), self._servers, self._send_load)
-        self._traffic = TrafficMeter(scenario.workload)
-        self.network.tap = self._traffic.sent
-        self._quorum: tuple[str, ...] = ()
 
     def run(self) -> Run:
         """Simulate both phases. Raises OracleViolation."""
@@ -127,26 +120,17 @@ class _ServiceSimulation(Simulation[Any]):
             server.start()
         self.repeat(scenario.pause_interval_ms, self._pause, self.randomness.stream("pauses"))
         self.repeat(scenario.duel_interval_ms, self._duel, self.randomness.stream("duels"))
-        self.clock.run_until(scenario.safety_phase_ms)
-        self._quorum = self._faults.end_chaos(lambda members: len(members) >= majority(scenario.nodes))
+        self._run_with_faults(lambda members: len(members) >= majority(scenario.nodes))
         for client in self._clients.values():
             client.finish(scenario.last_operations)
-        self._traffic.watch(self._quorum)
-        self._load.watch(self._quorum)
         if scenario.workload.flood:
             self._flood_outsiders()
-        if scenario.workload.interval_ms is not None:
-            self._run_under_load()
+        self._run_under_load(self._oracles.applied, lambda: len(self._history.proposed))
         self.clock.run_until(self.clock.now_ms + scenario.liveness_phase_ms, self._has_finished)
         for client in self._clients.values():
             client.end()
-        self.object(self._end())
-        if scenario.quiet is not None:
-            self._load.stop()
-            self._quorum = scenario.node_ids
-            quiet = QuietPhase(self, scenario, scenario.quiet, self._servers, self._load, self._has_converged)
-            self.object(quiet.run(self._faults))
-        self._name_commands()
+        self.report_finding(self._end())
+        self._run_quietly(self._has_converged)
         return Run(
             self.seed,
             scenario,
@@ -159,15 +143,9 @@ class _ServiceSimulation(Simulation[Any]):
             findings=tuple(self.findings),
         )
 
-    def object(self, finding: Finding | None) -> None:
-        if finding is not None:
-            self._name_commands()
-        super().object(finding)
-
-    def _name_commands(self) -> None:
-        """Put the commands that have been proposed into the header of the trace."""
+    def _header(self) -> Header:
         nodes, commands = self._scenario.node_ids, self._history.proposed
-        self.recorder.header = self._protocol.make_header(nodes, commands, **self._key_options)
+        return self._protocol.make_header(nodes, commands, **self._key_options)
 
     def _flood_outsiders(self) -> None:
         """Give many writes to servers that can send them on but never hear an answer."""
@@ -177,22 +155,6 @@ class _ServiceSimulation(Simulation[Any]):
                 self.network.cut((other, name) for other in self._servers)
                 for _ in range(self._scenario.workload.flood):
                     self._load.request(name, 0.0)
-
-    def _run_under_load(self) -> None:
-        """Check progress, memory and traffic while the open-loop load continues."""
-        scenario, applied = self._scenario, self._oracles.applied
-
-        def has_progressed() -> bool:
-            return self._load.is_steady and self._has_applied(applied)
-
-        self.clock.run_until(self.clock.now_ms + scenario.liveness_phase_ms, has_progressed)
-        if not has_progressed():
-            self.object(Finding("progress", f"{self._describe_stall()}; requests: {self._load.describe()}"))
-        self._load.stop()
-        for name, server in self._servers.items():
-            if server.core is not None and scenario.max_items is not None:
-                self.object(check_memory(name, server.core, scenario.max_items))
-        self.object(self._traffic.check(len(self._history.proposed)))
 
     def _send_load(self, ticket: Ticket) -> None:
         server = self._servers[ticket.server]
@@ -207,10 +169,6 @@ class _ServiceSimulation(Simulation[Any]):
             command = request.to_command(self._scenario.workload.command_bytes)
             self._history.proposed.add(command)
             server.take(Proposal(command, context))
-
-    def _pause(self, random: Random) -> None:
-        if self.clock.now_ms < self._scenario.safety_phase_ms:
-            random.choice(list(self._servers.values())).pause(random.randint(*self._scenario.pause_ms))
 
     def _duel(self, random: Random) -> None:
         """Give writes to servers that each reach only one partner. Then cut just the links between the partners.
@@ -238,13 +196,6 @@ class _ServiceSimulation(Simulation[Any]):
 
     # Callbacks from the servers --------------------------------------------------------------------------------------
 
-    def traced(self, events: Iterable[Event]) -> None:
-        self.recorder.record(events)
-
-    def crashed(self, node: str) -> None:
-        self._load.crashed(node)
-        self._faults.restart_later(self._servers[node])
-
     def stepped(self, node: str) -> None:
         self._load.stepped(node)
 
@@ -254,13 +205,13 @@ class _ServiceSimulation(Simulation[Any]):
     def restored(self, server: ReplicatedServer, data: bytes) -> None:
         self._restored += 1
         self._traffic.restored(server.node_id)
-        self.object(self._oracles.restores(server.node_id, data))
+        self.report_finding(self._oracles.restores(server.node_id, data))
 
     def advanced(self, server: ReplicatedServer, before: dict[str, int]) -> None:
-        self.object(self._oracles.advances(server.node_id, before, server.machine))
+        self.report_finding(self._oracles.advances(server.node_id, before, server.machine))
 
     def applied(self, server: ReplicatedServer, decided: Decided, result: str | None) -> None:
-        self.object(self._oracles.applies(server.node_id, server.machine, decided))
+        self.report_finding(self._oracles.applies(server.node_id, server.machine, decided))
         if isinstance(decided.context, _Load):
             self._load.settle(decided.context.ticket, Fate.SERVED)
             self._oracles.acknowledges(server.machine, decided.command)
@@ -271,7 +222,7 @@ class _ServiceSimulation(Simulation[Any]):
     def may_read(self, server: ReplicatedServer, context: object) -> None:
         if isinstance(context, _Load):
             self._load.settle(context.ticket, Fate.SERVED)
-            self.object(self._oracles.reads(server.node_id, server.machine, context.needed))
+            self.report_finding(self._oracles.reads(server.node_id, server.machine, context.needed))
         else:
             assert isinstance(context, Request)
             self._clients[context.client].answer(context, server.machine.read(context.key))
@@ -303,10 +254,6 @@ class _ServiceSimulation(Simulation[Any]):
 
     def _has_finished(self) -> bool:
         return all(self._load.is_answered(server.node_id) for server in self._informed()) and self._has_converged()
-
-    def _describe_stall(self) -> str:
-        states = "; ".join(f"{name} {server.core.status()}" for name, server in self._servers.items() if server.core)
-        return f"{', '.join(self._quorum)} had no faults for {self._scenario.liveness_phase_ms} ms: {states}"
 
     def _end(self) -> Finding | None:
         if not self._has_converged():

@@ -12,7 +12,6 @@ from comitia.impl.pbft import (
     DurableState,
     Effects,
     Message,
-    Outcome,
     PbftCore,
     Request,
     Scheme,
@@ -20,6 +19,7 @@ from comitia.impl.pbft import (
     Signed,
     SymmetricKeyring,
 )
+from comitia.impl.simulator.adapters import PbftAdapter
 
 Filter = Callable[[str, str, Message], bool]
 
@@ -44,6 +44,12 @@ class Counter:
     def execute(self, operation: bytes) -> bytes:
         self.state += operation
         return self.state[-8:]
+
+    def save(self):
+        return self.state
+
+    def load(self, state):
+        self.state = state
 
 
 class Cluster:
@@ -100,20 +106,15 @@ class Cluster:
 
     def carry_out(self, replica: str, effects: Effects) -> None:
         """Carry out a replica's effects, as its driver would."""
-        core, service = self.cores[replica], self.services[replica]
-        while True:
-            if effects.persist is not None:
-                self.durable[replica] = self.durable[replica].after(effects.persist)
+
+        def observe(effects):
             self._post(replica, effects.send)
-            if effects.restore is not None:
-                service.state = effects.restore
-            execution = effects.apply
-            if execution is None:
-                return
-            self.executed[replica] += execution.requests
-            results = tuple(service.execute(request.operation) for request in execution.requests)
-            state = service.state if execution.is_checkpoint else None
-            effects = core.executed_batch(Outcome(results, state))
+            self.executed[replica] += effects.apply.requests if effects.apply else ()
+
+        core, disk = self.cores[replica], self.durable[replica]
+        adapter = PbftAdapter(core, disk, lambda *_: None, observe, self.services[replica])
+        adapter.carry_out(effects)
+        self.durable[replica] = adapter.disk
 
     def restart(self, replica: str) -> None:
         """Crash a replica and restart it from its durable state."""

@@ -8,13 +8,17 @@ import pytest
 from comitia.impl.commands.simulation import bars, measurement_table
 from comitia.impl.pbft import Scheme
 from comitia.impl.protocols import REGISTERED, find_protocol
-from comitia.impl.simulator.agreement.measure import (
+from comitia.impl.simulator.measure import (
+    measure_all,
     measure_basic_hotstuff,
+    measure_conflict,
     measure_hotstuff,
+    measure_pbft,
     measure_pipeline,
+    measure_raft,
+    measure_service,
     measure_tendermint,
 )
-from comitia.impl.simulator.measure import measure_all, measure_conflict, measure_pbft, measure_raft, measure_service
 from comitia.impl.simulator.plots import draw
 from rich.console import Console
 

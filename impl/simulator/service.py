@@ -1,0 +1,105 @@
+"""The phases of a simulated service, for all protocols that tolerate crashes."""
+
+from __future__ import annotations
+
+from abc import ABC, abstractmethod
+from collections.abc import Callable, Collection, Iterable, Mapping
+from random import Random
+from typing import Any, Generic, TypeVar
+
+from ..trace import Event, Header
+from .faults import FaultInjector
+from .load import OpenLoop, Ticket, TrafficMeter
+from .node import BatchingServer
+from .quiet import QuietPhase
+from .resources import check_memory
+from .simulation import Simulation
+from .violations import Finding
+
+AnyServer = TypeVar("AnyServer", bound=BatchingServer[Any, Any, Any, Any, Any])
+
+
+class ServicePhases(Simulation[Any], ABC, Generic[AnyServer]):
+    """A run with faults, then with a healed quorum under load, then without any fault."""
+
+    _scenario: Any
+    _servers: Mapping[str, AnyServer]
+    _quorum: tuple[str, ...] = ()
+
+    @abstractmethod
+    def _header(self) -> Header:
+        """Return the header of the trace, with all commands that have been proposed."""
+
+    @abstractmethod
+    def _send_load(self, ticket: Ticket) -> None:
+        """Give a request of the open-loop load to its server."""
+
+    @abstractmethod
+    def _has_applied(self, commands: int) -> bool:
+        """Return True if the quorum has applied at least this many commands."""
+
+    def _add_faults_and_load(self) -> None:
+        scenario, stream = self._scenario, self.randomness.stream
+        self.addresses.update(self._servers)
+        self._faults = FaultInjector(scenario, self.clock, list(self._servers.values()), self.network, stream("faults"))
+        self._load = OpenLoop(scenario.workload, self.clock, stream("load"), self._servers, self._send_load)
+        self._traffic = TrafficMeter(scenario.workload)
+        self.network.tap = self._traffic.sent
+
+    def _run_with_faults(self, is_quorum: Callable[[Collection[str]], bool]) -> None:
+        """Run the safety phase, and heal a quorum."""
+        self.clock.run_until(self._scenario.safety_phase_ms)
+        self._quorum = self._faults.end_chaos(is_quorum)
+        self._traffic.watch(self._quorum)
+        self._load.watch(self._quorum)
+
+    def _run_under_load(self, applied: int, count_writes: Callable[[], int]) -> None:
+        """Check progress beyond `applied` commands, memory and traffic while the open-loop load continues."""
+        scenario = self._scenario
+        if scenario.workload.interval_ms is None:
+            return
+
+        def has_progressed() -> bool:
+            return self._load.is_steady and self._has_applied(applied)
+
+        self.clock.run_until(self.clock.now_ms + scenario.liveness_phase_ms, has_progressed)
+        if not has_progressed():
+            self.report_finding(Finding("progress", f"{self._describe_stall()}; requests: {self._load.describe()}"))
+        self._load.stop()
+        for name, server in self._servers.items():
+            if server.core is not None and scenario.max_items is not None:
+                self.report_finding(check_memory(name, server.core, scenario.max_items))
+        self.report_finding(self._traffic.check(count_writes()))
+
+    def _run_quietly(self, has_converged: Callable[[], bool]) -> None:
+        """Run the quiet phase if the scenario has one, and complete the trace."""
+        scenario = self._scenario
+        if scenario.quiet is not None:
+            self._load.stop()
+            self._quorum = scenario.node_ids
+            quiet = QuietPhase(self, scenario, scenario.quiet, self._servers, self._load, has_converged)
+            self.report_finding(quiet.run(self._faults))
+        self.recorder.header = self._header()
+
+    def _pause(self, random: Random) -> None:
+        if self.clock.now_ms < self._scenario.safety_phase_ms:
+            random.choice(list(self._servers.values())).pause(random.randint(*self._scenario.pause_ms))
+
+    def _describe_stall(self) -> str:
+        states = "; ".join(f"{name} {self._describe(one.core)}" for name, one in self._servers.items() if one.core)
+        return f"{', '.join(self._quorum)} had no faults for {self._scenario.liveness_phase_ms} ms: {states}"
+
+    def _describe(self, core: Any) -> str:
+        return str(core.status())
+
+    def report_finding(self, finding: Finding | None) -> None:
+        if finding is not None:
+            self.recorder.header = self._header()
+        super().report_finding(finding)
+
+    def traced(self, events: Iterable[Event]) -> None:
+        self.recorder.record(events)
+
+    def crashed(self, node: str) -> None:
+        self._load.crashed(node)
+        self._faults.restart_later(self._servers[node])
