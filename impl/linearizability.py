@@ -1,9 +1,7 @@
-"""Whether a history of concurrent operations is linearizable: as if each had taken effect at once, between its call and
-its return (Herlihy and Wing 1990).
+"""Checks a history of concurrent operations for linearizability (Herlihy and Wing 1990).
 
-The search is that of Wing and Gong (1993) with Lowe's memory of what was tried ("Testing for linearizability", 2017):
-it puts one operation after the other, among those that were called before the first return that is still open, and
-takes back the last when a return comes that none of them explains.
+The algorithm is that of Wing and Gong (1993), with Lowe's memoisation ("Testing for linearizability", 2017). It
+linearizes an operation that was called before the first pending return, and backtracks if none fits.
 """
 
 from __future__ import annotations
@@ -19,10 +17,9 @@ Output = TypeVar("Output")
 
 @dataclass(frozen=True, slots=True)
 class Operation(Generic[Input, Output]):
-    """One operation of a client: when it was called, and when it returned what.
+    """A client's operation, with the times of its call and return.
 
-    Where the client never learned the outcome `returned_at` is None: it may have taken effect at any time since, or
-    not at all.
+    `returned_at` is None if the outcome is unknown: the operation may take effect at any later time, or never.
     """
 
     input: Input
@@ -33,7 +30,7 @@ class Operation(Generic[Input, Output]):
 
 @dataclass(slots=True, eq=False)
 class _Event(Generic[Input, Output]):
-    """A call, with its `end`, or a return, without; in a list of those that are not explained yet."""
+    """A node in the linked list of pending events: a call, whose `end` is its return, or a return."""
 
     operation: Operation[Input, Output]
     number: int
@@ -59,11 +56,10 @@ def is_linearizable(
     initial: State,
     step: Callable[[State, Input], tuple[State, Output]],
 ) -> bool:
-    """Whether one order of `operations` explains all that they returned.
+    """Return True if some sequential order of `operations` respects real time and gives their outputs.
 
-    `step` gives the state after an operation, and its output. Objects that do not depend on each other, such as the
-    keys of a store, are to be judged one by one, which is much quicker and means the same. The time grows with the
-    number of orders of what overlaps.
+    `step` gives the state after an operation, and its output. Check independent objects, such as the keys of a store,
+    separately: that is equivalent and much faster. The time grows with the number of orders of overlapping operations.
     """
     head = _list_of(list(operations))
     state, done = initial, 0
@@ -99,7 +95,7 @@ def is_linearizable(
 
 
 def _list_of(operations: list[Operation[Input, Output]]) -> _Event[Input, Output]:
-    """The calls and returns in their order, behind an event that stands for the beginning."""
+    """Link the calls and returns in time order, and return the sentinel at the head of the list."""
     timed: list[tuple[float, bool, _Event[Input, Output]]] = []
     for number, operation in enumerate(operations):
         end = _Event(operation, number)

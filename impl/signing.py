@@ -1,16 +1,14 @@
-"""Who says what, and how it is proven: what the protocols that tolerate Byzantine faults have in common.
+"""Message authentication for the protocols that tolerate Byzantine faults.
 
-What one member claims is `Signed`: its content, who claims it and the proof, a signature or a MAC authenticator.
-`Votes` are the signatures of several members on one statement. A member is in them once or not at all, so that counting
-signers can never count messages.
+A `Signed` message has a sender, a content and a proof: a signature or a MAC authenticator. `Votes` holds the signatures
+of several members on one statement. A member occurs at most once, so duplicates cannot inflate a count.
 
-A `Keyring` holds what one member can prove with: its own signing key, everybody's verification keys, and a secret
-shared with each other member. `Authentication` is what the core uses: it seals what the member says, and tells whether
-what others say is theirs.
+A `Keyring` holds one member's signing key, all verification keys, and a secret shared with each other member. Cores use
+it through `Authentication`, which authenticates outgoing messages and verifies incoming ones.
 
-Under `Scheme.SIGNATURES` everything is signed. Under `Scheme.AUTHENTICATORS` what nobody will ever have to show to a
-third member carries message authentication codes, one for each receiver, which are much cheaper (Castro and Liskov
-1999, section 5.3.2). The rest stays signed, because a code convinces nobody but its receiver.
+`Scheme.SIGNATURES` signs everything. With `Scheme.AUTHENTICATORS`, messages that are never forwarded as proof carry one
+MAC for each receiver, which is much cheaper (Castro and Liskov 1999, section 5.3.2). The rest stay signed, because only
+its receiver can verify a MAC.
 """
 
 from __future__ import annotations
@@ -27,8 +25,7 @@ from .common.encoding import DIGEST_BYTES, encode
 # "we truncate MACs to 10 bytes" (section 5.3.2); 16 bytes cost nothing today.
 TAG_BYTES = 16
 
-# Views, heights, sequence numbers and timestamps are stored in 64 signed bits by every wire and disk format worth
-# supporting.
+# Wire and disk formats store views, heights, sequence numbers and timestamps as signed 64-bit integers.
 MAX_NUMBER = 2**63 - 1
 MAX_NAME_CHARACTERS = 64
 MAX_PROOF_BYTES = 128
@@ -55,7 +52,7 @@ Claim = TypeVar("Claim", covariant=True)
 
 @dataclass(frozen=True, slots=True)
 class Signed(Generic[Claim]):
-    """`content` is what `sender` says, as `proof` proves."""
+    """A message with the proof that `sender` wrote it."""
 
     sender: str
     content: Claim
@@ -78,7 +75,7 @@ class Scheme(Enum):
 
 
 class Keyring(Protocol):
-    """What one member can prove and verify. Names of nobody verify nothing."""
+    """One member's keys. Verification fails for an unknown name."""
 
     member: str
 
@@ -89,14 +86,14 @@ class Keyring(Protocol):
 
 
 class Authentication:
-    """The seals of one member of `cluster`.
+    """Authenticates and verifies messages for one member of `cluster`.
 
     The name of the cluster is part of what is signed, so that a message of one cluster proves nothing in another one
     that uses the same keys. All members of a cluster must give the same name.
     """
 
     never_shown: frozenset[type] = frozenset()
-    """The messages that go into no certificate, whose receiver need not convince anybody else."""
+    """The message types that are never part of a certificate, so that a MAC suffices."""
 
     def __init__(self, keyring: Keyring, scheme: Scheme, cluster: str = "") -> None:
         self.keyring = keyring
@@ -104,7 +101,7 @@ class Authentication:
         self.cluster = cluster
 
     def seal(self, content: Content, receivers: Sequence[str]) -> Signed[Content]:
-        """`content` with the member's proof to `receivers` that it says so."""
+        """Authenticate `content` for `receivers`, as the scheme requires."""
         if self._is_signed(content):
             return self.sign(content)
         raw = self._encoded(content)
@@ -112,11 +109,11 @@ class Authentication:
         return Signed(self.keyring.member, content, Authenticator(tags))
 
     def sign(self, content: Content) -> Signed[Content]:
-        """`content` with a signature, whatever the scheme."""
+        """Sign `content`, whatever the scheme."""
         return Signed(self.keyring.member, content, Signature(self.keyring.sign(self._encoded(content))))
 
     def is_authentic(self, message: Signed[object]) -> bool:
-        """Whether the sender said so, with the kind of proof that the scheme wants."""
+        """Return True if the message has a valid proof of the kind that the scheme requires."""
         if self._is_signed(message.content):
             return isinstance(message.proof, Signature) and self.has_signed(
                 message.sender, message.content, message.proof.value
@@ -124,11 +121,11 @@ class Authentication:
         return isinstance(message.proof, Authenticator) and self._has_tag(message, message.proof)
 
     def has_signed(self, signer: str, content: object, signature: bytes) -> bool:
-        """Whether `signature` is that of `signer` on `content`."""
+        """Verify the signature of `signer` on `content`."""
         return self.keyring.verifies(signer, self._encoded(content), signature)
 
     def _encoded(self, content: object) -> bytes:
-        """What is signed. Without a name of the cluster it is the content alone, as members without names sign it."""
+        """Return the bytes to sign: the content, with the cluster's name if it has one."""
         return encode((self.cluster, content) if self.cluster else content)
 
     def _is_signed(self, content: object) -> bool:
@@ -144,15 +141,15 @@ class Authentication:
 
 
 def mac(secret: bytes, sender: str, receiver: str, content: bytes) -> bytes:
-    """The code of `content` from `sender` to `receiver` under their secret; the ends are in it, since both have it."""
+    """Compute the MAC of `content`. It covers the direction, because both ends know the secret."""
     return hmac.digest(secret, encode((sender, receiver, content)), "sha256")[:TAG_BYTES]
 
 
 class SymmetricKeyring:
     """A keyring for simulations, whose signatures are keyed digests that all keyrings of a cluster can recompute.
 
-    Nobody can forge them who, like the members of a simulation, signs with his own keyring alone; they cost a hundredth
-    of real ones. `secrets` is everybody's, by name.
+    They cost a hundredth of real signatures, and are unforgeable as long as each member uses only its own keyring.
+    `secrets` has all members' secrets, by name.
     """
 
     def __init__(self, member: str, secrets: Mapping[str, bytes]) -> None:
@@ -185,25 +182,25 @@ class Cluster(Protocol):
 
 
 def make_votes(config: Cluster, signatures: Mapping[str, bytes]) -> Votes:
-    """The votes of the replicas whose signatures are given."""
+    """Combine signatures, given by replica, into `Votes`."""
     signers = [index for index, replica in enumerate(config.replicas) if replica in signatures]
     return Votes(sum(1 << index for index in signers), tuple(signatures[config.replicas[index]] for index in signers))
 
 
 def signers_of(config: Cluster, votes: Votes) -> tuple[str, ...]:
-    """The replicas whose bit is set, in their order."""
+    """Return the replicas whose bit is set, in order."""
     return tuple(replica for index, replica in enumerate(config.replicas) if votes.signers >> index & 1)
 
 
 def are_votes_for(authentication: Authentication, config: Cluster, votes: Votes, statement: object) -> bool:
-    """Whether every signer has signed `statement`."""
+    """Return True if every signer has signed `statement`."""
     return all(
         authentication.has_signed(signer, statement, signature)
         for signer, signature in zip(signers_of(config, votes), votes.signatures, strict=True)
     )
 
 
-# Whether what has arrived has the shape that it should have -----------------------------------------------------------
+# Checks that received values are well-formed --------------------------------------------------------------------------
 
 
 def is_number(value: object, least: int) -> bool:
@@ -223,7 +220,7 @@ def is_proof_value(value: object) -> bool:
 
 
 def is_signed(message: object) -> bool:
-    """Whether it is a claim of somebody, whatever it says, with a proof, whatever that is worth."""
+    """Return True for a well-formed `Signed`. This checks neither its content nor the validity of its proof."""
     if type(message) is not Signed or not is_name(message.sender):
         return False
     if type(message.proof) is Signature:
@@ -240,7 +237,7 @@ def _is_tag(tag: object) -> bool:
 
 
 def is_votes(votes: object, config: Cluster) -> bool:
-    """Whether there is one signature for each signer, and each signer is a replica."""
+    """Return True if there is one signature for each signer, and each signer is a replica."""
     return (
         type(votes) is Votes
         and type(votes.signers) is int

@@ -187,7 +187,8 @@ def test_generators_use_no_regular_expressions():
 
 
 def test_files_are_short():
-    files = python_files(*SOURCE_FOLDERS, "tests")
+    """A protocol's core is one object, which stays in one file."""
+    files = set(python_files(*SOURCE_FOLDERS, "tests")) - {ROOT / folder / "core.py" for folder in PROTOCOLS}
     assert [path for path in files if path.read_text(encoding="utf-8").count("\n") > MAX_FILE_LINES] == []
 
 

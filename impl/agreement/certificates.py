@@ -1,4 +1,4 @@
-"""Certificates: proof that replicas which are a quorum have signed the same statement, and what two of them prove."""
+"""Quorum certificates, and the evidence of equivocation that two conflicting ones contain."""
 
 from __future__ import annotations
 
@@ -16,7 +16,7 @@ class Electorate(Cluster, Protocol):
     """The configuration of a protocol whose replicas vote."""
 
     def is_quorum(self, members: Collection[str]) -> bool:
-        """Whether any other quorum shares a correct replica with these."""
+        """Return True if any other quorum shares a correct replica with these."""
         ...
 
 
@@ -30,7 +30,7 @@ class Certificate(Generic[Vote]):
 
 
 def is_certified(authentication: Authentication, config: Electorate, certificate: Certificate[Statement]) -> bool:
-    """Whether distinct replicas that are a quorum have signed the vote."""
+    """Return True if a quorum has signed the vote."""
     signers = signers_of(config, certificate.votes)
     return config.is_quorum(signers) and are_votes_for(authentication, config, certificate.votes, certificate.vote)
 
@@ -38,7 +38,7 @@ def is_certified(authentication: Authentication, config: Electorate, certificate
 def equivocations(
     config: Electorate, one: Certificate[Statement], other: Certificate[Statement]
 ) -> tuple[Evidence, ...]:
-    """Proof against each replica that has signed both, if no correct one does."""
+    """Return evidence against each replica that has signed two contradictory certificates."""
     if not contradict(one.vote, other.vote):
         return ()
     return tuple(Evidence(*both) for both in votes_in_both(config, one, other))
@@ -47,13 +47,13 @@ def equivocations(
 def votes_in_both(
     config: Electorate, one: Certificate[Vote], other: Certificate[Vote]
 ) -> list[tuple[Signed[Vote], Signed[Vote]]]:
-    """The two votes of each replica that has signed both certificates."""
+    """Return the two votes of each replica that has signed both certificates."""
     first, second = signed_votes(config, one), signed_votes(config, other)
     return [(first[signer], second[signer]) for signer in first if signer in second]
 
 
 def signed_votes(config: Electorate, certificate: Certificate[Vote]) -> dict[str, Signed[Vote]]:
-    """What each signer has said."""
+    """Split a certificate into signed votes, by signer."""
     signers, signatures = signers_of(config, certificate.votes), certificate.votes.signatures
     return {
         signer: Signed(signer, certificate.vote, Signature(signature))

@@ -1,7 +1,6 @@
 """Proof that a member is faulty: two statements that no correct one signs both.
 
-What they are depends on the protocol. Each of its statements has a `place`, such as a round, and a correct member signs
-one statement of a kind for each place.
+Each statement has a `place`, such as a round. A correct member signs one statement of a kind for each place.
 """
 
 from __future__ import annotations
@@ -15,7 +14,7 @@ from ..signing import Authentication, Signature, Signed
 class Statement(Protocol):
     @property
     def place(self) -> tuple[int, ...]:
-        """Where a correct member signs nothing else of this kind."""
+        """The position, such as a round, for which a correct member signs only one statement of this kind."""
         ...
 
 
@@ -32,18 +31,18 @@ class Evidence:
 
 
 def contradict(one: Statement, other: Statement) -> bool:
-    """Whether no correct member signs both."""
+    """Return True if no correct member signs both."""
     return type(one) is type(other) and one.place == other.place and one != other
 
 
 def is_convincing(authentication: Authentication, evidence: Evidence) -> bool:
-    """Whether the culprit has signed both statements, and they contradict each other. Anybody can judge that."""
+    """Return True if the culprit has signed both statements, and they contradict each other."""
     first, second = evidence.first, evidence.second
     return contradict(first.content, second.content) and has_signed_both(authentication, first, second)
 
 
 def has_signed_both(authentication: Authentication, first: Signed[Statement], second: Signed[Statement]) -> bool:
-    """Whether one member has signed both statements, in a way that anybody can verify."""
+    """Return True if one member has signed both statements, in a way that anybody can verify."""
     return (
         first.sender == second.sender
         and isinstance(first.proof, Signature)

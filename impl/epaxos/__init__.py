@@ -1,9 +1,8 @@
 """EPaxos* (Ryabinin, Gotsman, Sutra 2025) as a pure core: servers order commands without a leader.
 
-`core` has the driver interface and the rounds that a command's owner runs. `recovery` finishes stalled commands,
-`catch_up` fetches missed ones, and `replica` has the state that all three share. `execution` orders the commands,
-`interference` says which ones need an order, `log` holds the durable state, `messages` defines the messages, and
-`tracing` turns steps into trace events.
+`core` has the driver interface, the rounds, recovery and catch-up. `execution` orders the commands, `interference` says
+which ones need an order, `log` holds the durable state, `messages` defines the messages, and `tracing` turns steps into
+trace events.
 """
 
 from ..protocols import ReplicationProtocol

@@ -7,13 +7,21 @@ executed here, so it can rely on the command's place in the order.
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+import math
+from collections.abc import Callable, Collection, Iterator, Sequence
+from dataclasses import dataclass, field, replace
+from typing import Any, TypeAlias
 
-from ..replication import Compaction, Effects, Input, Proposal, Read, Receipt, Tick, wrong_input
-from .catch_up import CatchingUpReplica
-from .log import DurableState
+from ..common.ballots import Ballots
+from ..common.transfers import SnapshotTransfers, backoff_factor
+from ..quorum import distinct_peers, majority
+from ..replication import Compaction, Decided, Effects, Input, Proposal, Read, Receipt, Tick, wrong_input
+from .execution import Execution
+from .interference import BARRIER, EVERYTHING, Index, interfere
+from .log import DurableState, Log
 from .messages import (
     ACCEPTED,
+    COMMITTED,
     HEARD,
     PREACCEPTED,
     Accept,
@@ -25,30 +33,66 @@ from .messages import (
     Id,
     Joined,
     Known,
+    Message,
     PreAccept,
     PreAccepted,
     Recover,
     Refuse,
+    Snapshot,
     Validate,
     Validated,
     Vector,
     Waiting,
     is_well_formed,
 )
-from .replica import Attempt, with_own
+from .reads import Reads
+from .timers import Timers
 
 PACED_BYTES = 2**15
 """The size of the commands that a server keeps in flight while it paces itself."""
+MAX_FETCHED = 512
+"""The maximum number of commands in the answer to one `Fetch`."""
+RECOVERY_TICKS = 16
+"""Retries and recoveries are paced so that those for all commands that one server has in flight take this long."""
+
+Step: TypeAlias = tuple[str, Any, Any]
+"""One step for the tracer: the name of an action of the specification, a command's id, and the action's details."""
 
 
-class EPaxosCore(CatchingUpReplica):
+@dataclass(slots=True)
+class Attempt:
+    """This server's attempt to commit one command: in ballot 0 as its owner, or in a later ballot as a recovery."""
+
+    ballot: int
+    # The owner's first round: the answers so far, and whether it has timed out.
+    answers: dict[str, Vector] = field(default_factory=dict)
+    is_late: bool = False
+    # Recovery: the servers that joined. Validation asks `quorum`, of which `missing` have not answered.
+    joined: dict[str, Entry] = field(default_factory=dict)
+    quorum: frozenset[str] = frozenset()
+    missing: set[str] = field(default_factory=set)
+    offer: tuple[bytes, Vector] = b"", ()
+    agreeing: int = 0
+    conflicts: dict[Id, bool] = field(default_factory=dict)
+    # The proposed value and dependencies, and the servers that have voted for them.
+    proposal: tuple[bytes | None, Vector] | None = None
+    votes: set[str] = field(default_factory=set)
+
+
+def _tolerated_crashes(servers: int) -> tuple[int, int]:
+    """Return the crashes f that the protocol tolerates, and e for the fast path, with n >= max(2e + f - 1, 2f + 1)."""
+    faults = (servers - 1) // 2
+    return faults, min(faults, (servers + 1 - faults) // 2)
+
+
+class EPaxosCore:
     """The EPaxos* server `node_id`. All servers of a cluster must be given the same members.
 
     `draw_timeout_ticks` returns how long a server waits for a command to be committed before it recovers it. Two
     commands interfere if `keys` gives them a common key; without `keys`, all commands interfere. Servers may apply
     commands that do not interfere in different orders, so with `keys` the number of an applied command only identifies
     it. A server keeps state for at most `window` unexecuted commands of each owner. With `keys`, a snapshot that
-    covers more than `barrier_commands` commands since the last barrier triggers the next; see `catch_up`.
+    covers more than `barrier_commands` commands since the last barrier triggers the next; see "Catch-up".
 
     Memory and snapshots keep an entry for every key that `keys` has ever returned: a recovery must know exactly whether
     any executed command interferes with its own. So `keys` should hash short-lived keys to a fixed number of buckets.
@@ -56,6 +100,77 @@ class EPaxosCore(CatchingUpReplica):
     A server proposes at most `max_in_flight` commands ahead of those that it has executed, and holds later ones back.
     If it fails or hears nobody, the others must recover all of them before they can execute an interfering command.
     """
+
+    def __init__(
+        self,
+        node_id: str,
+        peers: Sequence[str],
+        draw_timeout_ticks: Callable[[], int],
+        durable: DurableState | None = None,
+        *,
+        keys: Callable[[bytes], Collection[bytes]] | None = None,
+        window: int = 2**16,
+        barrier_commands: int = 1024,
+        max_in_flight: int = 1024,
+    ) -> None:
+        if max_in_flight < 1:
+            raise ValueError(f"max_in_flight must be at least 1, not {max_in_flight}")
+        self.node_id = node_id
+        self.peers = distinct_peers(node_id, peers)
+        self.members = tuple(sorted([node_id, *peers]))
+        self.place = self.members.index(node_id)
+        servers = len(self.members)
+        self.faults, self.fast_faults = _tolerated_crashes(servers)
+        self.quorum = servers - self.faults
+        self.fast_quorum = servers - self.fast_faults
+        self.steps: list[Step] = []
+        self.log = Log(durable or DurableState(), servers, keys is not None)
+        self.applied = self.log.applied
+        self.execution = Execution(self.log.base, self._committed_deps)
+        self._done = Index(servers, self.log.done_at_base)
+        self._restore = self.log.snapshot
+        self._keys_of = keys
+        self._is_ordered = keys is None
+        self._draw_timeout_ticks = draw_timeout_ticks
+        self._ballots = Ballots(self.members)
+        self._window = window
+        self._barrier_commands = barrier_commands
+        self._max_in_flight = min(max_in_flight, window)
+        self._recoveries_per_tick = math.ceil(max_in_flight / RECOVERY_TICKS)
+        self._timers = Timers()
+        # How often each command's timer was restarted, and the size of the last command that this server heard of.
+        self._restarts: dict[Id, int] = {}
+        self._command_bytes = 0
+        self._reads = Reads(node_id, majority(servers), self.log.last_round, self._record_answer)
+        self._attempts: dict[Id, Attempt] = {}
+        # Recovery state per command, in this order: the highest ballot that others have joined; cached validation
+        # results; the ballot joined before the last restart; this server's waiting recoveries; and the number of
+        # agreeing servers that waiting recoveries have announced.
+        self._highest: dict[Id, int] = {}
+        self._checked: dict[Id, dict[Id, bool]] = {}
+        self._joined_before: dict[Id, int] = {id: entry.ballot for id, entry in self.log.items() if entry.ballot}
+        self._waiting: set[Id] = set()
+        self._agreeing: dict[Id, int] = {}
+        self._contexts: dict[Id, tuple[bytes, object]] = {}
+        # The commands, with their contexts, that are not proposed until execution has caught up.
+        self._held: list[tuple[bytes, object]] = []
+        self._is_pacing = False
+        # The number of this server's last command that was still uncommitted after a whole timeout.
+        self._overdue = 0
+        self._undecided: list[object] = []
+        self._outbox: list[Message] = []
+        # Catch-up: when to poll the next peer, and when, from whom and after which commands this server fetches.
+        self._ask_at = draw_timeout_ticks()
+        self._asked_last = 0
+        self._fetch_at = 0
+        self._fetched_from = ""
+        self._fetched_after: Vector = ()
+        self._transfers = SnapshotTransfers[Vector](draw_timeout_ticks)
+        # The commands that every server executes before the last barrier that this one has executed.
+        self._stable = self.log.floor
+        # Each server's last command that this server knows to exist, and the last that has been given a timer.
+        self._mentioned, self._timed = list(self.log.base), list(self.log.base)
+        self._reload_commands()
 
     # For the driver --------------------------------------------------------------------------------------------------
 
@@ -310,3 +425,547 @@ class EPaxosCore(CatchingUpReplica):
                 if peer not in attempt.answers
             ]
             self._settle(id, attempt)
+
+    # Commands of any owner ===========================================================================================
+    # Voting, learning and executing commands, whichever server proposed them.
+
+    def _reload_commands(self) -> None:
+        """Rebuild the interference index and the timers from the durable entries."""
+        for id, entry in self.log.items():
+            if entry.phase != HEARD or entry.offer:
+                self._hear(id, entry.value)
+            # A dependency may be known only from here, and must still be recovered if its owner is gone.
+            self._mention(with_own(entry.deps or self.log.base, id, id[1]))
+        self._mention(self.heard)
+
+    def _record_answer(self, read_round: int) -> None:
+        self.steps.append(("AnswerRead", None, read_round))
+
+    # Known commands ---------------------------------------------------------------------------------------------------
+
+    @property
+    def heard(self) -> Vector:
+        """The last command of each server that this one has heard of."""
+        return self.log.heard.last((EVERYTHING,))
+
+    @property
+    def executed(self) -> Vector:
+        """The last command of each server that this one has executed."""
+        return tuple(self.execution.executed)
+
+    def _keys(self, command: bytes) -> Collection[bytes]:
+        return (EVERYTHING,) if self._keys_of is None or command == BARRIER else self._keys_of(command)
+
+    def _is_barrier(self, command: bytes) -> bool:
+        return command == BARRIER and not self._is_ordered
+
+    def _committed_deps(self, id: Id) -> Vector | None:
+        entry = self.log.get(id)
+        return entry.deps if entry.phase == COMMITTED else None
+
+    def _is_committed(self, id: Id) -> bool:
+        return id[1] <= self.execution.executed[id[0]] or self.log.get(id).phase == COMMITTED
+
+    def _noop_deps(self, id: Id) -> Vector:
+        """Return the dependencies of a no-op, which are only the earlier commands of its owner."""
+        return with_own((0,) * len(self.members), id, id[1] - 1)
+
+    def _hear(self, id: Id, command: bytes | None) -> None:
+        """Make later interfering commands depend on `id`. A no-op counts as interfering with every command."""
+        self.log.heard.add(id, (EVERYTHING,) if command is None else self._keys(command))
+        if command is not None:
+            self._command_bytes = len(command)
+
+    def _restart_timer(self, id: Id) -> None:
+        """Restart a command's timer, with a backoff that allows for the size of all uncommitted commands."""
+        restarts = self._restarts[id] = self._restarts.get(id, 0) + 1
+        factor = backoff_factor(restarts, len(self._restarts) * self._command_bytes)
+        self._timers.start(id, self._draw_timeout_ticks() * factor)
+
+    def _window_end(self, owner: int) -> int:
+        """Return the last command of `owner` that this server keeps any state for, until it has executed more."""
+        return self.execution.executed[owner] + self._window
+
+    def _mention(self, vector: Vector) -> None:
+        """Note that the commands up to `vector` exist, and start a timer for each uncommitted one in the window."""
+        for owner, last in enumerate(vector):
+            self._mentioned[owner] = max(self._mentioned[owner], last)
+            while self._timed[owner] < self._mentioned[owner] and self._timed[owner] < self._window_end(owner):
+                self._timed[owner] += 1
+                if not self._is_committed((owner, self._timed[owner])):
+                    self._timers.start((owner, self._timed[owner]), self._draw_timeout_ticks())
+
+    # Votes -----------------------------------------------------------------------------------------------------------
+
+    def _broadcast(self, make: Callable[[str], Message]) -> None:
+        self._outbox += [make(peer) for peer in self.peers]
+
+    def _tell(self, member: str, id: Id) -> None:
+        """Send `member` a committed command, or this server's progress if the command has been compacted away."""
+        if self.log.is_gone(id):
+            self._outbox.append(Known(self.node_id, member, 0, self.heard, self.executed))
+        else:
+            entry = self.log.get(id)
+            self._outbox.append(Commit(self.node_id, member, id, entry.value, entry.deps))
+
+    def _refuse(self, request: PreAccept | Accept | Recover | Validate, ballot: int) -> None:
+        joined = self.log.get(request.id).ballot
+        if joined > ballot:
+            self._outbox.append(Refuse(self.node_id, request.source, request.id, ballot, joined))
+
+    def _may_vote(self, id: Id, ballot: int) -> bool:
+        """Return True unless this server has joined a later ballot for the command."""
+        return ballot >= self.log.get(id).ballot
+
+    def _on_accept(self, request: Accept) -> None:
+        id, ballot = request.id, request.ballot
+        if self._is_committed(id):
+            self._tell(request.source, id)
+        elif self._may_vote(id, ballot):
+            if id in self._attempts and self._attempts[id].ballot < ballot:
+                del self._attempts[id]
+            if self._vote(id, ballot, request.command, request.deps):
+                self.steps.append(("Accept", id, self.log.get(id)))
+            self._outbox.append(Accepted(self.node_id, request.source, id, ballot))
+        else:
+            self._refuse(request, ballot)
+
+    def _vote(self, id: Id, ballot: int, command: bytes | None, deps: Vector) -> bool:
+        """Vote for a proposal. Return False if this server has already voted in that ballot."""
+        entry = self.log.get(id)
+        if entry.phase == ACCEPTED and entry.voted == ballot:
+            return False
+        if command is None:
+            voted = replace(entry, phase=ACCEPTED, ballot=ballot, voted=ballot, is_noop=True, deps=deps)
+        else:
+            voted = Entry(ACCEPTED, ballot, ballot, False, command, deps, entry.offer)
+        self.log.write(id, voted)
+        self._hear(id, command)
+        self._mention(with_own(deps, id, id[1]))
+        self._restart_timer(id)
+        return True
+
+    def _propose(self, id: Id, attempt: Attempt, command: bytes | None, deps: Vector) -> None:
+        """Ask all peers to vote, and vote here too unless this server has joined a later ballot."""
+        attempt.proposal = command, deps
+        self._broadcast(lambda peer: Accept(self.node_id, peer, id, attempt.ballot, command, deps))
+        if self._may_vote(id, attempt.ballot):
+            self._vote(id, attempt.ballot, command, deps)
+            if attempt.ballot:
+                self.steps.append(("Accept", id, self.log.get(id)))
+            self._count(id, attempt, self.node_id)
+
+    def _on_accepted(self, vote: Accepted) -> None:
+        attempt = self._attempts.get(vote.id)
+        if attempt is not None and attempt.proposal is not None and attempt.ballot == vote.ballot:
+            self._count(vote.id, attempt, vote.source)
+
+    def _count(self, id: Id, attempt: Attempt, voter: str) -> None:
+        attempt.votes.add(voter)
+        if len(attempt.votes) >= self.quorum and attempt.proposal is not None:
+            self._commit(id, attempt, *attempt.proposal)
+
+    def _commit(self, id: Id, attempt: Attempt, command: bytes | None, deps: Vector) -> None:
+        if attempt.ballot:
+            self._timers.note_recovery()
+            self.steps.append(("Count", id, (attempt.ballot, sorted(attempt.votes))))
+        self._learn(id, command, deps)
+        self._broadcast(lambda peer: Commit(self.node_id, peer, id, command, deps))
+
+    # Committed commands -----------------------------------------------------------------------------------------------
+
+    def _learn(self, id: Id, command: bytes | None, deps: Vector, step: str = "Learn") -> None:
+        if self._is_committed(id):
+            return
+        entry = committed_entry(command, deps)
+        self.log.write(id, entry)
+        self.steps.append((step, id, entry))
+        self._hear(id, command)
+        self._mention(with_own(deps, id, id[1]))
+        self._forget(id)
+        self.execution.committed(id)
+        if command is None and id in self._contexts:
+            # A no-op took the command's place, so propose it again under a new number.
+            self._held.append(self._contexts.pop(id))
+            self._is_pacing = True
+
+    def _forget(self, id: Id) -> None:
+        """Drop the timer and the recovery state of a command that is committed."""
+        self._timers.stop(id)
+        for kept in (self._attempts, self._highest, self._checked, self._joined_before, self._agreeing, self._restarts):
+            kept.pop(id, None)
+
+    def _execute(self) -> list[Decided]:
+        """Execute all commands that are ready, and return them in order."""
+        decided: list[Decided] = []
+        for component in self.execution.components():
+            for id in component:
+                command = self.log.get(id).command
+                if command is None:
+                    continue
+                self._done.add(id, self._keys(command))
+                _, context = self._contexts.pop(id, (command, None))
+                if self._is_barrier(command):
+                    self._stable = tuple(map(max, self._stable, self.log.get(id).deps))
+                    continue
+                self.applied += 1
+                number = self.applied if self._is_ordered else (id[1] - 1) * len(self.members) + id[0] + 1
+                decided.append(Decided(number, command, context))
+            self.steps.append(("Execute", component[0], self.executed))
+        return decided
+
+    # Recovery ========================================================================================================
+    # Recovery in EPaxos*, after F. Ryabinin, A. Gotsman, P. Sutra, "Making Democracy Work: Fixing and Simplifying
+    # Egalitarian Paxos" (2025), figure 5. A server that does not learn a command's outcome in time starts a ballot for
+    # it.
+    #
+    # Each safety rule is a separate method, so that a test can remove it and check that the bug is detected.
+
+    # Answering a recovery ---------------------------------------------------------------------------------------------
+
+    def _on_recover(self, request: Recover) -> None:
+        id, ballot = request.id, request.ballot
+        if self._is_committed(id):
+            self._tell(request.source, id)
+        elif ballot > self.log.get(id).ballot:
+            had = self._join(id, ballot)
+            self._attempts.pop(id, None)
+            self._outbox.append(Joined(self.node_id, request.source, id, ballot, had))
+        else:
+            self._refuse(request, ballot)
+
+    def _join(self, id: Id, ballot: int) -> Entry:
+        """Promise to take part in no ballot below `ballot`. Return the command's previous entry."""
+        had = self.log.get(id)
+        self.log.write(id, self._joined(had, ballot))
+        self.steps.append(("Join", id, self.log.get(id)))
+        self._mention(with_own((0,) * len(self.members), id, id[1]))
+        self._restart_timer(id)
+        self._checked.pop(id, None)
+        return had
+
+    def _joined(self, entry: Entry, ballot: int) -> Entry:
+        """Return `entry` after joining `ballot`. Joining is not voting, so `voted` stays."""
+        return replace(entry, ballot=ballot)
+
+    def _on_validate(self, request: Validate) -> None:
+        id, ballot = request.id, request.ballot
+        if self._is_committed(id):
+            self._tell(request.source, id)
+        elif self.log.get(id).ballot != ballot:
+            self._refuse(request, ballot)
+        elif self._joined_before.get(id) != ballot:
+            conflicts = self._check(id, request.command, request.deps)
+            self._outbox.append(Validated(self.node_id, request.source, id, ballot, conflicts))
+
+    def _check(self, id: Id, command: bytes, deps: Vector) -> dict[Id, bool]:
+        """Return the conflicts with committing `command` with `deps`, and make later commands depend on it.
+
+        The result is cached, so a repeated request gets the same answer.
+        """
+        conflicts = self._checked.get(id)
+        if conflicts is None:
+            conflicts = self._checked[id] = self._conflicts(id, command, deps)
+            entry = self.log.get(id)
+            if (entry.command, entry.offer) != (command, deps):
+                self.log.write(id, replace(entry, command=command, offer=deps))
+            self._hear(id, command)
+            self.steps.append(("Check", id, (entry.ballot, conflicts)))
+        return conflicts
+
+    def _conflicts(self, id: Id, command: bytes, deps: Vector) -> dict[Id, bool]:
+        """Return the interfering commands that could commit with no dependency to or from `id`.
+
+        The value is True for those that are already committed.
+        """
+        keys = set(self._keys(command))
+        # The command `id` is not executed here, so no executed command depends on it.
+        done = self._done.last(keys)
+        found = {(owner, last): True for owner, last in enumerate(done) if last > deps[owner]}
+        for owner, last in enumerate(self.heard):
+            for number in range(max(deps[owner], self.execution.executed[owner]) + 1, last + 1):
+                other = owner, number
+                entry = self.log.get(other)
+                if other == id or entry.command is None or not interfere(keys, self._keys(entry.command)):
+                    continue
+                is_committed = entry.phase == COMMITTED
+                known = entry.deps if is_committed else entry.offer
+                if known and known[id[0]] < id[1]:
+                    found[other] = is_committed
+        return found
+
+    # Leading a recovery -----------------------------------------------------------------------------------------------
+
+    def _recover(self, id: Id) -> None:
+        """Start a recovery ballot above all known ballots."""
+        ballot = self._ballots.next(self.node_id, max(self.log.get(id).ballot, self._highest.pop(id, 0)))
+        if ballot is None:
+            return
+        attempt = self._attempts[id] = Attempt(ballot)
+        attempt.joined[self.node_id] = self._join(id, ballot)
+        self._broadcast(lambda peer: Recover(self.node_id, peer, id, ballot))
+        self._choose(id, attempt)
+
+    def _on_refuse(self, refusal: Refuse) -> None:
+        id = refusal.id
+        attempt = self._attempts.get(id)
+        if attempt is not None and attempt.ballot == refusal.ballot:
+            self._highest[id] = max(refusal.joined, self._highest.get(id, 0))
+            del self._attempts[id]
+            self._restart_timer(id)
+
+    def _on_joined(self, answer: Joined) -> None:
+        attempt = self._attempts.get(answer.id)
+        if attempt is None or attempt.ballot != answer.ballot or attempt.proposal is not None:
+            return
+        attempt.joined[answer.source] = answer.entry
+        if not attempt.quorum:
+            self._choose(answer.id, attempt)
+
+    def _choose(self, id: Id, attempt: Attempt) -> None:
+        """Choose a value once a quorum has joined: the last accepted one, if there is any.
+
+        Otherwise only the fast path can have committed the command. That is ruled out too if the owner has joined, or
+        if too few servers agree with the owner.
+        """
+        if len(attempt.joined) < self.quorum:
+            return
+        accepted = [entry for entry in attempt.joined.values() if entry.phase == ACCEPTED]
+        agreeing = [entry for entry in attempt.joined.values() if self._agrees(entry)]
+        attempt.agreeing = len(agreeing)
+        if accepted:
+            last = max(accepted, key=lambda entry: entry.voted)
+            self._propose_recovered(id, attempt, "Recover", last.value, last.deps)
+        elif self._cannot_be_committed(id, attempt):
+            self._propose_noop(id, attempt, "Recover")
+        else:
+            self._validate(id, attempt, agreeing[0])
+
+    def _agrees(self, entry: Entry) -> bool:
+        """Return True if `entry` is pre-accepted with exactly the dependencies that the owner proposed."""
+        return entry.phase == PREACCEPTED and entry.deps == entry.offer
+
+    def _cannot_be_committed(self, id: Id, attempt: Attempt) -> bool:
+        is_answered = self.members[id[0]] in attempt.joined
+        return is_answered or attempt.agreeing < len(attempt.joined) - self.fast_faults
+
+    def _validate(self, id: Id, attempt: Attempt, agreeing: Entry) -> None:
+        """Ask the servers that joined whether the command can be committed as its owner proposed it."""
+        command, deps = agreeing.command, agreeing.offer
+        assert command is not None
+        attempt.offer = command, deps
+        attempt.quorum = frozenset(attempt.joined)
+        attempt.missing = set(attempt.quorum)
+        self.steps.append(("Validate", id, (attempt.ballot, attempt.quorum, attempt.agreeing)))
+        self._outbox += [
+            Validate(self.node_id, peer, id, attempt.ballot, command, deps)
+            for peer in self.peers
+            if peer in attempt.quorum
+        ]
+        self._found(id, attempt, self.node_id, self._check(id, command, deps))
+
+    def _on_validated(self, answer: Validated) -> None:
+        attempt = self._attempts.get(answer.id)
+        if attempt is not None and attempt.ballot == answer.ballot and answer.source in attempt.missing:
+            self._found(answer.id, attempt, answer.source, answer.conflicts)
+
+    def _found(self, id: Id, attempt: Attempt, member: str, conflicts: dict[Id, bool]) -> None:
+        attempt.missing.discard(member)
+        for other, is_committed in conflicts.items():
+            attempt.conflicts[other] = is_committed or attempt.conflicts.get(other, False)
+        if attempt.missing:
+            return
+        if attempt.conflicts and not self._is_refuted(attempt):
+            self._waiting.add(id)
+            self._agreeing[id] = attempt.agreeing
+            self._broadcast(lambda peer: Waiting(self.node_id, peer, id, attempt.agreeing))
+        self._conclude(id, attempt)
+
+    def _is_refuted(self, attempt: Attempt) -> bool:
+        """Return True if the conflicts prove that the command was not committed.
+
+        They do if a conflicting command is committed, or if its owner cannot be among the servers that agree.
+        """
+        return any(attempt.conflicts.values()) or (
+            attempt.agreeing == len(attempt.quorum) - self.fast_faults
+            and any(self.members[owner] not in attempt.quorum for owner, _ in attempt.conflicts)
+        )
+
+    def _on_waiting(self, message: Waiting) -> None:
+        if not self._is_committed(message.id):
+            self._agreeing[message.id] = max(message.agreeing, self._agreeing.get(message.id, 0))
+
+    def _conclude(self, id: Id, attempt: Attempt) -> None:
+        """Propose the command or a no-op, as soon as validation shows which is safe."""
+        if not attempt.conflicts:
+            self._propose_recovered(id, attempt, "Conclude", *attempt.offer)
+        elif self._is_refuted(attempt):
+            self._propose_noop(id, attempt, "Conclude")
+        else:
+            self._conclude_waiting(id, attempt)
+
+    def _conclude_waiting(self, id: Id, attempt: Attempt) -> None:
+        fates = [self._contradicts(other, id) for other in attempt.conflicts]
+        late = [entry for member, entry in attempt.joined.items() if member not in attempt.quorum]
+        accepted = [entry for entry in late if entry.phase == ACCEPTED]
+        if not any(fate is not False for fate in fates):
+            self._propose_recovered(id, attempt, "Conclude", *attempt.offer)
+        elif accepted:
+            self._propose_recovered(id, attempt, "Conclude", accepted[0].value, accepted[0].deps)
+        elif True in fates or self._yields(attempt) or self.members[id[0]] in attempt.joined:
+            self._propose_noop(id, attempt, "Conclude")
+
+    def _conclude_all(self) -> None:
+        """Re-examine the recoveries that wait for other commands."""
+        for id in list(self._waiting):
+            attempt = self._attempts.get(id)
+            if attempt is None or attempt.proposal is not None or attempt.missing or not attempt.quorum:
+                self._waiting.discard(id)
+            else:
+                self._conclude_waiting(id, attempt)
+
+    def _propose_recovered(self, id: Id, attempt: Attempt, step: str, command: bytes | None, deps: Vector) -> None:
+        self.steps.append((step, id, (attempt.ballot, command, deps)))
+        self._propose(id, attempt, command, deps)
+
+    def _propose_noop(self, id: Id, attempt: Attempt, step: str) -> None:
+        """Propose a no-op in place of a command that cannot have been committed."""
+        self._propose_recovered(id, attempt, step, None, self._noop_deps(id))
+
+    def _contradicts(self, other: Id, id: Id) -> bool | None:
+        """Return True if `other` is committed as a command that does not depend on `id`.
+
+        Return None if its outcome is unknown here or has been compacted away; a later ballot then decides.
+        """
+        entry = self.log.get(other)
+        return None if entry.phase != COMMITTED else not entry.is_noop and entry.deps[id[0]] < id[1]
+
+    def _yields(self, attempt: Attempt) -> bool:
+        """Return True if more servers agree on a conflicting, waiting command than could if this one were committed."""
+        most = self.quorum - self.fast_faults
+        return any(self._agreeing.get(other, 0) > most for other in attempt.conflicts)
+
+    # Catch-up ========================================================================================================
+    # Catch-up in EPaxos*: a server that is behind fetches committed commands, or a snapshot, from a peer.
+    #
+    # When commands commute, a peer's snapshot may lack commands that this server has already executed. The server then
+    # installs the snapshot and executes those commands again, so it must still have their entries. If two servers had
+    # each dropped an entry that the other's snapshot lacks, neither could ever catch up. So servers regularly commit a
+    # barrier, a command that interferes with all others, and drop only entries on which an executed barrier depends. A
+    # peer that has dropped an entry which this server has not executed is past a later barrier, so its snapshot covers
+    # all that is gone here.
+
+    def _on_known(self, answer: Known) -> None:
+        self._mention(answer.heard)
+        if answer.round:
+            self._reads.answered(answer.round, answer.source, answer.heard)
+        if not any(number <= answer.executed[owner] for owner, number in self.execution.missing):
+            return
+        is_due = self._timers.now >= self._fetch_at
+        if is_due or (answer.source == self._fetched_from and self._fetch_position() != self._fetched_after):
+            self._fetch(answer.source)
+
+    def _fetch(self, peer: str) -> None:
+        self._fetch_at = self._timers.now + self._draw_timeout_ticks()
+        self._fetched_from, self._fetched_after = peer, self._fetch_position()
+        self._outbox.append(Fetch(self.node_id, peer, self._fetched_after))
+
+    def _fetch_position(self) -> Vector:
+        """Return, for each owner, the number before the first command that this server still has to fetch."""
+        position = list(self.executed)
+        for owner in range(len(position)):
+            while self._is_committed((owner, position[owner] + 1)):
+                position[owner] += 1
+        return tuple(position)
+
+    def _on_fetch(self, request: Fetch) -> None:
+        """Send the commands that the peer lacks, or a snapshot if some of them have been compacted away."""
+        if any(number < gone for number, gone in zip(request.executed, self.log.floor, strict=True)):
+            self._send_snapshot(request.source)
+            return
+        lacking = sorted(_between(request.executed, self.executed), key=lambda id: id[1])
+        limit = min(MAX_FETCHED, self._window)
+        for id in lacking[:limit]:
+            self._tell(request.source, id)
+        if len(lacking) > limit:
+            self._outbox.append(Known(self.node_id, request.source, 0, self.heard, self.executed))
+
+    def _compact(self, data: bytes) -> None:
+        needed = self._transfers.positions(self._timers.now)
+        if not self._is_ordered:
+            needed.append(self._stable)
+            is_waiting = any(command == BARRIER for command, _ in (*self._held, *self._contexts.values()))
+            if not is_waiting and sum(self.executed) - sum(self._stable) > self._barrier_commands:
+                self._held.append((BARRIER, None))
+        self.log.compact(self.executed, self.applied, self._done.up_to(self.executed), data, needed)
+
+    def _send_snapshot(self, peer: str) -> None:
+        log = self.log
+        if log.snapshot is None or not self._transfers.begin(peer, log.base, len(log.snapshot), self._timers.now):
+            return
+        floor = log.base if self._is_ordered else log.floor
+        entries = ((id, log.get(id)) for id in _between(floor, log.base))
+        commits = tuple(Commit(self.node_id, peer, id, entry.value, entry.deps) for id, entry in entries)
+        indexes = log.heard_at_base, log.done_at_base
+        self._outbox.append(Snapshot(self.node_id, peer, log.base, log.applied, *indexes, log.snapshot, floor, commits))
+
+    def _on_snapshot(self, snapshot: Snapshot) -> None:
+        """Install a snapshot that has commands which this server lacks, unless that would lose a command."""
+        lacking = list(_between(self.executed, snapshot.executed))
+        if not lacking:
+            return
+        if not self._is_ordered:
+            self._install_commuting(snapshot)
+        elif snapshot.applied <= self.applied:
+            # Only no-ops are missing. They have no place in the order, so the local state stays.
+            for id in lacking:
+                self._learn(id, None, self._noop_deps(id))
+        else:
+            cut = tuple(map(max, snapshot.executed, self.executed))
+            self._install(snapshot, cut, cut)
+
+    def _install_commuting(self, snapshot: Snapshot) -> None:
+        """Install a snapshot that covers all dropped entries, and keep the entries that came with it."""
+        if any(_between(snapshot.executed, self.log.floor)):
+            return
+        floor = tuple(map(max, self.log.floor, snapshot.floor or snapshot.executed))
+        entries = {one.id: committed_entry(one.command, one.deps) for one in snapshot.commits}
+        kept = list(_between(floor, snapshot.executed))
+        if all(id in entries for id in kept):
+            for id in kept:
+                self.log.write(id, entries[id])
+            self._stable = floor
+            self._install(snapshot, snapshot.executed, floor)
+
+    def _install(self, snapshot: Snapshot, cut: Vector, floor: Vector) -> None:
+        """Replace the state by that of `snapshot`, which stands for all commands up to `cut`."""
+        self.log.install(cut, floor, snapshot)
+        self.execution.jump(cut)
+        self.applied = snapshot.applied
+        self._done = Index(len(self.members), snapshot.done)
+        self._restore = snapshot.state
+        self._mention(self.heard)
+        for id in [id for id in self._timers if id[1] <= cut[id[0]]]:
+            self._forget(id)
+        for id in [id for id in self._contexts if id[1] <= cut[id[0]]]:
+            command, context = self._contexts.pop(id)
+            if not self._is_barrier(command):
+                self._undecided.append(context)
+        for id in self._waiting:
+            self._attempts.pop(id, None)
+        self.steps.append(("Install", None, cut))
+
+
+def committed_entry(command: bytes | None, deps: Vector) -> Entry:
+    """Return the log entry of a committed command, or of a no-op if `command` is None."""
+    return Entry(COMMITTED, is_noop=command is None, command=command, deps=deps)
+
+
+def with_own(deps: Vector, id: Id, number: int) -> Vector:
+    """Return `deps` with the component of the owner of `id` set to `number`."""
+    return (*deps[: id[0]], number, *deps[id[0] + 1 :])
+
+
+def _between(low: Vector, high: Vector) -> Iterator[Id]:
+    """Yield the commands that `high` covers and `low` does not."""
+    return ((owner, number) for owner, last in enumerate(high) for number in range(low[owner] + 1, last + 1))

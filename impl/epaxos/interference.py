@@ -9,7 +9,7 @@ from .messages import Id, Vector
 EVERYTHING = b""
 """The key of a command that interferes with all others."""
 BARRIER = b"\x00comitia: EPaxos* barrier\x00"
-"""A command that interferes with all others and is never applied; see `catch_up`. It is used only with `keys`."""
+"""A command that interferes with all others and is never applied; see `core`. It is used only with `keys`."""
 
 
 def interfere(keys: Collection[bytes], others: Collection[bytes]) -> bool:

@@ -2,7 +2,7 @@
 
 A snapshot covers the commands up to `base`; `applied` counts those that were not no-ops. The covered entries stay in
 memory until the next snapshot, for servers that are slightly behind. If commands commute, the entries after `floor`
-also stay on disk; see `catch_up`.
+also stay on disk; see `core`.
 """
 
 from __future__ import annotations

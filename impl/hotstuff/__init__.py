@@ -1,6 +1,6 @@
 """HotStuff (Yin et al. 2019) as a pure core: replicas agree on a chain of blocks if less than a third are faulty.
 
-  core            chained HotStuff, built on `safety` and `pacemaker`
+  core            chained HotStuff, with its safety rules and its pacemaker
   basic           basic HotStuff, which decides one block at a time
   effects         the durable state
   messages        the messages and their validation

@@ -21,8 +21,7 @@ consensus with linearity and responsiveness" (2019).
   fetch     A replica that has a certificate but not its block requests the block and its ancestors.
   prune     Optionally, snapshots replace old blocks; see `comitia.impl.agreement.checkpointing`.
 
-The safety rules are in `safety`, and view synchronisation is in `pacemaker`. Safety depends only on `position`, which
-is persisted before any signed message is sent and is restored after a crash.
+Safety depends only on `position`, which is persisted before any signed message is sent and is restored after a crash.
 
 A view begins only when some replica has work. A leader proposes only its own work, so a service should give its work to
 all replicas. Blocks that serve only to commit their ancestors have the value b"".
@@ -31,19 +30,20 @@ all replicas. Blocks that serve only to commit their ancestors have the value b"
 from __future__ import annotations
 
 from collections import defaultdict
-from collections.abc import Callable
+from collections.abc import Callable, Collection
 from dataclasses import replace
 from itertools import pairwise
 from typing import ClassVar, cast
 
 from ..agreement import Application
-from ..agreement.certificates import Certificate
+from ..agreement.certificates import Certificate, is_certified
+from ..agreement.checkpointing import CheckpointingReplica
 from ..agreement.snapshots import CheckpointMessage, Offer, is_checkpoint_message
 from ..common.encoding import Digest, digest_of
 from ..signing import Authentication, Signature, Signed, make_votes
 from .accountability import Commitment
 from .config import Config
-from .effects import DurableState, Refusal
+from .effects import DurableState, Position, Refusal, Step
 from .messages import (
     GENESIS_CERTIFICATE,
     MAX_BLOCKS_SENT,
@@ -52,6 +52,8 @@ from .messages import (
     Block,
     Chain,
     Fetch,
+    Header,
+    Message,
     NewView,
     Proposal,
     QuorumCertificate,
@@ -61,16 +63,18 @@ from .messages import (
     fault_of,
     is_anchor,
 )
-from .pacemaker import Pacemaker
+from .tree import BlockTree
 
 VOTES_KEPT = 2
 """Votes stored per replica. With only one, a faulty leader could displace a vote that still has to be counted, by
 showing its own block to the voter."""
 MAX_FETCH_DOUBLINGS = 4
 """The wait for fetched blocks doubles each time that all peers have been asked, at most this often."""
+BYPASS_TURNS = 64
+"""A collector that has failed to form a certificate is bypassed for this many of its turns."""
 
 
-class HotStuffCore(Pacemaker):
+class HotStuffCore(CheckpointingReplica[Position, Message, Block]):
     """One replica of chained HotStuff.
 
     `authentication` holds the keys of `replica_id` and the name of the cluster. `durable` is the state persisted before
@@ -90,7 +94,19 @@ class HotStuffCore(Pacemaker):
         application: Application,
         durable: DurableState | None = None,
     ) -> None:
-        super().__init__(replica_id, config, authentication, application, durable or DurableState())
+        durable = durable or DurableState()
+        super().__init__(replica_id, config, authentication, application, durable)
+        self.config = config
+        base = None if durable.snapshot is None else durable.snapshot.offer.anchor.header
+        self._tree = BlockTree(durable.decisions, durable.position.blocks, base)
+        self._view_ticks = 0
+        # The latest timeout of each replica.
+        self._timeouts: dict[str, Signed[Timeout]] = {}
+        # The last view in which each replica has proposed or voted, and the last of its own views that has timed out.
+        self._active = dict.fromkeys(config.replicas, 0)
+        self._missed = dict.fromkeys(config.replicas, 0)
+        # The view until which the votes for each collector go to all replicas.
+        self._bypassed_until = dict.fromkeys(config.replicas, 0)
         # The latest votes of each replica, by view and phase.
         self._votes: dict[str, dict[tuple[int, ...], Signed[Vote]]] = {name: {} for name in config.replicas}
         if self.position.vote is not None:
@@ -314,16 +330,20 @@ class HotStuffCore(Pacemaker):
         return (self._wanted or self.position.high).vote.place
 
     def _enter_view(self, certificate: ViewCertificate) -> None:
-        """Enter the next view, and pass on what the others may lack.
+        """Enter the next view if the certificate ends the current or a later one, and pass on what the others may lack.
 
         The new leader gets the certificate, unless it is known to be in the view. A faulty replica could otherwise
         start this replica's timer long before the leader's. If the others have timed out before this replica, all get
         its vote: the collector may be faulty, and no `NewView` has carried the vote.
         """
         before = self.position
-        super()._enter_view(certificate)
-        if self.position.view == before.view:
+        if certificate.vote.view < before.view or not self._ends_view(certificate):
             return
+        self.position = replace(before, view=certificate.vote.view + 1, entry=certificate)
+        self._view_ticks = 0
+        self._record_step("EnterView")
+        if isinstance(certificate.vote, Timeout):
+            self._missed[self.config.leader(certificate.vote.view)] = certificate.vote.view
         leader = self.config.leader(self.position.view)
         if leader != self.replica_id and self._active[leader] < self.position.view:
             self._send(certificate, leader)
@@ -581,3 +601,221 @@ class HotStuffCore(Pacemaker):
         blocks = self._tree.keep(tips)
         if blocks != position.blocks:
             self.position = replace(position, blocks=blocks)
+
+    # Safety ==========================================================================================================
+    # The safety rules of HotStuff: what a replica may accept, sign, lock on and commit.
+    #
+    # No rule depends on time. Blocks, votes and timeouts are signed only here. A replica votes at most once per view,
+    # never after it has timed out of the view, and never against its lock. Each rule is a method, so that a test can
+    # override it and check that the bug is detected.
+    #
+    # Numbers refer to the algorithms in Yin et al., "HotStuff: BFT consensus with linearity and responsiveness" (2019).
+
+    # Authentication --------------------------------------------------------------------------------------------------
+
+    def _is_authentic(self, message: Signed[object]) -> bool:
+        return self.authentication.is_authentic(message)
+
+    def _may_propose(self, sender: str, view: int) -> bool:
+        return sender == self.config.leader(view)
+
+    def _is_enough(self, voters: Collection[str]) -> bool:
+        return self.config.is_quorum(voters)
+
+    def _is_certified(self, certificate: ViewCertificate) -> bool:
+        """Return True if a quorum has signed the certificate. Those in the position are not verified again."""
+        known = (GENESIS_CERTIFICATE, self.position.high, self.position.locked, self.position.entry)
+        return certificate in known or is_certified(self.authentication, self.config, certificate)
+
+    # Locks and commits (algorithm 5) ---------------------------------------------------------------------------------
+
+    def _lock_allows(self, justify: QuorumCertificate) -> bool:
+        """Return True if `justify` certifies the locked block, or a block of a later view."""
+        parent, locked = justify.vote, self.position.locked.vote
+        return parent.block == locked.block or parent.view > locked.view
+
+    def _locked_by(self, block: Block) -> QuorumCertificate:
+        """Return the lock that follows when `block` is certified: its parent's certificate, which a quorum has seen."""
+        return block.justify
+
+    def _is_committed_by(self, grandchild: Block, child: Block) -> bool:
+        """Return True if certifying `grandchild` commits the parent of `child`: the three views are consecutive."""
+        return grandchild.header.view == child.header.view + 1 == child.justify.vote.view + 2
+
+    def _learn(self, certificate: QuorumCertificate) -> None:
+        """Update the highest certificate, the lock and the commit from a certificate for a stored block."""
+        block = self._tree.get(certificate.vote.block)
+        if block is None:
+            return
+        before = self.position
+        if certificate.vote.view > before.high.vote.view:
+            self.position = replace(self.position, high=certificate)
+        locked = self._locked_by(block)
+        if locked.vote.view > before.locked.vote.view:
+            self.position = replace(self.position, locked=locked)
+        if self.position != before:
+            self._record_step("Learn", block)
+        child = self._tree.get(block.header.parent)
+        if child is not None and self._is_committed_by(block, child):
+            self._commit(self._tree.get(child.header.parent), certificate)
+
+    def _commit(self, block: Block | None, proof: QuorumCertificate) -> None:
+        """Commit `block` if it is stored and descends from the last committed block.
+
+        A block on another branch is ignored. That happens only if more replicas are faulty than tolerated.
+        """
+        if block is None:
+            return
+        known = (self._tree.root, *(one.digest for one in self._tree.branch(block.digest)))
+        if self.position.committed in known[:-1]:
+            height = block.height
+            self.position = replace(self.position, committed=block.digest, committed_height=height, proof=proof)
+            self._record_step("Commit", block)
+
+    def _record_step(self, action: str, block: Block | None = None) -> None:
+        self._steps.append(Step(action, self.position, block))
+
+    # Signing ---------------------------------------------------------------------------------------------------------
+
+    def _may_vote(self, view: int) -> bool:
+        """Return True if `view` is the current view and the replica has neither voted nor timed out in it."""
+        return self.position.voted < view == self.position.view
+
+    def _sign_block(self, value: bytes) -> tuple[Signed[Header], Block]:
+        """Create and sign a child of the highest certified block (algorithm 4)."""
+        high = self.position.high
+        height = self._tree.height_of(high.vote.block) + 1
+        header = self.authentication.sign(Header(self.position.view, height, high.vote.block, digest_of(value)))
+        block = Block(header.content, value, high)
+        self._record_step("Propose", block)
+        return header, block
+
+    def _sign_vote(self, vote: Vote) -> Signed[Vote]:
+        signed = self.authentication.sign(vote)
+        self.position = replace(self.position, voted=vote.view, vote=signed)
+        self._record_step("SendVote" if vote.phase == PREPARE else "Confirm", self._tree.get(vote.block))
+        return signed
+
+    def _sign_timeout(self) -> Signed[Timeout]:
+        view = self.position.view
+        if self.position.given_up < view:
+            self.position = replace(self.position, voted=view, given_up=view)
+            self._record_step("SendTimeout")
+        return self.authentication.sign(Timeout(view))
+
+    # Pacemaker =======================================================================================================
+    # View synchronisation for HotStuff. Only liveness depends on it.
+    #
+    # A view ends with a certificate: a quorum has either voted for its block or timed out. Every proposal and timeout
+    # carries proof that the previous view has ended, so a single message brings a lagging replica into the current
+    # view.
+    #
+    # A leader seems to be down if its view timed out and it has neither proposed nor voted since. Replicas skip its
+    # later views by timing out at once. The order of leaders stays fixed, so replicas need not agree on who is down,
+    # and a wrong guess costs at most a view. Once every replica has led twice without a decision, no view is skipped
+    # until the next decision. Liveness therefore does not depend on the guesses. Among 3f + 1 replicas of which f are
+    # down, three others always lead in a row, which is enough to commit.
+
+    def collector(self, view: int) -> str:
+        """Return the replica that collects the votes of `view`."""
+        return self.config.leader(view + 1)
+
+    @property
+    def _views_overdue(self) -> int:
+        """The number of views without a decision beyond two turns of every replica."""
+        return max(0, self.position.view - self._tree.root_view - 2 * len(self.config.replicas))
+
+    @property
+    def _timeout_ticks(self) -> int:
+        """The view timeout in ticks. It grows while a decision is overdue."""
+        return self.config.view_ticks + self.config.growth_ticks * self._views_overdue
+
+    def _has_begun(self) -> bool:
+        """Return True if some replica wants a decision. Until then, the view does not time out."""
+        return (
+            self.application.has_work()
+            or any(block.value for block in self._tree)
+            or any(timeout.content.view >= self.position.view for timeout in self._timeouts.values())
+        )
+
+    def _ends_view(self, certificate: ViewCertificate) -> bool:
+        """Return True if the certificate ends its view, as every certificate does in chained HotStuff."""
+        return True
+
+    def _proves_entry(self, view: int, certified: QuorumCertificate, entry: ViewCertificate | None) -> bool:
+        """Return True if one of the certificates ends the view before `view`. The caller has verified `certified`."""
+        if self._is_entry(view, certified):
+            return True
+        return entry is not None and self._is_entry(view, entry) and self._is_certified(entry)
+
+    def _is_entry(self, view: int, certificate: ViewCertificate) -> bool:
+        return certificate.vote.view == view - 1 and self._ends_view(certificate)
+
+    def _entry_proof(self, certified: QuorumCertificate) -> ViewCertificate | None:
+        """Return the proof of entry into the current view, or None if `certified` already is that proof."""
+        return None if self._is_entry(self.position.view, certified) else self.position.entry
+
+    # Skipping leaders that are down ----------------------------------------------------------------------------------
+
+    def _heard_from(self, replica: str, view: int) -> None:
+        """Record an authentic proposal or vote. Timeouts do not count: a replica that hears nobody sends them too."""
+        self._active[replica] = max(self._active[replica], view)
+
+    def _seems_down(self, replica: str) -> bool:
+        return replica != self.replica_id and self._missed[replica] > self._active[replica] and not self._views_overdue
+
+    def _is_bypassed(self, collector: str) -> bool:
+        """Return True if the votes that `collector` should collect go to all replicas."""
+        return self._seems_down(collector) or self.position.view < self._bypassed_until[collector]
+
+    def _skip(self) -> bool:
+        """Time out at once if the leader seems to be down and there is work."""
+        view = self.position.view
+        if not self._seems_down(self.config.leader(view)) or self.position.voted >= view or not self._has_begun():
+            return False
+        self._time_out()
+        return True
+
+    # Timeouts --------------------------------------------------------------------------------------------------------
+
+    def _expire(self) -> None:
+        """Advance the view timer. Once it has expired, send a timeout every `view_ticks`."""
+        if self._view_ticks < self.config.pause_ticks or self._has_begun():
+            self._view_ticks += 1
+        waited = self._view_ticks - self._timeout_ticks
+        if waited >= 0 and waited % self.config.view_ticks == 0:
+            self._time_out()
+
+    def _time_out(self) -> None:
+        view, vote = self.position.view, self.position.vote
+        if vote is not None and vote.content.view == view:
+            self._bypassed_until[self.collector(view)] = view + BYPASS_TURNS * len(self.config.replicas)
+        timeout = self._timeouts[self.replica_id] = self._sign_timeout()
+        high = self.position.high
+        self._send(NewView(timeout, high, self.position.vote, self._entry_proof(high)), *self.others)
+
+    def _has_timed_out(self, sender: str, view: int) -> bool:
+        known = self._timeouts.get(sender)
+        return known is not None and known.content.view >= view
+
+    def _may_join(self, voters: Collection[str]) -> bool:
+        """Return True if `voters` must include a correct replica, so that this replica may time out with them."""
+        return self.config.has_correct(voters)
+
+    def _is_given_up(self, voters: Collection[str]) -> bool:
+        return self.config.is_quorum(voters)
+
+    def _count_timeouts(self) -> bool:
+        """Time out when f + 1 other replicas have, and leave the view when a quorum has."""
+        signatures: defaultdict[int, dict[str, bytes]] = defaultdict(dict)
+        for sender, timeout in self._timeouts.items():
+            if timeout.content.view >= self.position.view and isinstance(timeout.proof, Signature):
+                signatures[timeout.content.view][sender] = timeout.proof.value
+        for view, voters in sorted(signatures.items(), reverse=True):
+            if self._is_given_up(voters):
+                self._enter_view(Certificate(Timeout(view), make_votes(self.config, voters)))
+                return True
+            if view == self.position.view and self.replica_id not in voters and self._may_join(voters):
+                self._time_out()
+                return True
+        return False

@@ -11,8 +11,7 @@ of each election comes from a callable that the driver hands in. Same state, sam
 The state is that of figure 2 of Ongaro and Ousterhout, "In Search of an Understandable Consensus Algorithm" (2014),
 which is what sections and figures refer to; "thesis" is Ongaro's "Consensus: Bridging Theory and Practice" (2014). Each
 rule is quoted beside the code that obeys it. Rules that a test must be able to take away, to prove that something
-notices, are methods of their own: `server.py` has the state, and `replication.py`, `joining.py`, `elections.py` and
-this file each build on the one before.
+notices, are methods of their own.
 
 An input is processed in three steps:
 
@@ -33,16 +32,21 @@ Terms and votes change in three places only (`_start_election`, `_adopt_term`, `
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterable, Sequence
+from collections.abc import Callable, Iterable, Mapping, Sequence
+from dataclasses import replace
+from typing import TypeAlias
 
+from ..common.reads import Reads
 from ..replication import wrong_input
 from .config import Config
 from .effects import Effects, MachineSnapshot, Outcome, Persist, Position, Refusal
-from .elections import Elections
+from .flow import Flow
 from .inputs import Change, Compaction, Input, Proposal, Proposals, Read, Receipt, Tick, Transfer
+from .log import Log
 from .membership import Membership
 from .messages import (
     MAX_TERM_JUMP,
+    NOOP,
     AppendRequest,
     AppendResponse,
     Command,
@@ -60,13 +64,19 @@ from .messages import (
     VoteRequest,
     VoteResponse,
     is_command,
+    is_nonce,
     is_well_formed,
 )
-from .roles import Role
-from .state import DurableState, Snapshot
+from .parts import SnapshotParts
+from .roles import TRANSITIONS, Cause, Role
+from .state import DurableState, Snapshot, admission_in
+
+Argument: TypeAlias = int | str | Message | Command | Membership
+Observer: TypeAlias = Callable[[str, Mapping[str, Argument]], None]
+"""A callback that gets the name and arguments of each action of the specification, right after the server takes it."""
 
 
-class RaftCore(Elections):
+class RaftCore:
     """One Raft server.
 
     `peers` are the ids of the other servers, which vote as this one does; `membership` says it in full instead, the
@@ -96,7 +106,66 @@ class RaftCore(Elections):
         membership: Membership | None = None,
         nonce: int | None = None,
     ) -> None:
-        super().__init__(node_id, peers, config, draw_timeout_ticks, durable, membership, nonce)
+        if nonce is not None and not is_nonce(nonce):
+            raise ValueError(f"a nonce is an integer from 0 to 2**63 - 1, not {nonce!r}")
+        if isinstance(peers, str):
+            raise TypeError(f"the peers are a sequence of ids, not the text {peers!r}")
+        if node_id in peers or len(set(peers)) != len(peers):
+            raise ValueError(f"the peers of {node_id!r} must be distinct others, not {list(peers)}")
+        durable = durable or DurableState()
+        self.node_id = node_id
+        self.peers = tuple(peers)
+        self.config = config
+        self.refusals = dict.fromkeys(Refusal, 0)
+        self.observer: Observer | None = None
+        # Persistent state on all servers.
+        self.current_term: int = durable.term
+        self.voted_for = durable.voted_for
+        self.admitted_at = self._persisted_admission = admission_in(durable)
+        self._snapshot = durable.snapshot
+        self.log = self._restored_log(durable, membership)
+        # Volatile state on all servers. Section 5.2: "When servers start up, they begin as followers."
+        self.role = Role.FOLLOWER
+        self.leader: str | None = None
+        self.nonce: int | None = nonce
+        self.commit_index: int = self.log.snapshot_index
+        self.last_applied: int = self.log.snapshot_index
+        # Volatile state on candidates (empty in any other role) and on leaders (all 1 and all 0 in any other role).
+        self.votes_granted: set[str] = set()
+        self.next_index: dict[str, int] = {}
+        self.match_index: dict[str, int] = {}
+        # The servers that have granted a pre-vote in the current round.
+        self.pre_votes: set[str] = set()
+        # Leader state: the requests in flight to each peer, the peers that are due a request, the peers heard since the
+        # last quorum check, and the pending reads.
+        self._flows: dict[str, Flow] = {}
+        self._due: set[str] = set()
+        self._heard_from: set[str] = set()
+        self._reads = Reads()
+        # Leadership transfer: the successor, the deadline, and whether a TimeoutNow has been sent in this term.
+        self.transferring_to: str | None = None
+        self._transfer_deadline = 0
+        self._has_handed_over = False
+        # True if persisting the last effects will commit entries, because only this leader's own copy is missing.
+        self._commits_by_saving = False
+        # Logical time: the total ticks, and the ticks since the current role's timer was last reset.
+        self._draw_timeout_ticks = draw_timeout_ticks
+        self._ticks = 0
+        self._elapsed_ticks = 0
+        self._timeout_ticks = 0
+        self._quorum_heard_at = 0
+        # With leases, assume that a leader was heard just before this start, because its lease may still be running.
+        self._leader_heard_at = 0 if config.lease_ticks else -config.election_ticks
+        # Pending effects that cannot be derived from the state above.
+        self._outbox: list[Message] = []
+        self._persisted_ballot = (durable.term, durable.voted_for)
+        self._snapshot_to_persist: MachineSnapshot | None = None
+        self._restore: MachineSnapshot | None = None
+        self._parts = SnapshotParts()
+        self._followed: list[Membership] = []
+        self._follow_membership()
+        self._reset_account(next_index=1)
+        self._restart_election_timer()
 
     # Inputs ----------------------------------------------------------------------------------------------------------
 
@@ -157,6 +226,11 @@ class RaftCore(Elections):
         """
         self._count_saved()
         return self._effects(outcomes=tuple([self._take(cause) for cause in inputs]))
+
+    @property
+    def membership(self) -> Membership:
+        """The membership in force: the latest in the log, committed or not."""
+        return self.log.membership
 
     @property
     def has_more(self) -> bool:
@@ -432,6 +506,727 @@ class RaftCore(Elections):
         effects = Effects(persist, send, (), position, None, early, restore, reads, failed_reads, outcomes)
         return effects.applying(first, committed)
 
+    # Guards and roles ================================================================================================
+    # Each guard is one safety rule in a separate method. Tests override a guard to check that its absence is detected
+    # (tests/impl/raft/seeded.py).
+
+    # The guards ------------------------------------------------------------------------------------------------------
+
+    def _may_vote_for(self, candidate: str) -> bool:
+        """Section 5.2: "Each server will vote for at most one candidate in a given term"."""
+        return self.voted_for is None or self.voted_for == candidate
+
+    def _is_up_to_date(self, last_index: int, last_term: int) -> bool:
+        """Section 5.4.1: "If the logs have last entries with different terms, then the log with the later term is more
+        up-to-date. If the logs end with the same term, then whichever log is longer is more up-to-date"."""
+        return (last_term, last_index) >= (self.log.last_term, self.log.last_index)
+
+    def _is_admitted_by(self, last_index: int, last_term: int) -> bool:
+        """Return True if a log that ends there reaches this server's admission, so that its membership may count it."""
+        entry = self.admitted_at
+        return entry is None or (last_term, last_index) >= (entry.term or last_term, entry.index)
+
+    def _is_vote_of_this_term(self, response: VoteResponse) -> bool:
+        """Section 5.2: a candidate needs "votes from a majority of the servers in the full cluster for the same
+        term"."""
+        return response.term == self.current_term
+
+    def _vote_to_persist(self) -> str | None:
+        """Figure 2 counts votedFor with the state that is on stable storage before a server responds."""
+        return self.voted_for
+
+    def _is_loyal(self) -> bool:
+        """Thesis, section 4.2.3: "if a server receives a RequestVote request within the minimum election timeout of
+        hearing from a current leader, it does not update its term or grant its vote"."""
+        if not self.config.check_quorum:
+            return False
+        return self.role is Role.LEADER or self._ticks - self._leader_heard_at < self.config.election_ticks
+
+    def _is_stale(self, request: AppendRequest) -> bool:
+        """AppendEntries RPC, receiver 1: "Reply false if term < currentTerm"."""
+        return request.term < self.current_term
+
+    def _matches_previous(self, request: AppendRequest) -> bool:
+        """AppendEntries RPC, receiver 2: "Reply false if log doesn't contain an entry at prevLogIndex whose term
+        matches prevLogTerm"."""
+        return self.log.holds(request.prev_log_index, request.prev_log_term)
+
+    def _truncation_point(self, request: AppendRequest) -> int | None:
+        """AppendEntries RPC, receiver 3: "If an existing entry conflicts with a new one (same index but different
+        terms), delete the existing entry and all that follow it". Without a conflict nothing is deleted: the request
+        may be an old one, and what follows its entries may have been acknowledged since."""
+        return self.log.first_conflict(request.prev_log_index, request.entries)
+
+    def _index_to_commit(self, request: AppendRequest) -> int:
+        """AppendEntries RPC, receiver 5: "If leaderCommit > commitIndex, set commitIndex = min(leaderCommit, index of
+        last new entry)". What follows the last new entry has not been compared with the leader's log."""
+        return max(self.commit_index, min(request.commit_index, request.last_new_index))
+
+    def _index_to_acknowledge(self, request: AppendRequest) -> int:
+        """Return the last index that the request covers. Later entries may differ from the leader's."""
+        return request.last_new_index
+
+    def _matched_index(self, response: AppendResponse) -> int:
+        """Return the new matchIndex, which "increases monotonically" (figure 2) even if responses are reordered."""
+        return max(self.match_index[response.source], response.index)
+
+    def _rejects_next(self, response: AppendResponse) -> bool:
+        """Return True if a rejection concerns the follower's next request, or a request in flight to it.
+
+        Otherwise it answers an older request, and says nothing about the follower's current log.
+        """
+        peer = response.source
+        is_next = response.index == self.next_index[peer] - 1 or not self._flows[peer].is_probing
+        return is_next and self.match_index[peer] < response.index < self.next_index[peer]
+
+    def _may_commit_by_count(self, index: int) -> bool:
+        """Section 5.4.2: "Only log entries from the leader's current term are committed by counting replicas"."""
+        return self.log.term_at(index) == self.current_term
+
+    def _may_change_membership(self) -> bool:
+        """Thesis, section 4.1: a change must wait until the previous one is committed.
+
+        Single-server changes without joint consensus would also have to wait for an entry of the leader's term.
+        """
+        return self.log.membership_index <= self.commit_index and not self.membership.is_joint
+
+    def _first_step(self, target: Membership) -> Membership:
+        """Thesis, section 4.3: "the cluster first switches to a transitional configuration"."""
+        return self.membership.toward(target)
+
+    def _round_answered(self, response: HeartbeatResponse) -> int:
+        """Return the round that `response` answers. It cannot confirm reads that arrived after that round began."""
+        return response.round
+
+    def _index_to_read(self) -> int:
+        """Return the index that a read must wait for: the commit index (thesis, section 6.4).
+
+        A new leader knows it only after committing an entry of its own term, so until then a read waits for that entry.
+        """
+        if self.log.term_at(self.commit_index) == self.current_term:
+            return self.commit_index
+        return self.log.first_index_of_term(self.current_term)
+
+    def _has_lease(self) -> bool:
+        """Return True if this leader holds a lease (thesis, section 6.4.1).
+
+        A server that was asked to take over may do so at any time, even after the transfer has timed out. So there is
+        no lease for the rest of that term.
+        """
+        return not self._has_handed_over and self._reads.has_lease(self._ticks, self.config.lease_ticks)
+
+    # Changes of role and term ----------------------------------------------------------------------------------------
+
+    def _act(self, action: str, **arguments: Argument) -> None:
+        """Report an action to the observer, if there is one."""
+        if self.observer is not None:
+            self.observer(action, arguments)
+
+    def _adopt_term(self, term: int) -> None:
+        """Rules for all servers: "If RPC request or response contains term T > currentTerm: set currentTerm = T,
+        convert to follower". Only a new term clears the vote; stepping down within a term keeps it."""
+        assert term > self.current_term
+        self.current_term = term
+        self.voted_for = None
+        self.leader = None
+        self._become(Cause.HIGHER_TERM)
+
+    def _follow(self, leader: str) -> None:
+        """Rules for candidates: "If AppendEntries RPC received from new leader: convert to follower". The vote of this
+        term stays what it is."""
+        if self.role is Role.CANDIDATE:
+            self._become(Cause.CURRENT_LEADER)
+        self.leader = leader
+        self.pre_votes.clear()
+        self._elapsed_ticks = 0
+        self._leader_heard_at = self._ticks
+
+    def _become(self, cause: Cause) -> None:
+        before, self.role = self.role, TRANSITIONS[self.role, cause]
+        if self.role is Role.FOLLOWER and before is not Role.FOLLOWER:
+            self._reset_account(next_index=1)
+        self.pre_votes.clear()
+        # A follower that learns of a new term keeps waiting: it has neither heard from a leader nor granted a vote.
+        if before is not self.role or cause is Cause.ELECTION_TIMEOUT:
+            self._restart_election_timer()
+
+    def _reset_account(self, next_index: int) -> None:
+        """Reset the votes, the replication progress of all peers, the pending reads and any leadership transfer."""
+        self.votes_granted.clear()
+        self.next_index = dict.fromkeys(self.peers, next_index)
+        self.match_index = dict.fromkeys(self.peers, 0)
+        self._flows = {peer: Flow(self.config) for peer in self.peers}
+        self._due.clear()
+        self._heard_from.clear()
+        self._quorum_heard_at = self._ticks
+        self._reads.resign()
+        self.transferring_to = None
+        self._has_handed_over = False
+
+    def _restart_election_timer(self) -> None:
+        self._elapsed_ticks = 0
+        self._timeout_ticks = self._draw_timeout_ticks()
+        least = max(1, self.config.election_ticks)
+        if self._timeout_ticks < least:
+            raise ValueError(f"a timeout of {self._timeout_ticks} ticks was drawn, where the least is {least}")
+
+    def _follow_membership(self) -> None:
+        """Set `peers` to the members of the last committed membership and of all later ones."""
+        in_force = self.log.memberships_after(self.commit_index)
+        if in_force == self._followed:
+            return
+        self._followed = in_force
+        members = frozenset[str]().union(*(one.members for one in in_force)) - {self.node_id}
+        if members == frozenset(self.peers):
+            return
+        known = tuple(peer for peer in self.peers if peer in members)
+        new = tuple(sorted(members.difference(known)))
+        self.peers = known + new
+        is_leader = self.role is Role.LEADER
+        for account, start in ((self.next_index, self.log.last_index + 1 if is_leader else 1), (self.match_index, 0)):
+            kept = {peer: account.get(peer, start) for peer in self.peers}
+            account.clear()
+            account.update(kept)
+        self._flows = {peer: self._flows.get(peer) or Flow(self.config) for peer in self.peers}
+
+    def _restored_log(self, durable: DurableState, membership: Membership | None) -> Log:
+        if durable.snapshot is not None:
+            snapshot: MachineSnapshot = durable.snapshot
+            return Log(durable.entries, snapshot.index, snapshot.term, snapshot.membership)
+        if membership is None:
+            membership = Membership(frozenset((self.node_id, *self.peers)))
+        return Log(durable.entries, membership=membership)
+
+    # Elections =======================================================================================================
+    # Elections (section 5.2 of the paper) and pre-votes (thesis, section 9.6).
+
+    def _time_out(self) -> None:
+        """Handle an election timeout: start a pre-vote or an election if this server may be a candidate."""
+        self.leader = None
+        if not self._may_campaign():
+            self._restart_election_timer()
+        elif self.config.pre_vote:
+            self._ask_pre_votes()
+        else:
+            self._start_election()
+
+    def _may_campaign(self) -> bool:
+        """Thesis, section 4.2.2: "a server that is not part of its own latest configuration should still start new
+        elections, as it might still be needed until the C_new entry is committed". It does not count its own vote."""
+        in_force = self.log.memberships_after(self.commit_index)
+        return not self.is_joining and any(membership.may_vote(self.node_id) for membership in in_force)
+
+    def _ask_pre_votes(self) -> None:
+        """Thesis, section 9.6: "a candidate only increments its term if it first learns from a majority of the cluster
+        that they would be willing to grant the candidate their votes". Term and role stay what they are."""
+        self._restart_election_timer()
+        self.pre_votes = {self.node_id}
+        last = self.log.last_index, self.log.last_term
+        self._outbox += [
+            PreVoteRequest(self.node_id, peer, self.current_term + 1, *last) for peer in self._electorate()
+        ]
+        self._act("AskPreVotes")
+        self._count_pre_votes()
+
+    def _on_pre_vote_request(self, request: PreVoteRequest) -> None:
+        # A pre-vote request changes neither the vote, the term nor the timer.
+        is_free = request.term > self.current_term or (
+            request.term == self.current_term and self._may_vote_for(request.source)
+        )
+        granted = is_free and self._is_up_to_date(request.last_log_index, request.last_log_term)
+        term = request.term if granted else self.current_term
+        self._outbox.append(PreVoteResponse(self.node_id, request.source, term, granted))
+        self._act("HandlePreVoteRequest", m=request)
+
+    def _on_pre_vote_response(self, response: PreVoteResponse) -> None:
+        if self.pre_votes and response.vote_granted and response.term == self.current_term + 1:
+            self.pre_votes.add(response.source)
+        self._act("HandlePreVoteResponse", m=response)
+        self._count_pre_votes()
+
+    def _count_pre_votes(self) -> None:
+        if self.pre_votes and self.membership.is_quorum(self.pre_votes):
+            self._start_election()
+
+    def _on_timeout_now(self, request: TimeoutNow) -> None:
+        """Thesis, section 3.10: the successor "starts a new election ... just as if its election timer had elapsed"."""
+        self._act("HandleTimeoutNow", m=request)
+        if request.term == self.current_term and self._may_campaign():
+            self._start_election(is_transfer=True)
+
+    def _start_election(self, is_transfer: bool = False) -> None:
+        """Rules for candidates: "increment currentTerm, vote for self, reset election timer, send RequestVote RPCs to
+        all other servers"."""
+        self._become(Cause.ELECTION_TIMEOUT)
+        self.current_term += 1
+        self.voted_for = self.node_id
+        self.votes_granted = {self.node_id}
+        self.leader = None
+        last = self.log.last_index, self.log.last_term
+        self._outbox += [
+            VoteRequest(self.node_id, peer, self.current_term, *last, is_transfer) for peer in self._electorate()
+        ]
+        self._act("Timeout")
+        self._count_votes()
+
+    def _electorate(self) -> list[str]:
+        """Return the peers whose votes count."""
+        return [peer for peer in self.peers if self.membership.may_vote(peer)]
+
+    def _on_vote_request(self, request: VoteRequest) -> None:
+        # RequestVote RPC, receiver 1: "Reply false if term < currentTerm".
+        # 2: "If votedFor is null or candidateId, and candidate's log is at least as up-to-date as receiver's log,
+        # grant vote". Whether the receiver takes itself for a voter does not matter: its log may be behind.
+        granted = (
+            request.term == self.current_term
+            and self._may_vote_for(request.source)
+            and self._is_up_to_date(request.last_log_index, request.last_log_term)
+        )
+        if granted:
+            self.voted_for = request.source
+            # Rules for followers: the election timeout elapses "without receiving AppendEntries RPC from current leader
+            # or granting vote to candidate".
+            self._elapsed_ticks = 0
+        self._outbox.append(VoteResponse(self.node_id, request.source, self.current_term, granted))
+        self._act("HandleVoteRequest", m=request)
+
+    def _on_vote_response(self, response: VoteResponse) -> None:
+        counts = self.role is Role.CANDIDATE and self._is_vote_of_this_term(response) and response.vote_granted
+        if counts:
+            self.votes_granted.add(response.source)
+        self._act("HandleVoteResponse", m=response)
+        if counts:
+            self._count_votes()
+
+    def _count_votes(self) -> None:
+        """Rules for candidates: "If votes received from majority of servers: become leader"."""
+        if self.membership.is_quorum(self.votes_granted):
+            self._become_leader()
+
+    def _become_leader(self) -> None:
+        """Figure 2 reinitialises nextIndex "to leader last log index + 1" and matchIndex "to 0"; section 8: a leader
+        must "commit a blank no-op entry into the log at the start of its term"."""
+        self._become(Cause.MAJORITY)
+        self.leader = self.node_id
+        self._reset_account(next_index=self.log.last_index + 1)
+        self.log.append([Entry(self.current_term, NOOP)])
+        self._act("BecomeLeader")
+        self._advance_commit_index()
+        # Rules for leaders: "Upon election: send initial empty AppendEntries RPCs (heartbeat) to each server"; here
+        # they carry the no-op.
+        self._due.update(self.peers)
+
+    # Replication =====================================================================================================
+    # Replication and commitment (sections 5.3 and 5.4), snapshots (section 7), changes of membership (thesis, chapter
+    # 4).
+
+    # Requests of a leader ---------------------------------------------------------------------------------------------
+
+    def _send_heartbeats(self) -> None:
+        """Rules for leaders: "repeat during idle periods to prevent election timeouts"; this also sends again what may
+        have been lost."""
+        self._due.update(self.peers)
+        self._hand_over()
+        if self.config.lease_ticks or self._reads.is_asked or any(flow.snapshot for flow in self._flows.values()):
+            self._begin_round()
+
+    def _begin_round(self) -> None:
+        number = self._reads.begin_round(self._ticks)
+        for peer in self.peers:
+            self._outbox.append(HeartbeatRequest(self.node_id, peer, self.current_term, number))
+        self._act("BeginRound")
+        self._settle_reads()
+
+    def _send_news(self) -> None:
+        """Rules for leaders: "If last log index >= nextIndex for a follower: send AppendEntries RPC with log entries
+        starting at nextIndex"; also when the follower has not been told how much is committed,
+        unless that waits for entries or a heartbeat."""
+        if self._reads.needs_round:
+            self._begin_round()
+        index_to_tell = 0 if self.config.defer_commit_index else self.commit_index
+        for peer in self.peers:
+            flow = self._flows[peer]
+            if peer in self._due:
+                self._send_append(peer, flow)
+            while flow.has_room and (
+                self.next_index[peer] <= self.log.last_index or flow.commit_index_sent < index_to_tell
+            ):
+                self._send_append(peer, flow)
+        self._due.clear()
+
+    def _send_append(self, peer: str, flow: Flow) -> None:
+        first = self.next_index[peer]
+        if first < self.log.first_index and self._snapshot is not None:
+            self._send_snapshot_part(peer, flow, self._snapshot)
+            return
+        flow.snapshot = None
+        # A follower whose window is full still needs heartbeats, so send it a request without entries.
+        entries, size = entries_of(self.log, first, self.config) if flow.takes_entries else ((), 0)
+        prev = first - 1
+        self._outbox.append(
+            AppendRequest(
+                self.node_id,
+                peer,
+                self.current_term,
+                prev,
+                self.log.term_at(prev),
+                entries,
+                self.commit_index,
+                flow.joined_at,
+            )
+        )
+        flow.commit_index_sent = self.commit_index
+        if flow.is_probing:
+            flow.sent(prev + len(entries), size)
+        elif entries:
+            flow.sent(prev + len(entries), size)
+            self.next_index[peer] = first + len(entries)
+        self._act("SendAppendEntries", j=peer, n=len(entries))
+
+    def _send_snapshot_part(self, peer: str, flow: Flow, latest: MachineSnapshot) -> None:
+        """Section 7: "the leader must occasionally send snapshots to followers that lag behind", in parts."""
+        if flow.snapshot is None:
+            flow.begin_snapshot(self._with_members(latest), self._ticks)
+        snapshot = flow.snapshot or latest
+        if not flow.part_timer.is_due(self._ticks):
+            return
+        offset = flow.snapshot_offset
+        data = snapshot.data[offset : offset + self.config.max_bytes_per_message]
+        flow.awaits_part_answer = True
+        flow.part_timer.sent(self._ticks, len(data), _PATIENCE * self.config.heartbeat_ticks)
+        flow.catch_up.sent(flow.part_timer)
+        flow.commit_index_sent = self.commit_index
+        self._outbox.append(
+            SnapshotRequest(
+                self.node_id,
+                peer,
+                self.current_term,
+                snapshot.index,
+                snapshot.term,
+                snapshot.membership,
+                offset,
+                data,
+                len(snapshot.data),
+                flow.joined_at,
+            )
+        )
+        self._act("SendSnapshot", j=peer, n=snapshot.index)
+
+    def _with_members(self, snapshot: MachineSnapshot) -> MachineSnapshot:
+        """Repair a snapshot that an earlier release took without a membership. The first change shows the voters."""
+        if snapshot.membership.voters:
+            return snapshot
+        first_change = self.log.memberships_after(snapshot.index)[1]
+        return replace(snapshot, membership=Membership(first_change.outgoing or first_change.voters))
+
+    def _entries_to_retain(self, index: int) -> int:
+        """Return how many entries before `index` to keep although a snapshot covers them.
+
+        Besides the configured number, these are the entries that followers need to catch up after a snapshot.
+        """
+        receiving: list[int] = []
+        for peer, flow in self._flows.items():
+            held = self.match_index[peer] if flow.snapshot is None else flow.snapshot.index
+            if held >= self.log.first_index - 1 and flow.catch_up.holds_log(self.log.last_index - held, self._ticks):
+                receiving.append(held)
+        return max(self.config.retained_entries, index - min(receiving, default=index))
+
+    # Responses to a leader --------------------------------------------------------------------------------------------
+
+    def _on_append_response(self, response: AppendResponse) -> None:
+        peer = response.source
+        if response.term < self.current_term or self.role is not Role.LEADER or peer not in self._flows:
+            self._act("HandleAppendResponse", m=response)
+            return
+        flow = self._flows[peer]
+        if not flow.admits(response) or (not response.success and flow.overlooks_rejection()):
+            return
+        if response.success:
+            # Rules for leaders: "If successful: update nextIndex and matchIndex for follower".
+            self.match_index[peer] = self._matched_index(response)
+            self.next_index[peer] = max(self.next_index[peer], response.index + 1)
+            flow.acknowledged(response.index)
+            if flow.snapshot is None:
+                flow.catch_up.acknowledged(response.index, self.log.last_index, self._ticks)
+            self._act("HandleAppendResponse", m=response)
+            self._advance_commit_index()
+            if not self._has_handed_over:
+                self._hand_over()
+            return
+        if self._rejects_next(response):
+            # "If AppendEntries fails because of log inconsistency: decrement nextIndex and retry".
+            self.next_index[peer] = self._index_to_try(response)
+            flow.probe()
+            self._due.add(peer)
+        self._act("HandleAppendResponse", m=response)
+
+    def _index_to_try(self, response: AppendResponse) -> int:
+        """Return the index to try after a rejection. The follower's hint saves a request per conflicting entry."""
+        if response.conflict_index == 0:
+            return response.index
+        index = response.conflict_index
+        if response.conflict_term:
+            # If the leader has entries of the conflicting term, the follower may have the last of them too.
+            after_term = self.log.first_index_of_term(response.conflict_term + 1)
+            if after_term > self.log.first_index and self.log.term_at(after_term - 1) == response.conflict_term:
+                index = after_term
+        return max(self.match_index[response.source] + 1, min(index, response.index))
+
+    def _on_snapshot_response(self, response: SnapshotResponse) -> None:
+        flow = self._flows.get(response.source)
+        if self.role is Role.LEADER and response.term == self.current_term and flow is not None:
+            flow.received_part(response.last_index, response.offset, self._ticks)
+        self._act("HandleSnapshotResponse", m=response)
+
+    def _on_heartbeat_response(self, response: HeartbeatResponse) -> None:
+        if self.role is Role.LEADER and response.term == self.current_term:
+            self._reads.answered(response.source, self._round_answered(response))
+        self._act("HandleHeartbeatResponse", m=response)
+        self._settle_reads()
+
+    def _settle_reads(self) -> None:
+        if self.role is Role.LEADER:
+            confirmed = self._reads.settle(self.node_id, self.membership.index_held)
+            if confirmed:
+                self._act("ConfirmReads", r=confirmed)
+
+    # Commitment ------------------------------------------------------------------------------------------------------
+
+    def _own_index(self) -> int:
+        """Return the last index at which the leader's own log counts towards a quorum.
+
+        With `overlap_persist` only durable entries count. Otherwise all do, because they are persisted before any other
+        effect.
+        """
+        return self.log.durable_index if self.config.overlap_persist else self.log.last_index
+
+    def _index_held(self, own_index: int) -> int:
+        """Return the highest index that a quorum holds, if this leader holds the entries up to `own_index`."""
+        return self.membership.index_held({**self.match_index, self.node_id: own_index})
+
+    def _append_membership(self, membership: Membership) -> Position:
+        """Append a membership entry. It takes effect at once, before it is committed."""
+        new = membership.members - self.membership.members
+        self.log.append([Entry(self.current_term, membership)])
+        position = Position(self.log.last_index, self.current_term)
+        self._follow_membership()
+        self._meet(new)
+        self._act("ChangeMembership", c=membership)
+        self._count_own_copy()
+        return position
+
+    def _count_own_copy(self) -> None:
+        """Count the leader's newly appended entries towards commitment, unless they must be durable first."""
+        if not self.config.overlap_persist:
+            self._advance_commit_index()
+
+    def _meet(self, members: Iterable[str]) -> None:
+        """Reset the progress of new members, even of those that were members before, and probe their logs at once."""
+        for peer in self.peers:
+            if peer in members:
+                self.next_index[peer] = self.log.last_index + 1
+                self.match_index[peer] = 0
+                self._flows[peer] = Flow(self.config, joined_at=self.log.last_index)
+                self._due.add(peer)
+
+    def _advance_commit_index(self) -> None:
+        """Rules for leaders: "If there exists an N such that N > commitIndex, a majority of matchIndex[i] >= N, and
+        log[N].term == currentTerm: set commitIndex = N"."""
+        index = self._index_held(self._own_index())
+        if index <= self.commit_index or not self._may_commit_by_count(index):
+            return
+        is_news = self.commit_index < self.log.membership_index <= index
+        self.commit_index = index
+        self._act("AdvanceCommitIndex")
+        if is_news:
+            # This is the last chance to tell removed members that their removal is committed.
+            self._due.update(self.peers)
+        if self.membership.is_joint and self.log.membership_index <= index:
+            # Thesis, section 4.3: once the joint configuration is committed, the leader appends the new one.
+            self._append_membership(self.membership.without_outgoing())
+
+    # Handing over (thesis, section 3.10) -----------------------------------------------------------------------------
+
+    def _hand_over(self) -> None:
+        """Ask the successor to start an election once its log is complete. Each heartbeat repeats the request."""
+        successor = self.transferring_to
+        if successor is not None and self.match_index.get(successor) == self.log.last_index:
+            self._send_timeout_now(successor)
+
+    def _send_timeout_now(self, successor: str) -> None:
+        self._has_handed_over = True
+        self._outbox.append(TimeoutNow(self.node_id, successor, self.current_term))
+        self._act("SendTimeoutNow", j=successor)
+
+    def _resign(self) -> None:
+        self.leader = None
+        self._become(Cause.RESIGNATION)
+        self._act("Resign")
+
+    def _resign_if_removed(self) -> None:
+        """Thesis, section 4.2.2: a leader that is no member "steps down once the C_new entry is committed"."""
+        membership = self.membership
+        if membership.may_vote(self.node_id) or self.log.membership_index > self.commit_index:
+            return
+        self._send_timeout_now(max(sorted(membership.voters), key=lambda voter: self.match_index[voter]))
+        self._resign()
+
+    # The follower -----------------------------------------------------------------------------------------------------
+
+    def _on_append_request(self, request: AppendRequest) -> None:
+        if self._is_stale(request):
+            self._answer_append(request, False, request.prev_log_index)
+        else:
+            self._follow(request.source)
+            if self._matches_previous(request):
+                truncation_point = self._truncation_point(request)
+                if truncation_point is not None:
+                    self.log.truncate_from(truncation_point)
+                # AppendEntries RPC, receiver 4: "Append any new entries not already in the log".
+                self.log.append(request.entries[self.log.last_index - request.prev_log_index :])
+                self.commit_index = self._index_to_commit(request)
+                self._answer_append(request, True, self._index_to_acknowledge(request))
+            else:
+                self._answer_append(request, False, request.prev_log_index, *self._conflict(request.prev_log_index))
+        self._act("HandleAppendRequest", m=request)
+
+    def _conflict(self, index: int) -> tuple[int, int]:
+        """Return the conflict index and term for a rejection at `index`; see `AppendResponse`.
+
+        If the log is too short, the index follows its end. Otherwise it is the start of the conflicting entry's term.
+        """
+        if not self.config.conflict_hints:
+            return 0, 0
+        if index > self.log.last_index:
+            return self.log.last_index + 1, 0
+        term = self.log.term_at(index)
+        return max(self.log.first_index_of_term(term), self.commit_index + 1), term
+
+    def _answer_append(self, request: AppendRequest, success: bool, index: int, *conflict: int) -> None:
+        self._outbox.append(
+            AppendResponse(
+                self.node_id, request.source, self.current_term, success, index, *conflict, joined_at=request.joined_at
+            )
+        )
+
+    def _on_heartbeat_request(self, request: HeartbeatRequest) -> None:
+        """Answer a round of the current term only.
+
+        An answer to an earlier term's round would bear the current term. If the sender leads again, it would take that
+        for an answer to its new round with the same number, and could confirm a stale read.
+        """
+        if request.term < self.current_term:
+            return
+        self._follow(request.source)
+        self._outbox.append(HeartbeatResponse(self.node_id, request.source, self.current_term, request.round))
+        self._act("HandleHeartbeatRequest", m=request)
+
+    def _on_snapshot_request(self, request: SnapshotRequest) -> None:
+        """InstallSnapshot RPC (thesis, figure 5.3): store the parts; with the last one the snapshot takes the place of
+        the entries that it covers."""
+        header = self.node_id, request.source, self.current_term
+        if request.term < self.current_term:
+            self._outbox.append(SnapshotResponse(*header, request.last_index, 0))
+            self._act("HandleSnapshotPart", m=request)
+            return
+        self._follow(request.source)
+        if request.last_index > self.commit_index:
+            offset = self._parts.add(request)
+            if offset < request.total:
+                self._outbox.append(SnapshotResponse(*header, request.last_index, offset))
+                self._act("HandleSnapshotPart", m=request)
+                return
+            self._install(
+                MachineSnapshot(request.last_index, request.last_term, request.membership, self._parts.take())
+            )
+        self._outbox.append(AppendResponse(*header, True, request.last_index, joined_at=request.joined_at))
+        self._act("HandleSnapshotRequest", m=request)
+
+    def _install(self, snapshot: MachineSnapshot) -> None:
+        self.log.install(snapshot.index, snapshot.term, snapshot.membership)
+        self.commit_index = self.last_applied = snapshot.index
+        self._snapshot = self._snapshot_to_persist = self._restore = snapshot
+
+    # Joining =========================================================================================================
+    # The admission of a server that starts with an empty disk ("Joining" in specs/raft/RaftExtended.tla).
+    #
+    # Its name may have been used before, and it cannot know what was promised under that name. So it takes no part
+    # until:
+    #
+    # 1. it has sent its nonce to a leader;
+    # 2. the leader has appended the membership again, and has committed that entry without it;
+    # 3. the leader has returned the nonce with the position of that entry, which the server stores as `admitted_at`.
+    #
+    # From then on it supports only candidates whose log reaches that position, itself included. Their membership is
+    # from after its start, and they have every entry that its predecessor helped to commit.
+    #
+    # A server without a nonce skips these steps and trusts the first leader that it hears.
+
+    @property
+    def is_empty(self) -> bool:
+        """True if this server has no membership, no entry and no admission."""
+        return self.admitted_at is None and not self.log.last_index and not self.membership.voters
+
+    @property
+    def awaits_admission(self) -> bool:
+        """True if this server takes no part yet, because no leader has returned its nonce."""
+        return self.nonce is not None and self.is_empty
+
+    @property
+    def is_joining(self) -> bool:
+        """True until the log of a server that started empty reaches its admission. Its membership may be outdated."""
+        return self.is_empty or not self._is_admitted_by(self.log.last_index, self.log.last_term)
+
+    def skip_admission(self) -> None:
+        """Go on as if this server had no nonce, for a leader whose release cannot admit it."""
+        if self.awaits_admission:
+            self.nonce = None
+            self._act("SkipAdmission")
+
+    def _await_admission(self, message: Message) -> None:
+        """Handle a message before the admission."""
+        assert self.nonce is not None
+        if isinstance(message, AppendRequest | SnapshotRequest):
+            self._outbox.append(JoinRequest(self.node_id, message.source, message.term, self.nonce))
+            self._act("AskToJoin", j=message.source)
+        elif isinstance(message, JoinResponse) and message.nonce == self.nonce:
+            if message.term > self.current_term:
+                self._adopt_term(message.term)
+            self.admitted_at = Position(message.index, message.term)
+            self._act("HandleJoinResponse")
+
+    def _infer_admission(self, request: AppendRequest) -> None:
+        """Keep a server without a nonce from acting on the memberships from before it was added.
+
+        The leader that added it names that entry in every request. Under a later leader the commit index stands in,
+        with the term 0 for "unknown". Any other entry could be lost, and then no candidate would ever reach it.
+        """
+        known = Position(0, 0) if self.is_empty else self.admitted_at
+        if known is None:
+            return
+        if request.joined_at and (request.term, request.joined_at) > (known.term, known.index):
+            known = Position(request.joined_at, request.term)
+        elif not known.term and request.commit_index > max(known.index, self.log.last_index):
+            known = Position(request.commit_index, 0)
+        self.admitted_at = known
+
+    def _on_join_request(self, request: JoinRequest) -> None:
+        """Take the next step of an admission. The new server repeats its request at each heartbeat."""
+        peer = request.source
+        if self.role is not Role.LEADER or request.term != self.current_term or peer not in self.membership.members:
+            return
+        if self._flows[peer].nonce == request.nonce:
+            index = self._flows[peer].joined_at
+            if index <= self.commit_index:
+                self._outbox.append(JoinResponse(self.node_id, peer, self.current_term, request.nonce, index))
+                self._act("Admit", j=peer, n=index)
+        elif self._may_change_membership() and self.transferring_to is None:
+            self.log.append([Entry(self.current_term, self.membership)])
+            self._meet({peer})
+            self._flows[peer].nonce = request.nonce
+            self._act("HandleJoinRequest", j=peer)
+            self._count_own_copy()
+
 
 def _is_transfer(message: VoteRequest | PreVoteRequest) -> bool:
     return isinstance(message, VoteRequest) and message.is_transfer
@@ -451,3 +1246,18 @@ def _may_leave_early(message: Message, durable_index: int) -> bool:
     return isinstance(message, HeartbeatRequest) or (
         isinstance(message, AppendRequest) and message.commit_index <= durable_index
     )
+
+
+def entries_of(log: Log, first: int, config: Config) -> tuple[tuple[Entry, ...], int]:
+    """Return the entries from `first` on that fit into one message, at least one if any exists, and their size."""
+    entries = log.slice(first, first + config.max_entries_per_message - 1)
+    size = 0
+    for count, entry in enumerate(entries):
+        size += entry.size
+        if size > config.max_bytes_per_message and count > 0:
+            return entries[:count], size - entry.size
+    return entries, size
+
+
+_PATIENCE = 4
+"""The minimum number of heartbeats after which an unanswered snapshot part is sent again."""

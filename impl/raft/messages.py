@@ -195,7 +195,7 @@ class SnapshotResponse:
 
 @dataclass(frozen=True, slots=True)
 class JoinRequest:
-    """Asks the leader of `term` to admit the sender, which has an empty disk; see `joining.py`."""
+    """Asks the leader of `term` to admit the sender, which has an empty disk; see "Joining" in `core`."""
 
     source: str
     dest: str

@@ -26,7 +26,7 @@ class DurableState(_SharedEntries):
     """Figure 2, "Persistent state on all servers": currentTerm, votedFor, log[]. The default is a new server's state.
 
     `entries` follow the last entry that `snapshot` covers. `admitted_at` is the entry that admitted a server that
-    started empty; see `joining.py`.
+    started empty; see "Joining" in `core`.
     """
 
     term: int = 0

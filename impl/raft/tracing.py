@@ -21,7 +21,7 @@ from __future__ import annotations
 from collections.abc import Iterable, Mapping, Sequence
 
 from ..trace import Event, Header, Value
-from .core import RaftCore
+from .core import Argument, RaftCore
 from .effects import Effects
 from .inputs import Input, Proposal, Receipt, Tick
 from .membership import Membership
@@ -42,7 +42,6 @@ from .messages import (
     VoteResponse,
 )
 from .roles import Role
-from .server import Argument
 from .state import Snapshot
 
 SPEC = "Raft"

@@ -12,8 +12,8 @@ from ...hotstuff.tracing import derive_events, make_header, restart_event
 from ...signing import Signed
 from ...trace import Event, Header
 from ..agreement import AgreementSimulation, CoreFactory, Run
-from ..agreement.measure import expected_basic_hotstuff, expected_hotstuff
 from ..byzantine import Budget
+from ..costs import expected_basic_hotstuff, expected_hotstuff
 from .behaviours import BEHAVIOURS, Collusion
 from .oracles import BasicOracles, Oracles
 from .scenarios import SCENARIOS, HotStuffScenario

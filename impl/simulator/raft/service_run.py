@@ -144,7 +144,7 @@ class ServiceSimulation(ServicePhases[ServiceNode]):
         if self._is_quiet:
             return
         node = random.choice(list(self._servers.values()))
-        if node.core is not None and node.core.leader in self._servers:
+        if node.core is not None and node.core.leader is not None:
             node = self._servers[node.core.leader]
         node.take(Read(_Read(self._answered)))
 

@@ -13,8 +13,8 @@ from ...tendermint.messages import Certified, Precommit, Prevote, Proposal, faul
 from ...tendermint.tracing import derive_events, make_header, restart_event
 from ...trace import Event, Header
 from ..agreement import CLUSTER, INVALID, AgreementSimulation, CoreFactory, Run
-from ..agreement.measure import expected_tendermint
 from ..byzantine import Budget
+from ..costs import expected_tendermint
 from .behaviours import BEHAVIOURS, Collusion
 from .oracles import Oracles
 from .scenarios import SCENARIOS, TendermintScenario

@@ -11,11 +11,8 @@ from comitia.impl.epaxos.timers import Timers
 from comitia.impl.multipaxos import MultiPaxosCore as MultiPaxos
 from comitia.impl.paxos import PaxosCore, PaxosLog
 from comitia.impl.raft import RaftCore
-from comitia.impl.raft.elections import Elections
 from comitia.impl.raft.flow import Flow
 from comitia.impl.raft.log import Log as RaftLog
-from comitia.impl.raft.replication import Replication
-from comitia.impl.raft.server import Server as RaftServer
 from comitia.impl.zab import ZabCore as Zab
 from comitia.impl.zab.synchronisation import Follower
 
@@ -84,7 +81,7 @@ BUGS = {
         32, "log matching", (Flow.admits, "return response", "return True or response"), suits=_has("rejoins")
     ),
     "raft-wiped-member-leads-alone": _bug(
-        32, "state-machine safety", (Elections._may_campaign, "not self.is_joining and ", ""), suits=_has("rejoins")
+        32, "state-machine safety", (RaftCore._may_campaign, "not self.is_joining and ", ""), suits=_has("rejoins")
     ),
     "raft-wiped-member-needs-no-admission": _bug(
         32, "state-machine safety", (RaftCore._on_message, "self.awaits_admission", "False"), suits=_has("rejoins")
@@ -93,7 +90,7 @@ BUGS = {
         2, "membership", (RaftLog.knows_membership_at, "return ", "return True or "), suits=_has("spares")
     ),
     "raft-answers-old-rounds": _bug(
-        244, "refusals", (Replication._on_heartbeat_request, _IGNORE, _ANSWER), suits=_has("lease_ticks")
+        244, "refusals", (RaftCore._on_heartbeat_request, _IGNORE, _ANSWER), suits=_has("lease_ticks")
     ),
     "zab-restarts-transfers": _bug(
         242,
@@ -122,7 +119,7 @@ BUGS = {
     "paxos-keeps-old-votes": _bug(0, "trace", (PaxosCore._start_ballot, "self._votes = set()", "pass")),
     "paxos-reuses-tags": _bug(1, "trace", (PaxosLog._propose, "self._start,", "1,")),
     "raft-votes-during-a-lease": _bug(
-        67, "lease", (RaftServer.__init__, "0 if config.lease_ticks else ", ""), suits=_has("lease_ticks")
+        67, "lease", (RaftCore.__init__, "0 if config.lease_ticks else ", ""), suits=_has("lease_ticks")
     ),
     "raft-keeps-a-cut-membership": _bug(
         123, "membership", (RaftLog._forget_memberships_from, ">= index", "> index"), suits=_has("spares")

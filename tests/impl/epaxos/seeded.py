@@ -5,9 +5,9 @@ from __future__ import annotations
 from dataclasses import replace
 
 from comitia.impl.epaxos import EPaxosCore
+from comitia.impl.epaxos.core import with_own
 from comitia.impl.epaxos.messages import ACCEPTED, BLANK, COMMITTED
 from comitia.impl.epaxos.reads import Reads
-from comitia.impl.epaxos.replica import with_own
 
 
 class IgnoresAdditions(EPaxosCore):

@@ -7,7 +7,7 @@ from dataclasses import replace
 import msgspec
 import pytest
 from comitia.impl.epaxos import DurableState, EPaxosCore, Persist
-from comitia.impl.epaxos.catch_up import MAX_FETCHED
+from comitia.impl.epaxos.core import MAX_FETCHED
 from comitia.impl.epaxos.log import FORMAT, ROUND_BLOCK
 from comitia.impl.epaxos.messages import Commit, Fetch, Known, Recover, Snapshot
 from comitia.impl.replication import Compaction, Proposal, Read, Receipt, Tick
