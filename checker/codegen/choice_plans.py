@@ -39,12 +39,16 @@ class Reads(IntEnum):
 
 
 class Test(NamedTuple):
-    """A conjunct that qualifies. If `is_action`, TLC evaluates all its branches, and not only until one is TRUE."""
+    """A conjunct that qualifies. If `is_action`, TLC evaluates all its branches, and not only until one is TRUE.
+
+    If `follows_size`, a probe may have a size that an earlier conjunct rejects, so it must not count for coverage.
+    """
 
     formula: Formula
     is_action: bool
     reads: Reads = Reads.KEYS
     keys: tuple[Formula, ...] = ()
+    follows_size: bool = False
 
 
 class ForAll(NamedTuple):
@@ -80,6 +84,7 @@ class Planner:
         self._others = set(range(walk.variable_count)) - walk.assigned.keys() - {chosen}
         """The other state variables that have no value at the choice."""
         self._unassigned = set(self._others)
+        self._has_size = False
 
     def plan(self, formulas: Iterable[Formula]) -> list[Step]:
         """Return the steps for the conjuncts that follow the choice, or [] if they cannot prune it."""
@@ -147,16 +152,24 @@ class Planner:
 
     def _step(self, node: ir.Expr, context: Context, *, is_action: bool) -> Step | None:
         if self._of_subsets and (reads := self._elementwise(node, context)):
-            return Test((node, context), is_action, reads)
+            return self._element_test(Test((node, context), is_action, reads))
         uses = list(self._uses(node, context))
         keys = tuple(use for use in uses if isinstance(use, tuple))
         if len(keys) == len(uses) <= MAX_KEYS:
-            return Test((node, context), is_action, Reads.KEYS, keys)
+            return self._element_test(Test((node, context), is_action, Reads.KEYS, keys))
         if all(use is Reads.SIZE for use in uses):
+            self._has_size = True
             return Test((node, context), is_action, Reads.SIZE)
         if isinstance(node, ir.Quantifier) and node.is_forall:
             return self._for_all(node, context, is_action=is_action and self._emitter.has_several_ways(node, context))
         return None
+
+    def _element_test(self, test: Test) -> Test | None:
+        """Mark a test that follows one of the size. Return None if only its probes could record its branches."""
+        if not self._has_size or not _prunes(test):
+            return test
+        has_branches = test.is_action and self._emitter.has_several_ways(*test.formula)
+        return None if has_branches and self._walk.is_step else test._replace(follows_size=True)
 
     def _for_all(self, node: ir.Quantifier, context: Context, *, is_action: bool) -> ForAll | None:
         domain = ir.LocalRef(node.span, ir.Local("domain"))

@@ -188,7 +188,7 @@ def _write_test(walk: PathWriter, choice: Name, chosen: int | Evaluated, test: T
     accept = Continuation(lambda: walk.statement(prim("{}.accept()", choice)), 1)
 
     def evaluate() -> None:
-        if test.is_action:
+        if test.is_action and not (test.follows_size and walk.is_step):
             walk.walk(*test.formula, accept)
         else:
             emitter.guard(*test.formula, walk.fail())

@@ -55,8 +55,10 @@ class BaseEmitter(Binder[T]):
     def is_safe(self, arg: ir.Expr, context: Context) -> bool:
         if isinstance(arg, ir.VariableRef):
             return isinstance(self.current_state, Name)
-        if isinstance(arg, ir.Literal) or self.constant(arg) is not None:
+        if isinstance(arg, ir.Literal):
             return True
+        if self.constant(arg) is not None:
+            return self.constant_value(arg) is not None  # otherwise it is evaluated at its first use
         return isinstance(arg, ir.LocalRef) and isinstance(context.env.get(arg.local), Evaluated)
 
     # --- conditions ---------------------------------------------------------------------------------------------------

@@ -23,12 +23,22 @@ class LabelTest(NamedTuple):
 
 
 def label_test(problem: Problem, expr: ir.Expr) -> LabelTest | None:
-    """Return the test of `pc` that a formula is or starts with, if it names a label."""
-    while isinstance(expr, ir.Junction) and expr.is_and and expr.items:
-        expr = expr.items[0]
+    """Return the test of `pc` that a formula is or starts with, if the action of that label starts with it."""
+    expr = _first_conjunct(expr)
     sides = operands_of(expr, "=")
-    if sides is None or not isinstance(sides[1], ir.Literal) or sides[1].value not in problem.module.definitions:
+    if sides is None or not isinstance(sides[1], ir.Literal) or not isinstance(sides[1].value, str):
+        return None
+    action = problem.module.definitions.get(sides[1].value)
+    if action is None or _first_conjunct(action.body).span != expr.span:
         return None
     left = sides[0]
     counter, process = (left.function, left.arg) if isinstance(left, ir.FunctionApplication) else (left, None)
+    if action.params and not (isinstance(process, ir.LocalRef) and process.local.name == action.params[0].name):
+        return None
     return LabelTest(expr, process) if isinstance(counter, ir.VariableRef) and counter.variable.name == "pc" else None
+
+
+def _first_conjunct(expr: ir.Expr) -> ir.Expr:
+    while isinstance(expr, ir.Junction) and expr.is_and and expr.items:
+        expr = expr.items[0]
+    return expr

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import os
 import signal
 import threading
 import time
@@ -12,11 +11,9 @@ from types import FrameType
 
 from ...model.values.order import sort_key
 from ...model.values.sets import LazySet
-from . import library
-from .program import GENERATED_FILE
+from .speculation import GENERATED_FILE, LIBRARY_FOLDER
 
 SAMPLE_SECONDS = 0.001
-LIBRARY_FOLDER = os.path.dirname(library.__file__)
 INTERRUPTIBLE = {sort_key.__code__, *(kind.elements.__code__ for kind in LazySet.__subclasses__())}
 """The functions that expand and sort a large set. Like generated code, they may fail at any point."""
 

@@ -1,7 +1,9 @@
 """Compiles a model to Python functions: initial states, successors and predicates.
 
 A definition becomes a function when it is first called. A constant expression is evaluated once, at translation time,
-and its value is embedded. A `Program` generates either fast code, or code that checks every operation in order to
+and its value is embedded. If it is costly and lies behind a guard, it is deferred: evaluated at its first use.
+
+A `Program` generates either fast code, or code that checks every operation in order to
 locate an error (see `generate.expressions`).
 """
 
@@ -13,7 +15,8 @@ import warnings
 import weakref
 from collections import Counter
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
-from contextlib import contextmanager
+from contextlib import contextmanager, suppress
+from functools import cache, cached_property
 from types import CodeType, TracebackType
 from typing import Any, NamedTuple
 
@@ -28,13 +31,14 @@ from ...model.values.enumeration import announce_enumeration
 from ...model.values.order import NewString, frozen_strings, string_count
 from ...model.values.text import brief
 from ...model.verifying import is_verifying
+from ..analysis.guards import may_be_costly, unguarded
 from ..codegen import scopes
 from ..codegen.bindings import CURRENT, LOCAL_FUNCTION
 from ..codegen.bindings import State as StateCode
 from ..codegen.context import Context, Evaluated
 from ..codegen.coverage import Coverage
 from ..codegen.optimisations import Optimisations
-from ..codegen.tree import Name, Role, printed
+from ..codegen.tree import Name, Role, call, printed
 from ..operators import row_of
 from . import library
 from .generate import builtins
@@ -46,6 +50,7 @@ from .generate.nesting import compiled
 from .generate.operands import FALSE, FOUND, NEXT, TRUE, Py
 from .generate.printer import Place, lines_of, source_of
 from .runtime import FAILURES
+from .speculation import GENERATED_FILE, MAX_INNER_STEPS, MAX_STEPS, TooCostly, speculate
 
 __all__ = ["FAILURES", "Found", "Function", "Label", "Program", "State"]
 
@@ -55,8 +60,6 @@ Values = Mapping[ir.Local, Value]
 NO_VALUES: Values = {}
 FUNCTION = "F"
 """The prefix of the names of the functions generated for definitions."""
-GENERATED_FILE = "<comitia"
-"""The prefix of the file names of generated code."""
 TOO_MANY: Value = object()
 """A marker that is cached in place of the value of a constant set that has too many elements to be built."""
 LEAVES = frozenset({ir.Literal, ir.LocalRef, ir.VariableRef})
@@ -72,6 +75,13 @@ class _Frame(NamedTuple):
     code: CodeType
     span: Span
     calls: Sequence[ir.Call]
+
+
+class _Deferred(NamedTuple):
+    """A constant that was not evaluated within `steps`. Generated code calls `value` for it."""
+
+    steps: int
+    value: Callable[[], Value]
 
 
 class Program(Namespace):
@@ -108,6 +118,8 @@ class Program(Namespace):
         Each key is an expression's `id`, and its value is the number of strings that existed at the time. Once more
         strings exist, the missing string may be among them, so the evaluation is tried again.
         """
+        self._deferred: dict[object, _Deferred] = {}
+        """The deferred constants, by their `constant_key`."""
         self.offloads = not checked
         """True if slow constants may be evaluated by compiled code."""
         self._oversized = 0
@@ -123,6 +135,19 @@ class Program(Namespace):
             return None
         py = self.embed(value)
         return py if py.kind is not None else py._replace(kind=_kind(node))
+
+    def deferred(self, node: ir.Expr) -> Py | None:
+        if not self.is_deferred(node):
+            return None
+        return Py(call(self.name_of(self._deferred[self.constant_key(node)].value)), _kind(node))
+
+    def is_deferred(self, node: ir.Node) -> bool:
+        """Test whether `constant_value` has left a constant to its first use."""
+        return bool(self._deferred) and self.constant_key(node) in self._deferred
+
+    @cached_property
+    def _unguarded(self) -> dict[object, bool]:
+        return unguarded(self)
 
     def constant_value(self, node: ir.Node, *, may_create_strings: bool = False) -> Value | None:
         """Evaluate a constant expression, and cache the value. Return None if it is not constant or its evaluation
@@ -149,9 +174,15 @@ class Program(Namespace):
                 may_create_strings = True
             if not may_create_strings and self._postponed.get(id(key)) == string_count():
                 return None
+            steps = MAX_INNER_STEPS if self._in_progress else MAX_STEPS
+            if not may_create_strings and key in self._deferred and self._deferred[key].steps >= steps:
+                return None
+            self._deferred.pop(key, None)
             self._in_progress.add(id(key))
             try:
-                value = self._constant(node, may_create_strings)  # type: ignore[arg-type]
+                value = self._constant(node, may_create_strings, steps)  # type: ignore[arg-type]
+            except TooCostly:
+                return None
             except NewString:
                 self._postponed[id(key)] = string_count()
                 return None
@@ -191,10 +222,11 @@ class Program(Namespace):
         """Copy the cached values of constant definitions from another `Program` of the same check."""
         self._constants |= {key: one for key, one in other._constants.items() if isinstance(one[0], ir.Definition)}
 
-    def _constant(self, node: ir.Expr, may_create_strings: bool) -> Value | None:
+    def _constant(self, node: ir.Expr, may_create_strings: bool, steps: int) -> Value | None:
         """Evaluate a constant expression, or return TOO_MANY if it builds a set that is too large.
 
         If a subexpression has already proved too large, return TOO_MANY without trying again, which would be slow.
+        Raise TooCostly if the expression is guarded and takes more than `steps`.
         """
         before = self._oversized
         evaluate = self.compile_value(node, state=False)
@@ -202,8 +234,15 @@ class Program(Namespace):
             return TOO_MANY
         if isinstance(node, ir.SetMap):
             announce_enumeration(lambda: math.prod(map(self._iterations, node.bounds)))
+        key = self.constant_key(node)
         try:
-            return self.run_constant(node, evaluate, may_create_strings=may_create_strings)
+            if may_create_strings or not may_be_costly(self, node) or self._unguarded.get(key, True):
+                return self.run_constant(node, evaluate, may_create_strings=may_create_strings)
+            with frozen_strings():
+                return speculate(evaluate, steps)
+        except TooCostly:
+            self._deferred[key] = _Deferred(steps, cache(evaluate))
+            raise
         except sets.TooManyElements:
             return TOO_MANY
 
@@ -234,7 +273,7 @@ class Program(Namespace):
     ) -> list[Value | None]:
         """Evaluate `node`, which reads no state variable, with `parameter` bound to each of `arguments` in turn.
 
-        Return the list of results, with None where the evaluation fails.
+        Return the list of results, with None where the evaluation fails or takes too long.
         """
         emitter, name = self.emitter(None, None), self.function_name("V")
         names, context = _with_parameters(emitter, [parameter], self.context(values))
@@ -245,13 +284,20 @@ class Program(Namespace):
         except (SpecError, RecursionError, NameError, *FAILURES):
             return [None] * len(arguments)
         found: list[Value | None] = []
-        with frozen_strings():
+
+        def tabulate() -> None:
             for argument in arguments:
                 try:
                     found.append(function(argument))
                 except (SpecError, RecursionError, NameError, NewString, *FAILURES):
                     found.append(None)
-        return found
+
+        with frozen_strings(), suppress(TooCostly):
+            if may_be_costly(self, node):
+                speculate(tabulate, MAX_STEPS)
+            else:
+                tabulate()
+        return found + [None] * (len(arguments) - len(found))
 
     # --- functions ----------------------------------------------------------------------------------------------------
 

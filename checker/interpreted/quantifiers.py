@@ -48,7 +48,8 @@ def constant_truth(program: Program, expr: ir.Expr, values: Values) -> bool | No
 
 def _elements(program: Program, expr: ir.Expr, values: Values) -> Sequence[Value]:
     try:
-        return ordered(program.evaluate(expr, values))
+        found = program.evaluate(expr, values)
+        return ordered(found) if loops_in_order(found) else tuple(found.loop_elements())
     except EVALUATION_FAILURES as failure:
         checked = checked_program(program)
         raise reproduced(failure, program, checked, lambda: ordered(checked.evaluate(expr, values))).located(

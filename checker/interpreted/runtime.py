@@ -350,7 +350,7 @@ def iterate(values: Value) -> Iterable[Value]:
         return range(values.low, values.high + 1)
     if is_finite(values):
         announce_enumeration(values.known_size)
-        return values.elements()
+        return values.loop_elements()
     raise not_enumerable(values)
 
 

@@ -10,7 +10,11 @@ from ..syntax import tree
 
 DEFAULT_VALUE = "defaultInitValue"
 """The constant that a variable without an initial value starts with."""
-ALGORITHM = re.compile(r"--(?P<fair>fair\s+)?algorithm\s+(?P<name>\w+)")
+MAX_NESTING = 8
+COMMENT = r"\(\*(?:(?!\(\*|\*\))[\s\S]|" * MAX_NESTING + "(?!)" + r")*+\*\)" * MAX_NESTING
+GAP = rf"(?:\s|\\\*[^\n]*|{COMMENT})++"
+"""White space and comments, which may be nested MAX_NESTING deep."""
+ALGORITHM = rf"--(?P<fair>fair{GAP})?algorithm{GAP}(?P<name>\w+)"
 BODY = re.compile(r"\s*(?:\{|\(\*|\\\*|(?:variables?|define|macro|procedure|process|fair|begin)\b)")
 BEGIN = re.compile(r"^[^\n]*?\\\*+[ \t]*BEGIN[ \t]+TRANSLATION\b[^\n]*\n", re.MULTILINE)
 END = re.compile(r"^[^\n]*?\\\*+[ \t]*END[ \t]+TRANSLATION\b", re.MULTILINE)
@@ -26,7 +30,7 @@ class Translated(Struct):
 def find_algorithm(source: Source, start: int = 0) -> re.Match[str] | None:
     """Return the first `--algorithm Name` of the file, except where a sentence or a line comment only mentions it."""
     text = source.text
-    for match in ALGORITHM.finditer(text, start) if "algorithm" in text else ():
+    for match in re.compile(ALGORITHM).finditer(text, start) if "--algorithm" in text or "--fair" in text else ():
         before = text[text.rfind("\n", 0, match.start()) + 1 : match.start()]
         if "\\*" not in before and (not before.strip("(* \t") or BODY.match(text, match.end())):
             return match

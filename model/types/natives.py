@@ -29,6 +29,7 @@ def _points() -> Type:
 
 
 _NATIVES: Final[dict[tuple[str, str], Callable[[], Type]]] = {
+    **{("Bitwise", name): lambda: INT for name in ("&", "|", "^^", "Not", "shiftR")},
     ("CSV", "CSVRead"): lambda: FROM_A_FILE,
     ("Combinatorics", "choose"): lambda: INT,
     ("TransitiveClosure", "Warshall"): lambda: AnyType(Reason("it is a transitive closure")),

@@ -70,6 +70,14 @@ class LazySet(LazySetBase):
         """Iterate over the elements in TLC's order."""
         raise not_enumerable(self)
 
+    def loops_in_order(self) -> bool:
+        """Test whether `loop_elements` has the order of `elements`."""
+        return True
+
+    def loop_elements(self) -> Iterator[Value]:
+        """Iterate over the elements in the order in which TLC's quantifiers and CHOOSE take them."""
+        return self.elements()
+
     def size(self) -> int:
         """Return the number of elements. Subclasses override this to compute it without expanding."""
         return len(self.expand())
@@ -128,6 +136,11 @@ class LazySet(LazySetBase):
 
     def __hash__(self) -> int:
         return hash(self.expand()) if self.is_finite() else hash(type(self).__name__)
+
+
+def loops_in_order(value: Value) -> bool:
+    """Test whether a loop over a set takes its elements in ascending order."""
+    return not isinstance(value, LazySet) or value.loops_in_order()
 
 
 def not_enumerable(value: Value) -> EvaluationError:

@@ -23,6 +23,7 @@ from ..notation import Reader
 from .answer import Answer, Found
 
 VERDICTS = {"invariant": Verdict.INVARIANT, "initial": Verdict.PROPERTY, "action": Verdict.ACTION}
+TOO_MANY_ELEMENTS = "a set has too many elements"
 LIMIT_MESSAGES = {
     "overflow": "an integer has more than 61 bits, which the compiled engine cannot hold",
     "depth": "the evaluation recurses too deeply",
@@ -272,6 +273,6 @@ def error_for_fault(fault: str, what: str) -> Exception:
 
     It is an EngineLimit if the cause is a known limit of that engine, and otherwise an AssertionError.
     """
-    if fault in LIMIT_MESSAGES:
-        return EngineLimit(LIMIT_MESSAGES[fault], hint="`--engine interpreted` does not have this limit")
+    if fault in LIMIT_MESSAGES or what == TOO_MANY_ELEMENTS:
+        return EngineLimit(LIMIT_MESSAGES.get(fault, what), hint="`--engine interpreted` does not have this limit")
     return AssertionError(f"the compiled engine failed where the interpreter does not: {brief(what)}")

@@ -70,6 +70,8 @@ class CppEmitter(Emitter):
         constant = self.unit.constant(node)
         if constant is not None and constant.kind == "bool":
             return constant.expr
+        if constant is not None and self.unit.program.is_deferred(node):
+            return self.truth(constant)
         emit = TESTS.get(type(node))
         if isinstance(node, ir.Quantifier) and emit is not None:
             found = memoised(self, node, context, lambda: call("boolean", emit(self, node, context)))

@@ -12,6 +12,7 @@ from typing import Final
 
 from ....model.semantics import ir
 from ....model.semantics.names import bound_by
+from ...analysis.guards import LOOPS
 from ...analysis.reachable import nodes_of
 from ...codegen.bindings import stable_key
 from ...codegen.context import Context, Deferred, Evaluated, InlineOperator, ThunkParameter
@@ -27,7 +28,6 @@ MAX_WORDS = 6
 """The most variables and arguments that a memoised definition may read. A longer key seldom recurs."""
 MAX_SITE_WORDS = 4
 """The most words in the key of a memoised expression."""
-LOOPS = (ir.Quantifier, ir.SetFilter, ir.SetMap, ir.FunctionConstructor, ir.Choose)
 COSTLY_NODES = (*LOOPS, ir.Except, ir.Record, ir.Tuple, ir.SetEnumeration)
 """The IR nodes that loop or allocate, and so are worth memoising.
 

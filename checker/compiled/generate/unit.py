@@ -14,6 +14,7 @@ from ....model.values import core
 from ....model.values.core import Value
 from ....model.values.order import string_order
 from ...analysis.conjuncts import variables_of
+from ...analysis.reachable import nodes_of
 from ...codegen.bindings import INLINE_SIZE
 from ...codegen.context import Context
 from ...codegen.coverage import Coverage
@@ -24,7 +25,7 @@ from ...interpreted.runtime import EVALUATION_FAILURES
 from ...interpreted.symmetry_group import Group
 from ...liveness.formula import Atom
 from ...liveness.plan import Obligation, atoms
-from ...operators import native_of, row_of
+from ...operators import key_of, native_of, row_of
 from ..notation import NotEncodable, encode
 from ..optimise.effects import Dependence, callback_uses
 from ..optimise.fair_actions import FairActions, Labelled, NextWalk, to_compile
@@ -96,7 +97,7 @@ class Unit(UnitBase):
             return None
         value = self.folding.value(node)
         if value is None:
-            return self._evaluated_once(node) if self.folding.is_large(node) else None
+            return self._evaluated_once(node) if self.folding.is_large(node) or self.program.is_deferred(node) else None
         if not has_effects and self._is_better_computed(node, value):
             return self._evaluated_once(node)
         try:
@@ -192,6 +193,9 @@ class Unit(UnitBase):
             return None
         if not facts.reads or facts.primed or facts.impure or facts.free or kind_of_form(definition.body) is not None:
             return None
+        used = nodes_of(self.program, definition.body)
+        if any(isinstance(one, ir.Definition) and key_of(one) == ("FiniteSetsExt", "kSubset") for one in used):
+            return None  # a loop over a bit set would take the elements in another order
         is_function = facts.size > INLINE_SIZE or self.is_memoised(definition)
         return self.layouts.of_state_function(definition.body) if is_function else None
 

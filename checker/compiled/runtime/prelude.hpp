@@ -4,4 +4,5 @@
 #include "search/effects.hpp"
 #include "search/search.hpp"
 #include "values/choices.hpp"
+#include "values/community.hpp"
 #include "values/library.hpp"

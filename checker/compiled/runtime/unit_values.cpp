@@ -11,4 +11,6 @@
 #include "values/layouts.cpp"
 #include "values/memo.cpp"
 #include "values/library.cpp"
+#include "values/community.cpp"
+#include "values/community_graphs.cpp"
 #include "values/text.cpp"

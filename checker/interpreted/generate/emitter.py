@@ -42,7 +42,9 @@ class PythonEmitter(Emitter):
         writer = self.writer
         outside = writer.span, writer.calls
         writer.span, writer.calls = node.span, context.calls
-        if writer.loops >= MAX_LOOPS and isinstance(node, LOOPING):
+        if (deferred := self.program.deferred(node)) is not None:
+            py = deferred
+        elif writer.loops >= MAX_LOOPS and isinstance(node, LOOPING):
             py = Py(self._in_function(node, context, lambda: VALUES[type(node)](self, node, context).code))
         else:
             py = VALUES[type(node)](self, node, context)
@@ -60,7 +62,7 @@ class PythonEmitter(Emitter):
         writer = self.writer
         outside = writer.span, writer.calls
         writer.span, writer.calls = node.span, context.calls
-        if emit is None:
+        if emit is None or self.program.deferred(node) is not None:
             condition = self.truth(self.value(node, context))
         elif writer.loops >= MAX_LOOPS and isinstance(node, LOOPING):
             condition = self._in_function(node, context, lambda: emit(self, node, context))

@@ -49,7 +49,8 @@ def _loop_domain(emitter: Emitter, node: ir.Expr, context: Context, tests: Field
         # If sorting the set fails now, leave that to run time: it is an error only if the loop is reached.
         with suppress(*EVALUATION_FAILURES):
             if sets.is_set(constant) and sets.is_finite(constant) and sets.cardinality(constant) <= MAX_PRESORTED:
-                return emitter.program.name_of(ordered(constant))
+                elements = ordered(constant) if sets.loops_in_order(constant) else tuple(constant.loop_elements())
+                return emitter.program.name_of(elements)
         return call("iterate", emitter.embed(constant).code)
     if isinstance(node, ir.Builtin) and node.operator.name == ".." and node.operator.module == "Naturals":
         low, high = (emitter.value(arg, context) for arg in node.args)

@@ -121,6 +121,10 @@ class Namespace(AnalysedProblem):
         }
 
     @abstractmethod
+    def deferred(self, node: ir.Expr) -> Py | None:
+        """Return the code for a constant that `constant` has left to its first use, or None for any other node."""
+
+    @abstractmethod
     def constant(self, node: ir.Expr) -> Py | None:
         """Return the code for the value of a constant expression; None if it is not constant or cannot be evaluated
         yet.

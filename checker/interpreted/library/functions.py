@@ -3,15 +3,18 @@
 from __future__ import annotations
 
 from collections.abc import Callable
+from contextlib import suppress
 
 from ....model.diagnostics import EvaluationError
-from ....model.values.core import FALSE, TRUE, Value, boolean, expanded, function, kind_of
+from ....model.values.core import FALSE, TRUE, LazyFunction, Value, boolean, expanded, function, kind_of
 from ....model.values.order import ordered
-from ....model.values.sets import FunctionSet, RecordSet, cardinality
+from ....model.values.sets import RecordSet, cardinality
 from ....model.values.text import brief
 from ..runtime import apply, as_function, domain_set, equal, iterate
 
 Binary = Callable[[Value, Value], Value]
+FEW_VALUES = 16
+"""This many values are faster to compare in pairs than to sort."""
 
 
 def as_range(value: Value) -> Value:
@@ -29,6 +32,11 @@ def is_injective(value: Value) -> Value:
                 f"IsInjective needs a function, not {brief(value)}", expected="a function", got=kind_of(value)
             )
         values = value[1:]
+    if set(map(type, values)) in ({int}, {str}):
+        return boolean(len(set(values)) == len(values))
+    if len(values) > FEW_VALUES:
+        with suppress(EvaluationError):  # the loop below decides whether incomparable values are an error
+            return boolean(len(ordered(frozenset(values))) == len(values))
     for position, item in enumerate(values):
         if any(equal(item, other) for other in values[position + 1 :]):
             return FALSE
@@ -58,7 +66,7 @@ def fold_function(op: Binary, base: Value, value: Value) -> Value:
 
 
 def _require_function(operator: str, value: Value) -> None:
-    if type(expanded(value)) is not tuple:
+    if not isinstance(value, LazyFunction) and type(expanded(value)) is not tuple:
         raise EvaluationError(
             f"{operator} needs a function, not {brief(value)}", expected="a function", got=kind_of(value)
         )
@@ -76,22 +84,6 @@ def sum_function_on_set(value: Value, values: Value) -> Value:
 
 def sum_function(value: Value) -> Value:
     return sum_function_on_set(value, domain_set(value))
-
-
-def injection(source: Value, target: Value) -> Value:
-    values = FunctionSet(source, target).elements() if cardinality(source) <= cardinality(target) else ()
-    return frozenset(value for value in values if len(set(value[1:])) == len(value) - 1)
-
-
-def surjection(source: Value, target: Value) -> Value:
-    wanted = frozenset(ordered(target))
-    if cardinality(source) < len(wanted):
-        return frozenset()
-    return frozenset(value for value in FunctionSet(source, target).elements() if wanted <= set(value[1:]))
-
-
-def bijection(source: Value, target: Value) -> Value:
-    return injection(source, target) if cardinality(source) == cardinality(target) else frozenset()
 
 
 def exists_injection(source: Value, target: Value) -> Value:

@@ -12,6 +12,12 @@ from ....model.values.text import brief
 from ..runtime import apply, as_function
 
 
+def _integer(name: str, value: Value) -> int:
+    if type(value) is not int:
+        raise EvaluationError(f"{name} of {brief(value)}", expected="an integer", got=kind_of(value))
+    return value
+
+
 def _natural(name: str, value: Value) -> int:
     if type(value) is not int or value < 0:
         raise EvaluationError(f"{name} of {brief(value)}", expected="a natural number", got=kind_of(value))
@@ -23,7 +29,7 @@ def _natural(name: str, value: Value) -> int:
 
 def _bits(symbol: str, combine: Callable[[int, int], int]) -> Callable[[Value, Value], Value]:
     def combined(a: Value, b: Value) -> Value:
-        return combine(_natural(symbol, a), _natural(symbol, b))
+        return combine(_integer(symbol, a), _integer(symbol, b))
 
     return combined
 
@@ -43,11 +49,14 @@ counted_and, counted_or, counted_xor = map(_with_counters, (bit_and, bit_or, bit
 
 
 def bit_not(value: Value) -> Value:
-    return (1 << _natural("Not", value).bit_length()) - 1 - value
+    return 0 if _integer("Not", value) < 0 else (1 << value.bit_length()) - 1 - value
 
 
 def shift_right(value: Value, places: Value) -> Value:
-    return _natural("shiftR", value) >> _natural("shiftR", places)
+    """Shift zeros in from the left. As in TLC, a negative number stands for its 32 bits in two's complement."""
+    if _integer("shiftR", value) < -(1 << 31):
+        raise EvaluationError(f"shiftR of {brief(value)}", expected="a natural number, or a negative one of 32 bits")
+    return (value + (1 << 32) if _natural("shiftR", places) and value < 0 else value) >> places
 
 
 # --- Combinatorics, DyadicRationals ----------------------------------------------------------------------------------

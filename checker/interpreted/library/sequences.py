@@ -305,10 +305,10 @@ def replace_first_sub_seq(new: Value, old: Value, value: Value) -> Value:
     if type(new) is type(old) is type(value) is str:
         return ranked(value.replace(old, new, 1))
     items, part = _items("ReplaceFirstSubSeq", value), _items("ReplaceFirstSubSeq", old)
-    place = _occurrence(items, part, 0)
+    put, place = _items("ReplaceFirstSubSeq", new), _occurrence(items, part, 0)
     if place is None:
         return value
-    return sequence((*items[:place], *_items("ReplaceFirstSubSeq", new), *items[place + len(part) :]))
+    return sequence((*items[:place], *put, *items[place + len(part) :]))
 
 
 def replace_all_sub_seqs(new: Value, old: Value, value: Value) -> Value:

@@ -122,6 +122,22 @@ class SubsetsOfSize(LazySet):
     def elements(self) -> Iterator[Value]:
         return map(frozenset, combinations(ordered(self.base), self.k)) if self.k >= 0 else iter(())
 
+    def loops_in_order(self) -> bool:
+        return not 1 < self.k < cardinality(self.base) - 1
+
+    def loop_elements(self) -> Iterator[Value]:
+        """Iterate as TLC does: by the greatest element, then by the next one, and so on."""
+        items = ordered(self.base)
+
+        def subsets(size: int, end: int, chosen: tuple[Value, ...]) -> Iterator[Value]:
+            if size == 0:
+                yield frozenset(chosen)
+                return
+            for last in range(size - 1, end):
+                yield from subsets(size - 1, last, (items[last], *chosen))
+
+        return self.elements() if self.loops_in_order() else subsets(self.k, len(items), ())
+
     def size(self) -> int:
         count = cardinality(self.base)
         if not 0 <= self.k <= count:

@@ -26,7 +26,6 @@ EXAMPLES = {
 }
 INTERPRETED = {
     ("GraphViz", "DotDiGraph"): "[node |-> {x}, edge |-> {}], ToString, ToString",
-    ("VectorClocks", "CausalOrder"): "<<x>>, LAMBDA e : <<1>>, LAMBDA e : 1, LAMBDA c : DOMAIN c",
 }
 OVERRIDDEN = [
     key for key, row in ROWS.items() if row.in_tlc and (key in EXAMPLES or key[1] in APPLICATIONS.get(key[0], ()))
@@ -87,4 +86,9 @@ def test_an_operator_that_only_the_interpreter_has_is_not_compiled(tmp_path, key
 def test_each_translated_body_is_compared_with_its_override():
     translated = {key for key, row in ROWS.items() if row.arity and not row.cpp and Trait.NO_BODY not in row.traits}
     untested = {name for home, name in translated if standard_text(home) and name not in APPLICATIONS.get(home, ())}
-    assert untested == {"And", "Or", "Xor", "Reduce"}  # LOCAL definitions
+    assert not untested
+
+
+def test_no_operator_that_tlc_has_in_java_is_translated_from_its_body():
+    overridden = {key: row for key, row in ROWS.items() if row.arity and row.in_tlc and standard_text(key[0])}
+    assert not [key for key, row in overridden.items() if not row.cpp and Trait.NO_BODY not in row.traits]

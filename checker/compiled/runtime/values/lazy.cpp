@@ -270,6 +270,7 @@ static i64 power_of(i64 base, i64 exponent) {
 
 static i64 binomial(i64 n, i64 k) {
     if (k < 0 || k > n) return 0;
+    k = std::min(k, n - k);
     i64 result = 1;
     for (i64 i = 1; i <= k; i++) result = times(result, n - k + i) / i;
     return result;
@@ -428,16 +429,35 @@ static Generator* interval_elements(i64 low, i64 high) {
     return made;
 }
 
+// Enumerates kSubset as TLC does: by the greatest element, then by the next one, and so on.
+struct SizedSubsetElements : SubsetElements {
+    bool advance() {
+        if (!is_started) return is_started = true;
+        for (u32 i = 0; i < size; i++) {
+            if (chosen[i] + 1 == (i + 1 < size ? chosen[i + 1] : free_count)) continue;
+            chosen[i]++;
+            while (i-- > 0) chosen[i] = i;
+            return true;
+        }
+        return false;
+    }
+};
+
+static Generator* sized_subsets(V base, i64 size) {
+    if (size < 0 || size > cardinality(base)) return interval_elements(1, 0);
+    auto* made = new (allocate(sizeof(SizedSubsetElements))) SizedSubsetElements{*subset_elements(base, size, size)};
+    made->next = next_of<SizedSubsetElements>;
+    made->pass = skip_elements<SizedSubsetElements>;
+    return made;
+}
+
 static Generator* lazy_generator(V v) {
     Object* set = object_of(v);
     const V* parts = set->items();
     switch (set->kind) {
         case INTERVAL: return interval_elements(int_of(parts[0]), int_of(parts[1]));
         case SUBSET: return subset_elements(parts[0], 0, cardinality(parts[0]));
-        case SIZED_SUBSETS: {
-            i64 size = int_of(parts[1]);
-            return size < 0 ? interval_elements(1, 0) : subset_elements(parts[0], size, size);
-        }
+        case SIZED_SUBSETS: return sized_subsets(parts[0], int_of(parts[1]));
         case FUNCTION_SET: return functions(set);
         case RECORD_SET: return tuples(parts + 1, set->size - 1, domain_of(parts[0]));
         case PRODUCT: return tuples(parts, set->size, nullptr);
@@ -466,7 +486,7 @@ COLD static void expand_if_small(Object* set) {
 Generator* generator_of(V v) {
     if (!is_set(v)) not_enumerable();
     Object* set = object_of(v);
-    if (__atomic_load_n(&set->expanded, __ATOMIC_ACQUIRE) != nullptr) return array(v);
+    if (set->kind != SIZED_SUBSETS && __atomic_load_n(&set->expanded, __ATOMIC_ACQUIRE) != nullptr) return array(v);
     if (!is_finite(v)) not_enumerable();
     bool is_constant = (set->flags & PERMANENT) && set->kind >= SUBSET && set->kind <= PRODUCT;
     if (is_constant && __atomic_load_n(&set->detail, __ATOMIC_RELAXED) != SIZE_TESTED) expand_if_small(set);

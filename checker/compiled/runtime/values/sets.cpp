@@ -74,6 +74,8 @@ void Collector::add(V item) {
 }
 
 V Collector::filtered() {
+    // Newly built sets may come from a loop over kSubset, which is not ascending.
+    if (size > 1 && is_kind(items[0], SET) && !is_interned(items[0])) return set();
     Object* object = new_object(SET, size);
     copy_values(object->items(), items, size);
     return value_of(object);

@@ -189,7 +189,7 @@ struct Collector {
     void add(V item);
     V set() { return make_set(items, size); }
     V sequence() { return make_sequence(items, size); }
-    V filtered();  // Build a set from elements that were added in sorted order, without duplicates.
+    V filtered();  // Build a set from elements that were added in the order of a loop, without duplicates.
 };
 
 // A lazy `{x \in S : P(x)}` over a lazy set S. Elements are tested on demand.

@@ -1,0 +1,87 @@
+"""Finds the constant expressions that a check may never need, because each of their uses lies behind a guard."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from enum import IntEnum
+
+from ...model.semantics import ir
+from ..operators import INLINE, row_of
+from .problem import AnalysedProblem
+from .reachable import nodes_of, searched
+
+LOOPS = (ir.Quantifier, ir.SetFilter, ir.SetMap, ir.FunctionConstructor, ir.Choose)
+
+
+class Guard(IntEnum):
+    """The strongest condition on the way to an expression."""
+
+    NONE = 0
+    VARIABLE = 1
+    CONSTANT = 2
+
+
+def unguarded(program: AnalysedProblem) -> dict[object, bool]:
+    """Map each node and definition that a check can reach to whether it may be evaluated in advance.
+
+    TLC evaluates constant definitions at start-up, and their values give the types of variables. So such a definition
+    counts as guarded only behind a constant condition.
+    """
+    problem = program.problem
+    named = [*problem.module.assumptions, *problem.temporal_properties, *problem.postconditions]
+    roots = [*searched(problem), *problem.fairness, *(one.expr for one in named)]
+    weakest: dict[object, Guard] = {}
+    pending: list[tuple[ir.Node | ir.Definition, Guard]] = [(root, Guard.NONE) for root in roots]
+    for root in roots:
+        program.analysis.facts(root)  # tells the analysis which definitions belong to a LET
+    while pending:
+        node, guard = pending.pop()
+        if node in weakest and weakest[node] <= guard:
+            continue
+        weakest[node] = guard
+        if isinstance(node, ir.Definition):
+            pending.append((node.body, guard))
+            continue
+        pending += [(child, max(guard, own)) for child, own in _children(program, node)]
+        if isinstance(node, ir.Call | ir.OperatorRef) and isinstance(node.target, ir.Definition | ir.Constant):
+            target = program.resolve(node.target)
+            if isinstance(target, ir.Definition):
+                is_constant = not target.params and program.analysis.is_closed(node)
+                pending.append((target, Guard.NONE if is_constant and guard is Guard.VARIABLE else guard))
+    return {node: guard is Guard.NONE for node, guard in weakest.items()}
+
+
+def _children(program: AnalysedProblem, node: ir.Node) -> Iterator[tuple[ir.Node, Guard]]:
+    """Yield the operands of a node, each with the guard that the node puts before it."""
+    if isinstance(node, ir.Let):
+        yield node.body, Guard.NONE
+        return
+    conditions: list[ir.Node] = []
+    match node:
+        case ir.Junction():
+            conditions += node.items
+        case ir.If():
+            conditions.append(node.condition)
+        case ir.Case():
+            conditions += [condition for condition, _ in node.arms]
+        case ir.Builtin() if node.operator.name == "=>":
+            conditions.append(node.args[0])
+        case _:
+            pass
+    is_lazy = isinstance(node, (ir.Call, ir.Update, *LOOPS))  # an argument may be unused, and a set may be empty
+    guard = Guard.NONE
+    for child in ir.children(node):
+        yield child, Guard.VARIABLE if is_lazy and not isinstance(child, ir.Bound) else guard
+        if child in conditions:
+            guard = max(guard, Guard.CONSTANT if program.analysis.is_closed(child) else Guard.VARIABLE)
+
+
+def may_be_costly(program: AnalysedProblem, root: ir.Node) -> bool:
+    """Test whether an expression has a loop or a recursion, or lets the library build a set."""
+    for node in nodes_of(program, root):
+        if isinstance(node, LOOPS) or (isinstance(node, ir.Definition) and node.is_recursive):
+            return True
+        row = row_of(node.operator) if isinstance(node, ir.Builtin) else None
+        if row is not None and row.kind == "set" and row.home not in (INLINE, "runtime"):
+            return True
+    return False
