@@ -1,6 +1,6 @@
 """Recognises the actions that PlusCal makes of labels, so that explanations can speak of processes.
 
-The action of a label L starts with the guard `pc[self] = "L"`, or with `pc = "L"` if there are no processes.
+The action of a label L has the guard `pc[self] = "L"`, or with `pc = "L"` if there are no processes.
 """
 
 from __future__ import annotations
@@ -23,13 +23,16 @@ class LabelTest(NamedTuple):
 
 
 def label_test(problem: Problem, expr: ir.Expr) -> LabelTest | None:
-    """Return the test of `pc` that a formula is or starts with, if the action of that label starts with it."""
-    expr = _first_conjunct(expr)
+    """Return the conjunct of a formula by which the action of a label tests that its own process is there."""
+    return next(filter(None, (_as_label_test(problem, one) for one in _conjuncts(expr))), None)
+
+
+def _as_label_test(problem: Problem, expr: ir.Expr) -> LabelTest | None:
     sides = operands_of(expr, "=")
     if sides is None or not isinstance(sides[1], ir.Literal) or not isinstance(sides[1].value, str):
         return None
     action = problem.module.definitions.get(sides[1].value)
-    if action is None or _first_conjunct(action.body).span != expr.span:
+    if action is None or all(one.span != expr.span for one in _conjuncts(action.body)):
         return None
     left = sides[0]
     counter, process = (left.function, left.arg) if isinstance(left, ir.FunctionApplication) else (left, None)
@@ -38,7 +41,7 @@ def label_test(problem: Problem, expr: ir.Expr) -> LabelTest | None:
     return LabelTest(expr, process) if isinstance(counter, ir.VariableRef) and counter.variable.name == "pc" else None
 
 
-def _first_conjunct(expr: ir.Expr) -> ir.Expr:
-    while isinstance(expr, ir.Junction) and expr.is_and and expr.items:
-        expr = expr.items[0]
-    return expr
+def _conjuncts(expr: ir.Expr) -> list[ir.Expr]:
+    if isinstance(expr, ir.Junction) and expr.is_and:
+        return [one for item in expr.items for one in _conjuncts(item)]
+    return [expr]

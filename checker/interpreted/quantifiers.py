@@ -8,6 +8,7 @@ from collections.abc import Iterator, Sequence
 from ...model.semantics import ir
 from ...model.values.core import Bool, Value
 from ...model.values.order import NewString, frozen_strings, ordered
+from ...model.values.sets import loops_in_order
 from .failures import checked_program, reproduced
 from .program import Program, Values
 from .runtime import EVALUATION_FAILURES, components

@@ -21,7 +21,7 @@ LIBRARY = [
     "Pairs # {} /\\ (CHOOSE p \\in Pairs : SumSet(p) = 5) = {2, 3}",
     "{p \\in kSubset(2, 1..n) : SumSet(p) = 5} = {{1, 4}, {2, 3}}",
     "kSubset(2, 1..n) = {p \\in SUBSET (1..n) : Cardinality(p) = 2}",
-    "<<(n + 2) & (-(n + 2)), (-n) | 1, (-n) ^^ 5, Not(-n), Not(n), shiftR(1 - n, 1)>> = <<2, -3, -7, 0, 3, 2147483646>>",
+    "<<(n + 2) & (-2 - n), (-n) | 1, (-n) ^^ 5, Not(-n), Not(n), shiftR(1 - n, 1)>> = <<2, -3, -7, 0, 3, 2147483646>>",
     "<<1, 2, n>> \\in Injection(1..3, Nat) /\\ <<1, n, n>> \\notin Injection(1..3, Nat)",
     "[i \\in 1..5 * n |-> i] \\in Bijection(1..20, 1..5 * n) \\cap Surjection(1..20, 1..5 * n)",
     "SelectInSeq(<<n, 0>>, LAMBDA e : 4 \\div e = 1) = 1",

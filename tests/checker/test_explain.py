@@ -217,3 +217,14 @@ def test_generated_formulas_are_quoted_from_the_translation(tmp_path):
     output, _ = run(tmp_path, LOCKS, "SPECIFICATION Spec PROPERTY Termination", "--no-deadlock")
     assert 'FALSE pc[self] = "Done"' in output and "WF_vars(one) does not apply" in output
     assert "--algorithm" not in output and 'pc[1] = "A' not in output
+
+
+def test_a_test_of_another_process_is_no_label(tmp_path):
+    body = r"""VARIABLES pc, lock
+Init == pc = [p \in 1..2 |-> "Idle"] /\ lock = 0
+Idle(p) == pc[p] = "Idle" /\ lock = 0 /\ lock' = p /\ pc' = [pc EXCEPT ![p] = "Wait"]
+Wait(p) == pc[3 - p] = "Idle" /\ pc[3 - p] = "Wait" /\ pc[p] = "Wait" /\ UNCHANGED <<pc, lock>>
+Next == \E p \in 1..2 : Idle(p) \/ Wait(p)"""
+    _, report = run(tmp_path, body, "INIT Init NEXT Next")
+    waiting = {(one["waits"], one["name"]) for one in report["explanation"]["actions"]}
+    assert waiting == {("process 1", "Wait"), ("process 2", "Idle")}

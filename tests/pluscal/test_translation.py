@@ -30,3 +30,9 @@ def test_the_checksum_is_the_official_one(seed, expected):
     except SpecError:
         found = "rejected"
     assert found == expected
+
+
+@pytest.mark.parametrize("gap", [" \\* second attempt\n", " (* a (* nested *) one *) ", "(**)", "\n\n"])
+def test_comments_may_stand_in_the_header(gap):
+    header = find_algorithm(Source("M.tla", f"(* --fair{gap}algorithm{gap}Counter begin skip end algorithm *)"))
+    assert header["name"] == "Counter" and header["fair"]

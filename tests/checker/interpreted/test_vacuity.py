@@ -325,3 +325,16 @@ Next == x' = (x + 1) % 3 \\/ {disjuncts}
     assert [warning.partition("enabled: ")[2] for warning in told] == [
         f"{reason} {'were' if ', `' in reason else 'was'} never TRUE" for reason in REASONS.values()
     ]
+
+
+@pytest.mark.parametrize("engine", [InterpretedEngine(), pytest.param(CompiledEngine(), marks=pytest.mark.slow)])
+def test_a_pruned_subset_of_the_wrong_size_satisfies_no_guard(tmp_path: Path, engine: Engine) -> None:
+    guards = [r"4 \in t", r"{4, 5} \subseteq t", r"\A e \in t : e > 3", r"(5 \in t \/ 6 \in t)"]
+    actions = "".join(
+        f"A{number} == \\E t \\in SUBSET (1..7) : Cardinality(t) = 1 /\\ 3 \\in t /\\ ({guard}) /\\ x' = t\n"
+        for number, guard in enumerate(guards)
+    )
+    module = f"---- MODULE M ----\nEXTENDS Integers, FiniteSets\nVARIABLE x\nInit == x = {{}}\n{actions}"
+    module += "Next == A0 \\/ A1 \\/ A2 \\/ A3 \\/ UNCHANGED x\n===="
+    found = engine.check(problem(tmp_path, "INIT Init NEXT Next", module)).warnings
+    assert [re.findall("`(.*?)`", one) for one in found] == [*([one] for one in guards[:3]), [r"5 \in t", r"6 \in t"]]

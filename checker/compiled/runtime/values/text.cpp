@@ -47,11 +47,19 @@ static V read_string(const char*& text) {
     return string_of(bytes, size);
 }
 
+// Return true if a value contains a kSubset. Interning would expand that, and so change the order of loops over it.
+static bool has_sized_subsets(V v) {
+    if (!is_explicit(v) || is_interned(v)) return is_kind(v, SIZED_SUBSETS);
+    for (u32 i = 0; i < object_of(v)->size; i++)
+        if (has_sized_subsets(object_of(v)->items()[i])) return true;
+    return false;
+}
+
 // Intern a value if `interns` is true. Return the value unchanged if interning fails. It fails for a constant that
 // contains a set of incomparable elements, and such a set is an error only when certain operators are applied to it.
 static V interned_if(V v, bool interns) {
     try {
-        return interns ? intern(v) : v;
+        return interns && !has_sized_subsets(v) ? intern(v) : v;
     } catch (const Fault&) {
         return v;
     }
