@@ -47,11 +47,12 @@ static V read_string(const char*& text) {
     return string_of(bytes, size);
 }
 
-// Return true if a value contains a kSubset. Interning would expand that, and so change the order of loops over it.
-static bool has_sized_subsets(V v) {
-    if (!is_explicit(v) || is_interned(v)) return is_kind(v, SIZED_SUBSETS);
+// Return true if a value contains a set that interning must not expand: a kSubset has its own order in loops, and
+// IsInjective takes a set of records only in its lazy form.
+static bool must_stay_lazy(V v) {
+    if (!is_explicit(v) || is_interned(v)) return is_kind(v, SIZED_SUBSETS) || is_kind(v, RECORD_SET);
     for (u32 i = 0; i < object_of(v)->size; i++)
-        if (has_sized_subsets(object_of(v)->items()[i])) return true;
+        if (must_stay_lazy(object_of(v)->items()[i])) return true;
     return false;
 }
 
@@ -59,7 +60,7 @@ static bool has_sized_subsets(V v) {
 // contains a set of incomparable elements, and such a set is an error only when certain operators are applied to it.
 static V interned_if(V v, bool interns) {
     try {
-        return interns && !has_sized_subsets(v) ? intern(v) : v;
+        return interns && !must_stay_lazy(v) ? intern(v) : v;
     } catch (const Fault&) {
         return v;
     }
