@@ -12,7 +12,9 @@ from contextlib import suppress
 
 from ...model.diagnostics import SpecError
 from ...model.semantics import ir
+from ..analysis.reachable import nodes_of
 from ..analysis.strings import Traits
+from ..operators import Effect, Row, Trait, native_of, row_of
 from .program import Program, Values
 from .quantifiers import instances
 from .runtime import EVALUATION_FAILURES
@@ -26,13 +28,25 @@ def create_startup_strings(program: Program) -> None:
     problem, module = program.problem, program.problem.module
     # Evaluate in a separate `Program`, so that definitions that the model never uses stay out of the coverage report.
     scratch = Program(problem, registers=program.registers)
+    may_have_written = False
     for name in module.startup_values:
         definition = program.resolve(module.constants.get(name) or module.definitions.get(name))
         if isinstance(definition, ir.Definition) and not definition.params and _may_create(program, definition):
-            scratch.constant_value(ir.Call(definition.body.span, definition), may_create_strings=True)
+            use = ir.Call(definition.body.span, definition)
+            # A definition that writes a file does so where it is used. Later ones must not read the file before that.
+            rows = [row for node in nodes_of(program, use) if (row := _row_of(node)) is not None]
+            may_have_written |= any(row.effect is Effect.FULL and Trait.CREATES_STRING in row.traits for row in rows)
+            if not (may_have_written and any(Trait.READS_FILE in row.traits for row in rows)):
+                scratch.constant_value(use, may_create_strings=True)
     if problem.next is not None:
         _split(scratch, problem.next, {})
     program.adopt_constants(scratch)
+
+
+def _row_of(node: ir.Node | ir.Definition) -> Row | None:
+    if isinstance(node, ir.Definition):
+        return native_of(node)
+    return row_of(node.operator) if isinstance(node, ir.Builtin) else None
 
 
 def _may_create(program: Program, definition: ir.Definition) -> bool:

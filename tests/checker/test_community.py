@@ -5,6 +5,7 @@ It writes files, and runs `echo`, `cat` and shells that print variables. The ass
 
 from __future__ import annotations
 
+import shutil
 from pathlib import Path
 
 import pytest
@@ -72,13 +73,14 @@ def test_assumptions(corpus: list[Path], tmp_path: Path, monkeypatch, engine, ar
     folders = [path.parent.absolute() for path in corpus if path.name == "AllTestsUnix.tla"]
     if not folders:
         pytest.skip("the corpus has no tests/AllTestsUnix.tla")
-    # The tests read and write paths relative to their checkout. Run them in a temporary folder that links to it.
-    (tmp_path / "tests").symlink_to(folders[0])
+    # The tests read and write paths relative to their checkout. Run a copy, which finds no file of an earlier run.
+    copy = shutil.copytree(folders[0], tmp_path / "tests")
+    (copy / "IOUtilsUnixTests.tla").write_text((copy / "IOUtilsUnixTests.tla").read_text().replace('"/tmp/', '"'))
     (tmp_path / "Root.tla").write_text(ROOT)
     monkeypatch.chdir(tmp_path)
     for name, value in VARIABLES.items():
         monkeypatch.setenv(name, value)
-    problem = build_problem(load_module(tmp_path / "Root.tla", folders[:1]), read_config(Source("cfg", CONFIG)))
+    problem = build_problem(load_module(tmp_path / "Root.tla", [copy]), read_config(Source("cfg", CONFIG)))
     assumptions = problem.module.assumptions
     kept = [one for one in assumptions if not any(part in one.span.text for part in LEFT_OUT)]
     print(f"{len(kept)} of {len(assumptions)} assumptions")
@@ -88,4 +90,4 @@ def test_assumptions(corpus: list[Path], tmp_path: Path, monkeypatch, engine, ar
         problem.invariants += [NamedExpr(one.span.place, one.expr) for one in kept]
         assert hide_arguments(problem) > 700
     result = engine().check(problem)
-    assert result.verdict is Verdict.PASS, result.error or result.violated
+    assert result.verdict is Verdict.PASS, result.error or result.violated or result.violated_at

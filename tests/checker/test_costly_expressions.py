@@ -76,3 +76,15 @@ def test_the_error_of_a_deferred_constant_has_its_place(tmp_path, monkeypatch):
     monkeypatch.setattr(program, "MAX_STEPS", 10_000)
     result = checked(tmp_path, InterpretedEngine, ["n = 4 => n < 1 + <<1>>[Fibonacci(20)]"])
     assert result.error.span.text == "<<1>>[Fibonacci(20)]"
+
+
+def test_a_constant_reads_the_file_that_an_earlier_one_writes(tmp_path, monkeypatch):
+    monkeypatch.chdir(tmp_path)
+    module = """---- MODULE M ----
+EXTENDS CSV
+Written == CSVWrite("%1$s", <<1>>, "rows.csv")
+ASSUME Written
+Rows == CSVRecords("rows.csv")
+ASSUME Rows = 1
+===="""
+    assert InterpretedEngine().check(problem(tmp_path, "", module)).verdict is Verdict.PASS
