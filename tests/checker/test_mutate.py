@@ -276,7 +276,7 @@ def test_properties_and_constraints_have_no_mutants(tmp_path):
 
 
 @pytest.mark.parametrize(
-    "check", ["Check(x < 1, <<>>)", 'LET a == x < 1 IN Assert(a, "")', r'x < 1 \/ Assert(FALSE, "")']
+    "check", ["Check(x < 1, <<>>)", 'LET a == x < 1 IN Assert(a, "")', 'IF x < 1 THEN TRUE ELSE Assert(FALSE, "")']
 )
 def test_a_changed_condition_of_an_assertion_is_no_kill(tmp_path, check):
     body = START + 'RECURSIVE Check(_, _)  Check(c, s) == IF s = <<>> THEN Assert(c, "") ELSE Check(c, <<>>)  '
