@@ -1,7 +1,7 @@
 ---------------------------- MODULE HotStuffSync ----------------------------
 (*****************************************************************************)
 (* Liveness of chained HotStuff with the view synchronisation of             *)
-(* impl/hotstuff/pacemaker.py, up to the first commit. Every step is a step  *)
+(* impl/hotstuff/core.py, up to the first commit. Every step is a step       *)
 (* of HotStuff.                                                              *)
 (*                                                                           *)
 (* Time is modelled by priorities. In views before Good, a timer may expire  *)

@@ -2,7 +2,7 @@
 
 `released_models.json` has one digest for each model of each release. It covers the model's name, its number of
 generated states, its variables, and the hashes of its files. A checkpoint matches only if today's model has the same
-name, count and variables. It has format 2 or 3, so the search checks its states again and warns.
+name, count and variables. If it has format 2 or 3, the search checks its states again and warns.
 """
 
 from __future__ import annotations
