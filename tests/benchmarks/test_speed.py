@@ -11,9 +11,10 @@ from click.testing import CliRunner
 
 from ..checker.interpreted.models import COUNTER, COUNTER_CONFIG
 from ..tools.benchmarks import speed
-from ..tools.benchmarks.checkers import Run, RunLog
+from ..tools.benchmarks.checkers import Run, Survey
 from ..tools.benchmarks.corpus import HALVES, Model, half_of, models_in
 from ..tools.benchmarks.speed import Row, measure, report, selected
+from ..tools.runner import Log
 
 
 def write(folder, files):
@@ -36,7 +37,7 @@ def test_the_survey_stops_at_four_long_models_and_resumes(tmp_path, monkeypatch)
     monkeypatch.setattr(speed, "run_tlc", lambda *_: Run(*next(answers)))
 
     def survey(timeouts):
-        found = selected(tmp_path, RunLog(tmp_path / "survey.json"), timeouts)
+        found = selected(tmp_path, Survey(tmp_path / "survey.json"), timeouts)
         return [(run.seconds, model.check_deadlock) for model, run in found]
 
     assert survey(1) == [(1, True), (5, True)]
@@ -60,7 +61,7 @@ def test_failures_stay_in_the_table_and_in_the_mean():
 def test_counts_that_differ_must_equal_those_of_one_worker(alone, has_failed, tmp_path, monkeypatch):
     monkeypatch.setattr(speed, "run_tlc", lambda *_: alone)
     monkeypatch.setattr(speed, "run_comitia", lambda *_: Run("pass", 1, 9, 4))
-    row = measure(None, Model("M", None, None), Run("pass", 40, 9, 5), RunLog(tmp_path / "r.json"), reuses_tlc=True)
+    row = measure(None, Model("M", None, None), Run("pass", 40, 9, 5), Log(None, {}), reuses_tlc=True)
     assert (row.has_failed, row.tlc.seconds) == (has_failed, 40)
 
 
@@ -76,7 +77,7 @@ def test_both_checkers_run_on_the_tuning_half_only(tmp_path, monkeypatch):
     monkeypatch.chdir(tmp_path)
     for name in ("lemmy+BlockingQueue", "lemmy+PageQueue"):
         write(Path("corpus", name), {"Counter.tla": COUNTER, "models/Counter_small.cfg": COUNTER_CONFIG})
-    arguments = ["corpus", "--survey=s.json", "--results=r.json", f"--comitia={Path(sys.executable).parent}/comitia"]
+    arguments = ["corpus", "--survey=s.json", "--out=r.json", f"--comitia={Path(sys.executable).parent}/comitia"]
     result = CliRunner().invoke(speed.main, arguments, catch_exceptions=False)
     assert result.exit_code == 0, result.output
     assert re.search(r"\| lemmy/BlockingQueue: models/Counter_small \| [1-9].* \| pass \|", result.output)

@@ -18,6 +18,7 @@ from comitia.checker.codegen.optimisations import Optimisations
 from comitia.model.diagnostics import InputError
 
 from ..tools.campaigns import engines as campaign
+from ..tools.runner import read_log
 from .generator.specs import Spec, generate
 from .runner.bench import RUNS, Bench, Setup
 from .runner.comparison import TLC, WORKAROUNDS, differences, with_workarounds
@@ -139,7 +140,6 @@ def test_shrinking_keeps_the_failure_and_drops_the_rest() -> None:
 @pytest.mark.slow
 def test_a_campaign_resumes(tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> None:
     for count in ("1", "2"):
-        campaign.main(["--out", str(tmp_path), "--count", count, "--runs", "interpreted"])
-    lines = (tmp_path / "results.jsonl").read_text(encoding="utf-8").splitlines()
-    assert [json.loads(line)["seed"] for line in lines] == [0, 1]
+        campaign.main(["--out", str(tmp_path / "log"), "--count", count, "--runs", "interpreted"])
+    assert list(read_log(tmp_path / "log")[1]) == ["0", "1"]
     assert "2 specs" in capsys.readouterr().out

@@ -60,8 +60,8 @@ class Run:
         return (self.verdict, self.generated, self.distinct) if self.verdict == Verdict.PASS else (self.verdict,)
 
 
-class RunLog:
-    """A JSON file of named runs, from which an interrupted command resumes."""
+class Survey:
+    """A JSON file of TLC's runs. They do not depend on our sources, so it stays valid when those change."""
 
     def __init__(self, path: Path) -> None:
         self._path = path

@@ -1,6 +1,6 @@
 """Compares `comitia check` with TLC on public models, and prints Markdown tables. docs/performance.md has the method.
 
-    python -m tests.tools.benchmarks.speed ../corpus --survey survey.json --comitia COMMAND --results results.json
+    python -m tests.tools.benchmarks.speed ../corpus --survey survey.json --comitia COMMAND --out results.jsonl
 
 The survey runs only TLC, and selects the models. The measurement then runs both checkers on each of them.
 """
@@ -9,8 +9,8 @@ from __future__ import annotations
 
 import statistics
 import sys
-from collections.abc import Iterable, Iterator, Sequence
-from dataclasses import dataclass, replace
+from collections.abc import Callable, Iterable, Iterator, Sequence
+from dataclasses import asdict, dataclass, replace
 from functools import partial
 from pathlib import Path
 
@@ -18,7 +18,8 @@ import click
 from comitia.checker.engine.workers import processors
 from comitia.checker.results.check_result import Verdict
 
-from .checkers import TIMEOUT, Run, RunLog, run_comitia, run_tlc
+from ..runner import Log
+from .checkers import TIMEOUT, Run, Survey, run_comitia, run_tlc
 from .corpus import HALVES, TUNING, Model, half_of, models_in, repositories
 
 SHORT_SECONDS, LONG_SECONDS = 5, 120
@@ -28,7 +29,7 @@ TIMEOUT_SECONDS = 2 * LONG_SECONDS
 """The limit of a measured run. A model on which Comitia fails counts with this time."""
 
 
-def selected(repository: Path, survey: RunLog, most_timeouts: int | None = None) -> Iterator[tuple[Model, Run]]:
+def selected(repository: Path, survey: Survey, most_timeouts: int | None = None) -> Iterator[tuple[Model, Run]]:
     """Yield the models that TLC finishes, each with its run, until enough of them are for the main table."""
     long = timeouts = 0
     for model in models_in(repository):
@@ -75,16 +76,20 @@ class Row:
         return f"| {' | '.join(cells)} |"
 
 
-def measure(program: Path, model: Model, surveyed: Run, results: RunLog, *, reuses_tlc: bool) -> Row:
+def measure(program: Path, model: Model, surveyed: Run, results: Log, *, reuses_tlc: bool) -> Row:
     """Run TLC again, and then Comitia. If TLC does not finish this time, its run in the survey counts."""
+
+    def once(checker: str, run: Callable[[], Run]) -> Run:
+        return Run(**results.once(f"{model.name} {checker}", lambda: asdict(run())))
+
     tlc = surveyed
     if not reuses_tlc:
-        again = results.once(f"{model.name} TLC", partial(run_tlc, model, processors(), TIMEOUT_SECONDS))
+        again = once("TLC", partial(run_tlc, model, processors(), TIMEOUT_SECONDS))
         tlc = again if again.is_finished else surveyed
-    ours = results.once(f"{model.name} Comitia", partial(run_comitia, program, model, TIMEOUT_SECONDS))
+    ours = once("Comitia", partial(run_comitia, program, model, TIMEOUT_SECONDS))
     if ours.is_finished and ours.figures != tlc.figures:
         # TLC's results may depend on which worker finds a state first. Comitia gives those of a single worker.
-        alone = results.once(f"{model.name} TLC alone", partial(run_tlc, model, 1, processors() * TIMEOUT_SECONDS))
+        alone = once("TLC alone", partial(run_tlc, model, 1, processors() * TIMEOUT_SECONDS))
         if alone.is_finished:
             tlc = replace(alone, seconds=tlc.seconds)
     return Row(model.name, surveyed.seconds < SHORT_SECONDS, tlc, ours)
@@ -127,7 +132,7 @@ FILE = click.Path(path_type=Path, dir_okay=False)
 @click.option("--half", "halves", type=click.Choice(HALVES), multiple=True, default=[TUNING], show_default=True)
 @click.option("--timeouts", type=click.IntRange(min=1), help="Leave a repository after this many timeouts of TLC.")
 @click.option("--comitia", type=click.Path(path_type=Path, exists=True), help="The installed command to measure.")
-@click.option("--results", type=FILE, help="The JSON file of the measurement, to write or continue.")
+@click.option("--out", type=FILE, help="The log of the measurement, to write or continue.")
 @click.option("--reuse-tlc", is_flag=True, help="Take TLC's times from the survey.")
 def main(
     corpus: Path,
@@ -135,22 +140,23 @@ def main(
     halves: tuple[str, ...],
     timeouts: int | None,
     comitia: Path | None,
-    results: Path | None,
+    out: Path | None,
     reuse_tlc: bool,
 ) -> None:
     """Select models with TLC. With --comitia, also measure them, and exit with 1 if Comitia fails on any."""
-    if (comitia is None) != (results is None):
-        raise click.UsageError("--comitia and --results must be given together")
+    if (comitia is None) != (out is None):
+        raise click.UsageError("--comitia and --out must be given together")
+    results = Log(out, {"program": "speed", "comitia": comitia})
     has_failed = False
     for half in halves:
         folders = [one for one in repositories(corpus) if half_of(one.name) == half]
-        models = [pair for folder in folders for pair in selected(folder, RunLog(survey), timeouts)]
+        models = [pair for folder in folders for pair in selected(folder, Survey(survey), timeouts)]
         seconds = sum(run.seconds for _, run in models)
         click.echo(f"{half}: {len(models)} models, which take TLC {seconds:.0f} s together", err=True)
-        if comitia is not None and results is not None:
+        if comitia is not None:
             rows: list[Row] = []
             for model, run in models:
-                rows.append(measure(comitia, model, run, RunLog(results), reuses_tlc=reuse_tlc))
+                rows.append(measure(comitia, model, run, results, reuses_tlc=reuse_tlc))
                 click.echo(rows[-1], err=True)
             click.echo("\n".join(report(half, rows)))
             has_failed |= any(row.has_failed for row in rows)

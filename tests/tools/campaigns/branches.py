@@ -1,6 +1,6 @@
 """Measures the branches of each core that simulation alone reaches, with the parameters drawn from the seeds.
 
-    python -m tests.tools.campaigns.branches [PROTOCOL ...] --runs 500
+    python -m tests.tools.campaigns.branches [PROTOCOL ...] --count 500
 
 A core is all of `impl/PROTOCOL/` except `tracing.py`. The exit code is 1 if a core stays below the target.
 """
@@ -49,13 +49,13 @@ def main() -> int:
     parser = argparse.ArgumentParser(prog="python -m tests.tools.campaigns.branches", description=__doc__)
     parser.add_argument("protocols", nargs="*", metavar="PROTOCOL", help=f"{', '.join(PROTOCOLS)} (all)")
     parser.add_argument("--first", type=int, default=0, metavar="N", help="first seed (0)")
-    parser.add_argument("--runs", type=int, default=500, metavar="N", help="number of seeds for each protocol (500)")
+    parser.add_argument("--count", type=int, default=500, metavar="N", help="number of seeds for each protocol (500)")
     arguments = parser.parse_args()
     if unknown := set(arguments.protocols) - set(PROTOCOLS):
         parser.error(f"unknown protocol {min(unknown)!r}")
     is_below = False
     for protocol in arguments.protocols or PROTOCOLS:
-        total, missed = measure(protocol, range(arguments.first, arguments.first + arguments.runs))
+        total, missed = measure(protocol, range(arguments.first, arguments.first + arguments.count))
         reached = total - sum(map(len, missed.values()))
         print(f"{protocol}: {reached} of {total} branches, {100 * reached / total:.1f} %", flush=True)
         for name, branches in missed.items():

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import argparse
-import json
 import os
 import sys
 import tempfile
@@ -34,6 +33,7 @@ from comitia.model.problem import Problem
 
 from ...checker.interpreted.models import behaviour, essence
 from ...differential.generator.specs import generate
+from ..runner import log_of, parser_of, seeds_of
 
 SEARCH = CompiledSearch._search
 OPTIMISED_STATES = 50_000
@@ -131,11 +131,9 @@ def run_case(case: str, max_states: int) -> str:
 
 
 def main() -> None:
-    parser = argparse.ArgumentParser(description=__doc__)
+    parser = parser_of(__doc__, count=0)
     parser.add_argument("models", nargs="*", help="patterns for the names of bundled models")
-    parser.add_argument("--count", type=int, default=0, help="the number of generated specs")
     parser.add_argument("--max-states", type=int, default=2_000_000)
-    parser.add_argument("--out", type=Path, required=True, help="the log, from which the comparison resumes")
     parser.add_argument("--ranks", type=int, nargs="+", help="under mpiexec, also use each of these numbers of ranks")
     given = parser.parse_args()
     files.RESERVE_BYTES, mpi.MIN_SLEEP_SECONDS = 1, 0.0003  # saves processor time in thousands of short searches
@@ -148,12 +146,8 @@ def main() -> None:
 
 def run_all(given: argparse.Namespace) -> int:
     cases = [model.name for model in catalog() if any(fnmatch(model.name, pattern) for pattern in given.models)]
-    done = dict(map(json.loads, given.out.read_text().splitlines())) if given.out.exists() else {}
-    for case in [*cases, *map(str, range(given.count))]:
-        if case not in done:
-            done[case] = run_case(case, given.max_states)
-            with given.out.open("a") as log:
-                print(json.dumps([case, done[case]]), file=log)
+    jobs = {case: partial(run_case, case, given.max_states) for case in [*cases, *map(str, seeds_of(given))]}
+    done = dict(log_of("disk_search", given, may_differ=("models",)).run(jobs))
     print(dict(Counter(done.values())))
     return int("different" in done.values())
 

@@ -1,8 +1,7 @@
 """Checks generated specs in both engines, under two hash seeds, and in TLC: `python -m tests.tools.campaigns.engines`.
 
-Each seed's result is appended to results.jsonl in the output folder, and a second run skips the seeds that are there.
-Each difference gets a folder with the spec, a shrunk copy and the outcomes. The exit code is 1 if any difference is
-found.
+Each difference gets a folder under `--keep`, with the spec, a shrunk copy and the outcomes. The exit code is 1 if any
+difference is found.
 """
 
 from __future__ import annotations
@@ -27,6 +26,7 @@ from ...differential.runner.bench import RUNS, UNCOMPILED, Bench, Setup
 from ...differential.runner.comparison import TLC, Difference, differences, with_workarounds
 from ...differential.runner.outcome import TIMEOUT, Outcome
 from ...differential.runner.shrinking import shrink
+from ..runner import log_of, parser_of, seeds_of
 
 Record = dict[str, Any]
 MEMORY = Path("/dev/shm")
@@ -54,17 +54,17 @@ class Campaign:
 
     def __init__(self, options: argparse.Namespace) -> None:
         self.options = options
-        self.log: Path = options.out / "results.jsonl"
-        lines = self.log.read_text(encoding="utf-8").splitlines() if self.log.exists() else []
-        self.records: list[Record] = [json.loads(line) for line in lines]
+        self.log = log_of("engines", options, may_differ=("seeds", "keep", "answers", "scratch", "shrink", "trials"))
         self.stopping = Event()
         self._lock = Lock()
         self._seeds: SimpleQueue[int | None] = SimpleQueue()
-        done = {record["seed"] for record in self.records}
-        wanted = options.seeds or range(options.first, options.first + options.count)
-        left = [seed for seed in wanted if seed not in done]
-        for seed in (*left, *[None] * options.jobs):
+        left = [seed for seed in options.seeds or seeds_of(options) if str(seed) not in self.log.results]
+        for seed in (*left, *[None] * options.workers):
             self._seeds.put(seed)
+
+    @property
+    def records(self) -> list[Record]:
+        return list(self.log.results.values())
 
     def work(self, setup: Setup) -> None:
         """Check seeds until none is left."""
@@ -72,9 +72,8 @@ class Campaign:
         try:
             while not self.stopping.is_set() and (seed := self._seeds.get()) is not None:
                 record = self._checked(seed, bench)
-                with self._lock, self.log.open("a", encoding="utf-8") as log:
-                    self.records.append(record)
-                    log.write(json.dumps(record) + "\n")
+                with self._lock:
+                    self.log.add(str(seed), record)
                 if seed % PRUNE_EVERY == 0:
                     bench.prune()
         finally:
@@ -112,7 +111,7 @@ class Campaign:
         }
 
     def _report(self, seed: int, spec: Spec, found: Difference, outcomes: dict[str, Outcome], bench: Bench) -> None:
-        name, folder = f"{found.run}: {found.kind}", self.options.out / str(seed)
+        name, folder = f"{found.run}: {found.kind}", self.options.keep / str(seed)
         print(f"seed {seed}: {name}" + (f" (without {bench.disabled})" if bench.disabled else ""), flush=True)
         _write(spec, outcomes, name, folder)
         if sum(record["difference"] == name for record in self.records) < self.options.shrink:
@@ -182,13 +181,10 @@ def coverage_summary(data: Path) -> str:
 
 def parsed(arguments: list[str]) -> argparse.Namespace:
     """Read the command line."""
-    parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.ArgumentDefaultsHelpFormatter)
+    parser = parser_of(__doc__, count=1000, is_parallel=True)
     add = parser.add_argument
-    add("--out", type=Path, required=True, help="the output folder")
-    add("--first", type=int, default=0, help="the first seed")
-    add("--count", type=int, default=1000, help="the number of seeds")
+    add("--keep", type=Path, default="build/differences", help="the folder for differences (%(default)s)")
     add("--seeds", type=int, nargs="+", help="check these seeds instead")
-    add("--jobs", type=int, default=1, help="the number of specs that are checked at the same time")
     add("--focus", choices=list(FOCUSES), help="generate only specs of this kind")
     add(
         "--runs",
@@ -212,32 +208,32 @@ def parsed(arguments: list[str]) -> argparse.Namespace:
 def main(arguments: list[str]) -> int:
     """Check the generated specs that the command line asks for, and print a summary."""
     options = parsed(arguments)
-    options.out = options.out.resolve()
-    options.out.mkdir(parents=True, exist_ok=True)
+    options.keep = options.keep.resolve()
     python: tuple[str, ...] = (options.python,)
     if options.coverage:
+        options.keep.mkdir(parents=True, exist_ok=True)
         included = ",".join(f"*/{pattern}" for patterns in MEASURED.values() for pattern in patterns)
-        python += ("-m", "coverage", "run", "--branch", "-p", f"--data-file={options.out}/branches")
+        python += ("-m", "coverage", "run", "--branch", "-p", f"--data-file={options.keep}/branches")
         python += (f"--include={included}",)
         options.runs = ["interpreted", "translated", "varied", "traces"]
     campaign, start = Campaign(options), time.monotonic()
     with (
         tempfile.TemporaryDirectory(prefix="comitia-campaign-", dir=MEMORY if MEMORY.is_dir() else None) as scratch,
-        ThreadPoolExecutor(options.jobs) as pool,
+        ThreadPoolExecutor(options.workers) as pool,
     ):
         flags = None if options.flags == "user" else options.flags
         setup = Setup((options.scratch or Path(scratch)).resolve(), python, flags, options.answers)
         try:
             list(
                 pool.map(
-                    campaign.work, [replace(setup, scratch=setup.scratch / str(job)) for job in range(options.jobs)]
+                    campaign.work, [replace(setup, scratch=setup.scratch / str(job)) for job in range(options.workers)]
                 )
             )
         finally:
             campaign.stopping.set()
     print(f"{summary(campaign.records)}\nwall time: {time.monotonic() - start:.0f} s")
     if options.coverage:
-        print(coverage_summary(options.out / "branches"))
+        print(coverage_summary(options.keep / "branches"))
     return int(any(record["difference"] for record in campaign.records))
 
 

@@ -3,7 +3,7 @@
 This shares the interpreter with `checker.explain`, but none of its scopes, substitutions or temporal reasoning. A
 formula is skipped if its text means nothing in the root module, as in an instance or with an operator parameter.
 
-    python -m tests.tools.campaigns.explanations FIRST COUNT    generated specs
+    python -m tests.tools.campaigns.explanations --count N      generated specs
     python -m tests.tools.campaigns.explanations MODEL...       bundled models
 """
 
@@ -15,6 +15,7 @@ import sys
 import tempfile
 from collections import Counter
 from collections.abc import Iterable, Iterator
+from functools import partial
 from pathlib import Path
 
 from comitia.checker.engine.interface import Limits, Options, Simulation
@@ -31,6 +32,7 @@ from comitia.model.source import Span
 from comitia.model.values import FALSE, TRUE, Value, show
 
 from ...differential.generator.specs import generate
+from ..runner import log_of, parser_of, seeds_of
 
 FOCUSES = ("invariant", "action", "liveness", "counts")
 CONNECTIVES = {r"\lnot": operator.not_, "=>": operator.le, r"\equiv": operator.eq}
@@ -230,20 +232,26 @@ def audit_seed(seed: int, folder: Path, tally: Counter[str]) -> list[str]:
     return [f"seed {seed}: {one}" for one in audit(str(module), tally, simulation)]
 
 
-def main(arguments: list[str]) -> int:
+def _audit_case(case: int | str) -> tuple[list[str], Counter[str]]:
     tally: Counter[str] = Counter()
+    if isinstance(case, str):
+        return [f"{case}: {one}" for one in audit(case, tally, most=200_000)], tally
     with tempfile.TemporaryDirectory() as folder:
-        if arguments[0].isdecimal():
-            first, count = map(int, arguments)
-            found = (audit_seed(seed, Path(folder), tally) for seed in range(first, first + count))
-        else:
-            found = ([f"{name}: {one}" for one in audit(name, tally, most=200_000)] for name in arguments)
-        for wrong in found:
-            tally["wrong"] += len(wrong)
-            print(*wrong, sep="\n", end="\n" * bool(wrong), flush=True)
+        return audit_seed(case, Path(folder), tally), tally
+
+
+def main() -> int:
+    parser = parser_of(__doc__, count=100)
+    parser.add_argument("models", nargs="*", metavar="MODEL")
+    options = parser.parse_args()
+    cases = {str(case): partial(_audit_case, case) for case in options.models or seeds_of(options)}
+    tally: Counter[str] = Counter()
+    for _, (wrong, counts) in log_of("explanations", options, may_differ=("models",)).run(cases):
+        tally.update(counts, wrong=len(wrong))
+        print(*wrong, sep="\n", end="\n" * bool(wrong), flush=True)
     print(dict(sorted(tally.items())))
     return int(tally["wrong"] > 0)
 
 
 if __name__ == "__main__":
-    sys.exit(main(sys.argv[1:]))
+    sys.exit(main())

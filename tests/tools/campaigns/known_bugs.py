@@ -19,7 +19,7 @@ def main() -> int:
     """Print the first seed that finds each bug. Return 1 if a bug is not found."""
     parser = argparse.ArgumentParser(prog="python -m tests.tools.campaigns.known_bugs", description=__doc__)
     parser.add_argument("names", nargs="*", metavar="NAME", help="a bug, or a protocol for all its bugs (all)")
-    parser.add_argument("--runs", type=int, default=500, metavar="N", help="number of seeds (500)")
+    parser.add_argument("--count", type=int, default=500, metavar="N", help="number of seeds (500)")
     arguments = parser.parse_args()
     names = set(arguments.names or BUGS)
     if unknown := names - set(BUGS) - {bug.protocol for bug in BUGS.values()}:
@@ -27,7 +27,7 @@ def main() -> int:
     is_missed = False
     for name, bug in BUGS.items():
         if name in names or bug.protocol in names:
-            found = bug.search(range(arguments.runs))
+            found = bug.search(range(arguments.count))
             print(f"{name}: {'not found' if found is None else f'seed {found.seed}, {found.failure}'}", flush=True)
             is_missed |= found is None
     return int(is_missed)

@@ -10,8 +10,6 @@ execute its statement, and stops at the first failure. The same command resumes 
 
 from __future__ import annotations
 
-import argparse
-import json
 import multiprocessing
 import random
 import resource
@@ -20,7 +18,7 @@ import sys
 from collections import Counter
 from collections.abc import Sequence
 from dataclasses import dataclass
-from functools import cache
+from functools import cache, partial
 from multiprocessing.connection import Connection
 from pathlib import Path
 
@@ -29,6 +27,7 @@ from comitia.impl.protocols import PROTOCOLS
 
 from ...conformance.mutants import Mutant, apply, mutants_of
 from ...conformance.runs import Outcome, run_seed
+from ..runner import log_of, parser_of
 from .branches import core_files
 
 KILLED, SURVIVED, UNCHANGED = VERDICTS = ("killed", "survived", "unchanged")
@@ -121,7 +120,7 @@ def _run_mutant(mutant: Mutant, originals: Sequence[Outcome], validations: int, 
 
 def main(words: Sequence[str] | None = None) -> None:
     """Judge the mutants that the results file lacks, and print those that are not killed and a summary."""
-    parser = argparse.ArgumentParser(prog="python -m tests.tools.campaigns.mutation", description=__doc__)
+    parser = parser_of(__doc__)
     parser.add_argument("protocols", nargs="*", metavar="PROTOCOL", help=f"{', '.join(PROTOCOLS)} (all eight)")
     parser.add_argument("--mutants", type=int, default=40, metavar="N", help="number of mutants of each core (40)")
     parser.add_argument("--runs", type=int, default=30, metavar="N", help="most seeds that a mutant runs (30)")
@@ -129,20 +128,15 @@ def main(words: Sequence[str] | None = None) -> None:
         "--validations", type=int, default=VALIDATIONS, metavar="N", help="most traces to validate for a mutant (10)"
     )
     parser.add_argument("--seed", type=int, default=0, metavar="N", help="seed that draws the mutants (0)")
-    parser.add_argument("--out", type=Path, required=True, metavar="FILE", help="append the results to FILE")
     arguments = parser.parse_args(words)
-    lines = arguments.out.read_text(encoding="utf-8").splitlines() if arguments.out.exists() else []
-    known = {(name, site): rest for name, site, *rest in map(json.loads, lines)}
+    log = log_of("mutation", arguments, may_differ=("protocols", "mutants", "seed"))
     for protocol in arguments.protocols or PROTOCOLS:
         counts, originals = Counter[str](), []
         for mutant in drawn_mutants(protocol, arguments.mutants, arguments.seed):
-            key = (str(mutant), mutant.site)
-            if key not in known:
+            case = f"{mutant} {mutant.site}"
+            if case not in log.results:
                 originals = originals or real_runs(protocol, arguments.runs)
-                known[key] = judge(mutant, originals, arguments.validations)
-                with arguments.out.open("a", encoding="utf-8") as file:
-                    print(json.dumps([*key, *known[key]]), file=file)
-            verdict, reason = known[key]
+            verdict, reason = log.once(case, partial(judge, mutant, originals, arguments.validations))
             counts[verdict] += 1
             if verdict != KILLED:
                 print(f"{verdict} ({reason}): {mutant}", flush=True)

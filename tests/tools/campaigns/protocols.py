@@ -1,18 +1,16 @@
 """Simulates protocols with parameters drawn from each seed, and validates every trace against its specification.
 
-    python -m tests.tools.campaigns.protocols --first 0 --runs 2000 --workers 2 --out results.ndjson
+    python -m tests.tools.campaigns.protocols --first 0 --count 2000 --workers 2 --out results.ndjson
 
 Each result is appended to the file as a line of JSON. The same command resumes after the seeds that are there.
 """
 
 from __future__ import annotations
 
-import argparse
 import gc
 import json
 import sys
 from collections.abc import Sequence
-from concurrent.futures import ProcessPoolExecutor
 from dataclasses import asdict
 from functools import partial
 from itertools import chain
@@ -23,6 +21,7 @@ from comitia.impl.simulator.entry import RANDOM
 from comitia.impl.simulator.registry import SIMULATORS
 
 from ...conformance.runs import Outcome, simulate_seed, validate_trace
+from ..runner import log_of, parser_of, read_log, run_jobs, seeds_of
 
 GC_ALLOCATIONS = 500_000
 """The garbage collector's threshold in the workers. With the default, collection takes an eighth of the time."""
@@ -35,31 +34,18 @@ def _run_batch(batch: tuple[str, list[int]], *, validate: bool, conforming: froz
     def constants(run: tuple[Outcome, list[str]]) -> list[str]:
         return [repr((header["spec"], header["constants"])) for header in map(json.loads, run[1][:1])]
 
+    gc.set_threshold(GC_ALLOCATIONS)
     protocol, seeds = batch
     runs = sorted((simulate_seed(protocol, seed, RANDOM) for seed in seeds), key=constants)
     outcomes = [validate_trace(outcome, lines, conforming) if validate else outcome for outcome, lines in runs]
     return sorted(outcomes, key=lambda outcome: outcome.seed)
 
 
-def _read_results(path: Path) -> list[Outcome]:
-    """Read the results of an earlier campaign, and remove a last line that an interruption has cut short."""
-    if not path.exists():
-        return []
-    whole, newline, _ = path.read_bytes().rpartition(b"\n")
-    with path.open("r+b") as file:
-        file.truncate(len(whole + newline))
-    return [Outcome(**json.loads(line)) for line in whole.splitlines()]
-
-
 def main(words: Sequence[str] | None = None) -> int:
     """Run the seeds that the results file lacks, and print a summary. Return 1 if any seed has failed."""
-    parser = argparse.ArgumentParser(prog="python -m tests.tools.campaigns.protocols", description=__doc__)
+    parser = parser_of(__doc__, count=200, is_parallel=True)
     parser.add_argument("protocols", nargs="*", metavar="PROTOCOL", help=f"{', '.join(SIMULATORS)} (all eight)")
-    parser.add_argument("--first", type=int, default=0, metavar="N", help="first seed (0)")
-    parser.add_argument("--runs", type=int, default=200, metavar="N", help="number of seeds for each protocol (200)")
-    parser.add_argument("--workers", type=int, default=1, metavar="N", help="number of processes (1)")
-    parser.add_argument("--out", type=Path, required=True, metavar="FILE", help="append the results to FILE")
-    parser.add_argument("--no-validate", action="store_true", help="only simulate; use a FILE of its own")
+    parser.add_argument("--no-validate", action="store_true", help="only simulate")
     parser.add_argument(
         "--validated",
         type=Path,
@@ -70,26 +56,23 @@ def main(words: Sequence[str] | None = None) -> int:
     protocols = arguments.protocols or list(PROTOCOLS)
     if unknown := set(protocols) - set(SIMULATORS):
         parser.error(f"unknown protocol {min(unknown)!r}")
-    results = {(outcome.protocol, outcome.seed): outcome for outcome in _read_results(arguments.out)}
-    seeds = range(arguments.first, arguments.first + arguments.runs)
+    log = log_of("protocols", arguments, may_differ=("protocols",))
+    seeds = seeds_of(arguments)
     batches = [
-        (name, [seed for seed in seeds[start : start + BATCH_SEEDS] if (name, seed) not in results])
+        (name, [seed for seed in seeds[start : start + BATCH_SEEDS] if f"{name} {seed}" not in log.results])
         for start in range(0, len(seeds), BATCH_SEEDS)
         for name in protocols
     ]
-    earlier = _read_results(arguments.validated) if arguments.validated else []
-    conforming = frozenset(outcome.digest for outcome in earlier if outcome.conforms)
-    run = partial(_run_batch, validate=not arguments.no_validate, conforming=conforming)
-    pool = ProcessPoolExecutor(arguments.workers, initializer=gc.set_threshold, initargs=(GC_ALLOCATIONS,))
-    with pool as workers, arguments.out.open("a", encoding="utf-8") as file:
-        for outcome in chain.from_iterable(workers.map(run, batches)):
-            results[outcome.protocol, outcome.seed] = outcome
-            print(json.dumps(asdict(outcome)), file=file, flush=True)
-            if outcome.failure:
-                print(f"{outcome.protocol}, seed {outcome.seed}: {outcome.detail}", flush=True)
+    earlier = read_log(arguments.validated)[1] if arguments.validated else {}
+    conforming = frozenset(result["digest"] for result in earlier.values() if result["conforms"])
+    jobs = [partial(_run_batch, batch, validate=not arguments.no_validate, conforming=conforming) for batch in batches]
+    for outcome in chain.from_iterable(run_jobs(jobs, arguments.workers)):
+        log.add(f"{outcome.protocol} {outcome.seed}", asdict(outcome))
+        if outcome.failure:
+            print(f"{outcome.protocol}, seed {outcome.seed}: {outcome.detail}", flush=True)
     has_failed = False
     for name in protocols:
-        outcomes = [results[name, seed] for seed in seeds]
+        outcomes = [Outcome(**log.results[f"{name} {seed}"]) for seed in seeds]
         failed = [outcome.seed for outcome in outcomes if outcome.failure]
         events = sum(sum(outcome.actions.values()) for outcome in outcomes)
         seconds = sum(outcome.seconds for outcome in outcomes)

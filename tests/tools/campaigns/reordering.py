@@ -1,6 +1,6 @@
 """Runs the cores over links that reorder messages but lose none, while as many members crash as the protocol tolerates.
 
-    python -m tests.tools.campaigns.reordering 500 [PROTOCOL ...]
+    python -m tests.tools.campaigns.reordering --count 500 [PROTOCOL ...]
 
 Each kind of message has its own delay on each link, so the same overtaking recurs in every view, ballot or round. With
 independent delays, a lucky retry would hide a message that is dropped for being early and never sent again. So
@@ -26,6 +26,7 @@ from ...impl.pbft import harness as pbft_harness
 from ...impl.replicas import NAMES
 from ...impl.tendermint import harness as tendermint_harness
 from ...impl.timed_cluster import CORES, TimedCluster
+from ..runner import log_of, parser_of, seeds_of
 
 STEPS = 12
 """The commands or decisions that must follow the last disturbance. They do not fit into PBFT's window."""
@@ -148,11 +149,17 @@ def ticks_needed(protocol: str, seed: int) -> int:
     return next((tick for tick in range(MAX_TICKS) if next(progress) >= links.goal), MAX_TICKS)
 
 
-def main(runs: str, *protocols: str) -> int:
+def main() -> int:
     """Print the slowest seeds of each protocol. Return 1 if one has stalled."""
+    parser = parser_of(__doc__, count=300)
+    parser.add_argument("protocols", nargs="*", metavar="PROTOCOL", help=f"{', '.join(DRIVERS)} (all)")
+    options = parser.parse_args()
+    log = log_of("reordering", options, may_differ=("protocols",))
     has_stalled = False
-    for protocol in protocols or DRIVERS:
-        found = sorted((ticks_needed(protocol, seed), seed) for seed in range(int(runs)))
+    for protocol in options.protocols or DRIVERS:
+        found = sorted(
+            (log.once(f"{protocol} {seed}", partial(ticks_needed, protocol, seed)), seed) for seed in seeds_of(options)
+        )
         stalled = [seed for ticks, seed in found if ticks == MAX_TICKS]
         print(f"{protocol}: median {found[len(found) // 2][0]} ticks; slowest {found[-3:]}; stalled seeds {stalled}")
         has_stalled |= bool(stalled)
@@ -160,4 +167,4 @@ def main(runs: str, *protocols: str) -> int:
 
 
 if __name__ == "__main__":
-    sys.exit(main(*sys.argv[1:]))
+    sys.exit(main())

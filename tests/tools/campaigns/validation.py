@@ -1,6 +1,6 @@
 """Compares the validator with a brute-force reference on random specifications, mappings and runs.
 
-    python -m tests.tools.campaigns.validation --cases 20000 --progress campaign.txt
+    python -m tests.tools.campaigns.validation --count 400 --out results.jsonl
 
 Each run is validated through the Python API, as a file, with `--follow` if its order allows, and by the pytest plugin.
 It is then saved in other ways, which must keep its verdict, and damaged, which must not make a bad run pass.
@@ -9,7 +9,6 @@ Each finished block of cases adds a line to the progress file, and is skipped wh
 
 from __future__ import annotations
 
-import argparse
 import gzip
 import io
 import json
@@ -20,6 +19,7 @@ import time
 from collections import Counter
 from collections.abc import Callable, Iterator
 from contextlib import redirect_stdout
+from functools import partial
 from pathlib import Path
 from random import Random
 from types import SimpleNamespace
@@ -33,6 +33,7 @@ from comitia.checker.conformance.validation import load_validator
 
 from ...checker.conformance.random_logs import Line, Setup, decided_run, random_setup
 from ...checker.conformance.random_specs import random_spec
+from ..runner import log_of, parser_of, seeds_of
 
 MAPPINGS, RUNS = 5, 10
 """A block has one specification, so many mappings, and so many runs for each mapping."""
@@ -205,28 +206,23 @@ def run_block(seed: int, folder: Path, report: Callable[[str], None]) -> Counter
     return counts
 
 
+def _timed_block(seed: int, keep: Path | None) -> dict[str, int]:
+    started = time.process_time()
+    with tempfile.TemporaryDirectory() as scratch:
+        folder = (keep or Path(scratch)).absolute() / str(seed)
+        folder.mkdir(parents=True)
+        counts = run_block(seed, folder, print)
+    return {**counts, "CPU milliseconds": round(1000 * (time.process_time() - started))}
+
+
 def main() -> int:
-    parser = argparse.ArgumentParser(prog="python -m tests.tools.campaigns.validation", description=__doc__)
-    parser.add_argument("--cases", type=int, default=1_000)
-    parser.add_argument("--first", type=int, default=0, help="the seed of the first block")
-    parser.add_argument("--progress", type=Path, help="a file that records the finished blocks")
+    parser = parser_of(__doc__, count=10, is_parallel=True)
     parser.add_argument("--keep", type=Path, help="a folder in which to keep the files of all cases")
     options = parser.parse_args()
-    progress = options.progress
-    done = dict(map(json.loads, progress.read_text().splitlines())) if progress and progress.exists() else {}
+    cases = {str(seed): partial(_timed_block, seed, options.keep) for seed in seeds_of(options)}
     total: Counter[str] = Counter(differences=0)
-    for seed in range(options.first, options.first - (-options.cases // (MAPPINGS * RUNS))):
-        if seed not in done:
-            started = time.process_time()
-            with tempfile.TemporaryDirectory() as scratch:
-                folder = (options.keep or Path(scratch)).absolute() / str(seed)
-                folder.mkdir(parents=True)
-                done[seed] = run_block(seed, folder, print)
-            done[seed]["CPU milliseconds"] = round(1000 * (time.process_time() - started))
-            if progress:
-                with progress.open("a") as file:
-                    print(json.dumps([seed, done[seed]]), file=file)
-        total.update(done[seed])
+    for _, counts in log_of("validation", options, may_differ=("keep",)).run(cases, options.workers):
+        total.update(counts)
     print(", ".join(f"{name}: {count:,}" for name, count in total.items()))
     return 1 if total["differences"] else 0
 

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import json
 import subprocess
 import sys
 from pathlib import Path
@@ -10,6 +9,7 @@ from pathlib import Path
 import pytest
 from comitia.impl.runtime.cluster import PROTOCOLS
 
+from ....tools.runner import read_log
 from .replacements import CASES
 
 ROOT = Path(__file__).parents[4]
@@ -20,14 +20,14 @@ def simulate(out: Path, *words: str) -> list[dict]:
     command = [sys.executable, "-m", "tests.tools.campaigns.services", "--no-upgrade", "--out", str(out), *words]
     done = subprocess.run(command, cwd=ROOT, capture_output=True, text=True, check=False)
     assert "failed runs" in done.stdout, done.stderr
-    outcomes = [json.loads(line) for line in out.read_bytes().splitlines()]
+    outcomes = list(read_log(out)[1].values())
     assert done.returncode == any(outcome["failure"] for outcome in outcomes)
     return outcomes
 
 
 @pytest.mark.slow
 def test_all_protocols_keep_their_promises(tmp_path):
-    outcomes = simulate(tmp_path / "out", "--runs", "2")
+    outcomes = simulate(tmp_path / "out", "--count", "2")
     assert [outcome["failure"] for outcome in outcomes] == [""] * 2 * len(PROTOCOLS)
     assert {"partition", "power loss", "operation"} <= {event for one in outcomes for event in one["counts"]}
 
@@ -36,7 +36,7 @@ def test_all_protocols_keep_their_promises(tmp_path):
 @pytest.mark.sampled(3)
 @pytest.mark.parametrize("protocol", [name for name in PROTOCOLS if name != "raft"])
 def test_a_disturbed_replacement_loses_no_write(tmp_path, protocol):
-    outcomes = simulate(tmp_path / "out", protocol, "--replacements", "--runs", str(len(CASES)))
+    outcomes = simulate(tmp_path / "out", protocol, "--replacements", "--count", str(len(CASES)))
     assert [outcome["failure"] for outcome in outcomes] == [""] * len(CASES)
 
 
@@ -45,7 +45,7 @@ def test_a_seed_repeats_its_run_and_a_campaign_resumes(tmp_path):
     (first,) = simulate(tmp_path / "one", "raft", "--first", "1")
     with (tmp_path / "one").open("ab") as file:
         file.write(b'{"protocol": "ra')
-    assert [outcome["seed"] for outcome in simulate(tmp_path / "one", "raft", "--runs", "2")] == [1, 0]
+    assert [outcome["seed"] for outcome in simulate(tmp_path / "one", "raft", "--count", "2")] == [1, 0]
     (again,) = simulate(tmp_path / "other", "raft", "--first", "1")
     assert (again["digest"], again["failure"]) == (first["digest"], "")
 
@@ -55,5 +55,5 @@ def test_a_seed_repeats_its_run_and_a_campaign_resumes(tmp_path):
 @pytest.mark.parametrize("fix", ["wiped-members", "edited-node-lists"])
 def test_the_bug_behind_a_reverted_fix_is_found(tmp_path, fix):
     """The search ends at the first failure, so a change that moves the seeds does not break this test."""
-    (*_, last) = simulate(tmp_path / "out", "raft", "multipaxos", "--runs", "300", "--revert", fix, "--until-failure")
+    (*_, last) = simulate(tmp_path / "out", "raft", "multipaxos", "--count", "300", "--revert", fix, "--until-failure")
     assert any(words in last["failure"] for words in ("are lost", "not linearizable", "diverged", "same state")), last

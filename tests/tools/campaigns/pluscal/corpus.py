@@ -6,7 +6,6 @@ With --check, it also checks each model of an algorithm: those in the manifests 
 otherwise each M.tla that has an M.cfg. TLA2TOOLS_JAR must then name the jar.
 """
 
-import argparse
 import sys
 from contextlib import closing
 from functools import partial
@@ -20,6 +19,7 @@ from ....differential.examples import examples
 from ....differential.runner.servers import Tlc
 from ....pluscal import models
 from ....pluscal.official import AGREEMENT, Official, compare
+from ...runner import log_of, parser_of
 from .tally import Tally
 
 TLC_SECONDS = 120
@@ -40,14 +40,16 @@ def check_models(folder, official, tally, max_states):
 
 
 def main():
-    parser = argparse.ArgumentParser(prog="python -m tests.tools.campaigns.pluscal.corpus", description=__doc__)
+    parser = parser_of(__doc__)
     parser.add_argument("folders", nargs="+", type=Path)
     parser.add_argument("--jar", type=Path, required=True)
     parser.add_argument("--check", action="store_true", help="also compare verdicts and state counts")
     parser.add_argument("--max-states", type=int, default=200_000, help="leave out larger models")
-    parser.add_argument("--log", type=Path, help="append each outcome to this file, and resume from it")
     arguments = parser.parse_args()
-    tally = Tally((*AGREEMENT, *models.AGREEMENT, *models.LEFT_OUT), arguments.log)
+    tally = Tally(
+        (*AGREEMENT, *models.AGREEMENT, *models.LEFT_OUT),
+        log_of("pluscal.corpus", arguments, may_differ=("folders", "check")),
+    )
     with Official(arguments.jar) as official:
         for folder in arguments.folders:
             for source in filter(find_algorithm, map(read_source, sorted(folder.rglob("*.tla")))):

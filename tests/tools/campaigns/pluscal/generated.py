@@ -1,11 +1,8 @@
 """Compares generated algorithms with the official translator and, with --check, their state counts with TLC's.
 
-python -m tests.tools.campaigns.pluscal.generated --jar tla2tools.jar --first 0 --count 2000 --check --log results.jsonl
-
-A second run with the same log skips the seeds that agreed, and repeats the others.
+python -m tests.tools.campaigns.pluscal.generated --jar tla2tools.jar --first 0 --count 2000 --check --out results.jsonl
 """
 
-import argparse
 import random
 import re
 import sys
@@ -24,6 +21,7 @@ from ....differential.runner.comparison import TLC, disagreement
 from ....differential.runner.outcome import TIMEOUT
 from ....pluscal.generator import CONFIG, generate
 from ....pluscal.official import AGREEMENT, Official, compare
+from ...runner import log_of, parser_of, seeds_of
 from .tally import Tally
 
 CHECKED = ("equal counts", "equal verdicts", "too large", "edit noticed", "edit without effect")
@@ -78,17 +76,14 @@ def compare_edit(official, translated, seed):
 
 
 def main():
-    parser = argparse.ArgumentParser(prog="python -m tests.tools.campaigns.pluscal.generated", description=__doc__)
+    parser = parser_of(__doc__, count=200)
     parser.add_argument("--jar", type=Path, required=True)
-    parser.add_argument("--first", type=int, default=0)
-    parser.add_argument("--count", type=int, default=200)
-    parser.add_argument("--log", type=Path, help="append each outcome to this file, and resume from it")
     mode = parser.add_mutually_exclusive_group()
     mode.add_argument("--check", action="store_true", help="also check each model; TLA2TOOLS_JAR must name the jar")
     mode.add_argument("--edit", action="store_true", help="instead edit each algorithm after its translation")
     arguments = parser.parse_args()
     kind = "check" if arguments.check else "edit" if arguments.edit else "translation"
-    tally = Tally((*AGREEMENT, *CHECKED), arguments.log)
+    tally = Tally((*AGREEMENT, *CHECKED), log_of("pluscal.generated", arguments, may_differ=("check", "edit")))
     with (
         tempfile.TemporaryDirectory() as scratch,
         Official(arguments.jar) as official,
@@ -105,7 +100,7 @@ def main():
                 compare_checks(bench, source.text, theirs.text) if outcome == "equal" and arguments.check else outcome
             )
 
-        for seed in range(arguments.first, arguments.first + arguments.count):
+        for seed in seeds_of(arguments):
             tally.add(f"{kind} of seed {seed}", partial(outcome_of, seed))
     return tally.finish()
 

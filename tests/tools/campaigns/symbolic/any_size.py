@@ -25,7 +25,8 @@ from comitia.checker.targets.catalog import find_target, proofs
 from comitia.checker.targets.loading import load_problem
 from comitia.model.problem import NamedExpr
 
-from .outcomes import AGREES, REFUSED, UNDECIDED, WRONG, Outcome, parser_of, run_cases
+from ...runner import seeds_of
+from .outcomes import AGREES, REFUSED, UNDECIDED, WRONG, Outcome, run_cases, timed_parser
 
 SIZES = (1, 2, 3, 4)
 MAX_STATES = 1_500
@@ -287,13 +288,11 @@ def seed_outcome(name: str, seed: int) -> Outcome:
 
 
 def main() -> int:
-    parser = parser_of(__doc__, 120)
+    parser = timed_parser(__doc__, 120, count=10)
     parser.add_argument("campaign", choices=("generated", "endive", "seeds"))
-    parser.add_argument("--first", type=int, default=0)
-    parser.add_argument("--count", type=int, default=10, help="the number of seeds")
     parser.add_argument("--endive", type=Path, help="a checkout of will62794/endive")
     options = parser.parse_args()
-    seeds = range(options.first, options.first + options.count)
+    seeds = seeds_of(options)
     if options.campaign == "generated":
         cases = {f"generated {seed}": partial(generated_outcome, seed) for seed in seeds}
     elif options.campaign == "seeds":

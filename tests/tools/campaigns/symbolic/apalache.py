@@ -15,7 +15,7 @@ from pathlib import Path
 
 import comitia
 
-from .outcomes import AGREES, REFUSED, UNDECIDED, WRONG, Outcome, parser_of, run_cases
+from .outcomes import AGREES, REFUSED, UNDECIDED, WRONG, Outcome, run_cases, timed_parser
 
 COMMAND = re.compile(r"^\$ [^\n]*?apalache-mc check ([^\n|]*)[^\n]*\n(.*?)(?=^\$ |^```)", re.DOTALL | re.MULTILINE)
 BEHAVIOUR = re.compile(r"\b(INIT|NEXT)\s+(\w+)")
@@ -93,7 +93,7 @@ def outcome(folder: Path, command: str, expected: str | None) -> Outcome:
 
 
 def main() -> int:
-    parser = parser_of(__doc__, 30)
+    parser = timed_parser(__doc__, 30)
     parser.add_argument("--apalache", type=Path, required=True, help="a checkout of apalache-mc/apalache")
     options = parser.parse_args()
     folder = options.apalache / "test" / "tla"

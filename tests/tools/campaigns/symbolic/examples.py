@@ -9,7 +9,7 @@ from pathlib import Path
 import comitia
 
 from ....differential.examples import VERDICTS, Example, examples
-from .outcomes import AGREES, REFUSED, UNDECIDED, WRONG, Outcome, parser_of, run_cases
+from .outcomes import AGREES, REFUSED, UNDECIDED, WRONG, Outcome, run_cases, timed_parser
 
 MANIFEST_STEPS = 5
 """The manifests hold for this many steps. A deeper violation is compared with the explicit search instead."""
@@ -36,7 +36,7 @@ def outcome(example: Example, steps: int) -> Outcome:
 
 
 def main() -> int:
-    parser = parser_of(__doc__, 60)
+    parser = timed_parser(__doc__, 60)
     parser.add_argument("--examples", type=Path, required=True, help="a checkout of tlaplus/Examples")
     parser.add_argument("--steps", type=int, default=10)
     options = parser.parse_args()

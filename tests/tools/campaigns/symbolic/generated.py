@@ -18,7 +18,8 @@ from random import Random
 import comitia
 
 from ....differential.generator.specs import Spec, generate
-from .outcomes import AGREES, REFUSED, UNDECIDED, WRONG, Outcome, parser_of, run_cases
+from ...runner import seeds_of
+from .outcomes import AGREES, REFUSED, UNDECIDED, WRONG, Outcome, run_cases, timed_parser
 from .unknown_values import mixture
 
 FOCUSES = ("invariant", "invariant", "action", "counts", "liveness")
@@ -233,14 +234,12 @@ OUTCOMES = {"bounded": bounded_outcome, "inductive": inductive_outcome, "mistype
 
 
 def main() -> int:
-    parser = parser_of(__doc__, 10)
-    parser.add_argument("--first", type=int, default=0)
-    parser.add_argument("--count", type=int, default=500)
+    parser = timed_parser(__doc__, 10, count=500)
     parser.add_argument("--only", choices=OUTCOMES)
     options = parser.parse_args()
     cases = {
         f"{kind} {seed}": partial(outcome, seed)
-        for seed in range(options.first, options.first + options.count)
+        for seed in seeds_of(options)
         for kind, outcome in OUTCOMES.items()
         if options.only in (None, kind)
     }

@@ -15,8 +15,9 @@ from pathlib import Path
 import comitia
 
 from ....differential.generator.specs import generate
+from ...runner import seeds_of
 from .generated import NO_ORACLE, extend
-from .outcomes import AGREES, REFUSED, UNDECIDED, WRONG, Outcome, parser_of, run_cases
+from .outcomes import AGREES, REFUSED, UNDECIDED, WRONG, Outcome, run_cases, timed_parser
 
 MAX_STATES = 3_000
 
@@ -53,11 +54,9 @@ def outcome(seed: int) -> Outcome:
 
 
 def main() -> int:
-    parser = parser_of(__doc__, 20)
-    parser.add_argument("--first", type=int, default=0)
-    parser.add_argument("--count", type=int, default=100)
+    parser = timed_parser(__doc__, 20, count=100)
     options = parser.parse_args()
-    seeds = range(options.first, options.first + options.count)
+    seeds = seeds_of(options)
     return run_cases({f"inferred {seed}": partial(outcome, seed) for seed in seeds}, options)
 
 

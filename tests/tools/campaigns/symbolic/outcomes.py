@@ -1,28 +1,28 @@
-"""The loop that the campaigns of this folder share: run each case once, log its outcome, and print a summary."""
+"""The outcomes that the campaigns of this folder share, and the limit on the time of a case."""
 
 from __future__ import annotations
 
 import argparse
 import gc
-import json
 import signal
 import time
 from collections import Counter
 from collections.abc import Callable, Mapping
-from pathlib import Path
+from functools import partial
 
 from comitia.checker.engine.interrupts import Stopped
 from comitia.model.gc_pause import gc_paused
+
+from ...runner import log_of, parser_of
 
 AGREES, REFUSED, UNDECIDED, TIMEOUT, WRONG, CRASHED = "agrees", "refused", "undecided", "timeout", "wrong", "crashed"
 Outcome = tuple[str, str]
 """A class of result, such as AGREES, and its details."""
 
 
-def parser_of(description: str | None, seconds: float) -> argparse.ArgumentParser:
+def timed_parser(description: str | None, seconds: float, count: int | None = None) -> argparse.ArgumentParser:
     """Return a parser with the options that `run_cases` reads."""
-    parser = argparse.ArgumentParser(description=description)
-    parser.add_argument("--log", type=Path, required=True, help="the results so far; their cases are not run again")
+    parser = parser_of(description, count)
     parser.add_argument("--again", nargs="*", default=[], metavar="CLASS", help="repeat the cases with these results")
     parser.add_argument("--seconds", type=float, default=seconds, help="the processor time for one case")
     return parser
@@ -30,25 +30,24 @@ def parser_of(description: str | None, seconds: float) -> argparse.ArgumentParse
 
 def run_cases(cases: Mapping[str, Callable[[], Outcome]], options: argparse.Namespace) -> int:
     """Run the cases that the log lacks, and print the totals. Return 1 if a result is wrong or a case crashed."""
-    lines = options.log.read_text(encoding="utf-8").splitlines() if options.log.exists() else []
-    records = {record["case"]: record for record in map(json.loads, lines)}
-    for name, case in cases.items():
-        if name not in records or records[name]["result"] in options.again:
-            started = time.process_time()
-            with gc_paused():  # one collection for each case is much cheaper than one for each check within it
-                result, details = _limited(case, options.seconds)
-                gc.collect()
-                gc.freeze()
-            seconds = round(time.process_time() - started, 2)
-            records[name] = {"case": name, "result": result, "details": details, "seconds": seconds}
-            with options.log.open("a", encoding="utf-8") as log:
-                log.write(json.dumps(records[name]) + "\n")
-            if result != AGREES:
-                print(f"{name}: {result}: {details}", flush=True)
+    log = log_of("symbolic", options, may_differ=("again", "seconds", "only"))
+    log.results = records = {name: one for name, one in log.results.items() if one["result"] not in options.again}
+    for name, record in log.run({name: partial(_record, case, options.seconds) for name, case in cases.items()}):
+        if record["result"] != AGREES:
+            print(f"{name}: {record['result']}: {record['details']}", flush=True)
     totals = Counter(records[name]["result"] for name in cases)
     seconds = sum(records[name]["seconds"] for name in cases)
     print(f"{len(cases)} cases in {seconds:.0f} CPU seconds: {dict(totals.most_common())}")
     return int(bool(totals[WRONG] or totals[CRASHED]))
+
+
+def _record(case: Callable[[], Outcome], seconds: float) -> dict[str, object]:
+    started = time.process_time()
+    with gc_paused():  # one collection for each case is much cheaper than one for each check within it
+        result, details = _limited(case, seconds)
+        gc.collect()
+        gc.freeze()
+    return {"result": result, "details": details, "seconds": round(time.process_time() - started, 2)}
 
 
 def _limited(case: Callable[[], Outcome], seconds: float) -> Outcome:

@@ -1,7 +1,7 @@
 """Compares the symbolic evaluator with the interpreter on random expressions over unknown values.
 
 Each expression is encoded once, and the circuit is then evaluated under random inputs, so no solver is needed. Run
-`python -m tests.tools.campaigns.symbolic.unknown_values FIRST_SEED COUNT` for a longer campaign.
+`python -m tests.tools.campaigns.symbolic.unknown_values --count N` for a longer campaign.
 """
 
 from __future__ import annotations
@@ -11,6 +11,7 @@ import sys
 import tempfile
 from collections import Counter
 from collections.abc import Callable, Iterator
+from functools import partial
 from pathlib import Path
 from random import Random
 
@@ -25,6 +26,7 @@ from comitia.model.values.order import sort_key
 
 from ....checker.interpreted.harness import problem_of
 from ....differential.generator.unguarded import Generator, Scope, Type
+from ...runner import log_of, parser_of, seeds_of
 
 PAIR = ("rec", (("a", "int"), ("b", "str")))
 VARIABLES: dict[str, tuple[Type, str]] = {
@@ -199,19 +201,25 @@ def _compare(
     return "value" if found == expected else "wrong", f"{show(found)} instead of {show(expected)}"
 
 
-def main(first: int, count: int) -> int:
-    totals: Counter[str] = Counter()
+def _count_outcomes(seed: int) -> Counter[str]:
+    counts: Counter[str] = Counter()
+    shown: set[str] = set()
     with tempfile.TemporaryDirectory() as folder:
-        for seed in range(first, first + count):
-            shown: set[str] = set()
-            for outcome, description in comparisons(seed, Path(folder)):
-                totals[outcome] += 1
-                if description and (expression := description.partition(": ")[0]) not in shown:
-                    shown.add(expression)
-                    print(seed, outcome, description)
+        for outcome, description in comparisons(seed, Path(folder)):
+            counts[outcome] += 1
+            if description and (expression := description.partition(": ")[0]) not in shown:
+                shown.add(expression)
+                print(seed, outcome, description)
+    return counts
+
+
+def main() -> int:
+    options = parser_of(__doc__, count=100).parse_args()
+    cases = {str(seed): partial(_count_outcomes, seed) for seed in seeds_of(options)}
+    totals = sum((Counter(counts) for _, counts in log_of("unknown_values", options).run(cases)), Counter[str]())
     print(dict(totals))
     return 1 if totals["wrong"] else 0
 
 
 if __name__ == "__main__":
-    sys.exit(main(*map(int, sys.argv[1:])))
+    sys.exit(main())
