@@ -7,6 +7,7 @@ import signal
 from collections.abc import Iterator
 from pathlib import Path
 
+import hypothesis
 import pytest
 from comitia.checker.compiled.toolchain import translation
 from comitia.checker.compiled.toolchain.build import FLAGS_VARIABLE, Compiler, CompilerMissing, find_compiler
@@ -16,7 +17,7 @@ from comitia.checker.runs.interpreted import InterpretedEngine
 from comitia.model.caching import CACHE_VARIABLE
 from comitia.model.verifying import VERIFY_VARIABLE
 
-pytest_plugins = ["tests.tiers"]
+pytest_plugins = [f"tests.plugins.{name}" for name in ("tiers", "shards", "skips", "time_limit")]
 
 # Turn on the consistency checks of the intermediate representation (IR). An environment variable is used so that
 # subprocesses of the tests inherit the setting.
@@ -62,13 +63,6 @@ def pytest_addoption(parser: pytest.Parser) -> None:
         help="mutate models N times for each seed (default 150)",
     )
     parser.addoption(
-        "--catalog-states",
-        type=int,
-        default=200_000,
-        metavar="N",
-        help="check models of the catalog that generate no more than N states (default 200000; 0: all)",
-    )
-    parser.addoption(
         "--tlc-states",
         type=int,
         default=300,
@@ -89,10 +83,20 @@ def pytest_addoption(parser: pytest.Parser) -> None:
         metavar="N",
         help="rewrite N models, which must not change their state counts (default 40)",
     )
-    parser.addoption(
-        "--proof-seconds", type=int, default=15, metavar="N", help="run the bundled proofs that take N seconds or less"
-    )
     parser.addoption("--regenerate", action="store_true", help="rewrite golden files instead of comparing with them")
+
+
+def pytest_configure(config: pytest.Config) -> None:
+    """Let Hypothesis draw new examples only in the complete run, and never fail a test for being slow."""
+    hypothesis.settings.register_profile(
+        "comitia",
+        derandomize=not config.getoption("--all-cases"),
+        database=None,
+        deadline=None,
+        print_blob=True,
+        suppress_health_check=[hypothesis.HealthCheck.too_slow],
+    )
+    hypothesis.settings.load_profile("comitia")
 
 
 @pytest.fixture(scope="session", autouse=True)
@@ -150,13 +154,6 @@ def corpus(request: pytest.FixtureRequest) -> list[Path]:
 def mutants(request: pytest.FixtureRequest) -> int:
     """Return how many mutated models the fuzzing tests try for each seed."""
     count: int = request.config.getoption("--mutants") or 0
-    return count
-
-
-@pytest.fixture
-def catalog_states(request: pytest.FixtureRequest) -> int:
-    """Return the size limit, in generated states, for the bundled models that Comitia checks. 0 means no limit."""
-    count: int = request.config.getoption("--catalog-states") or 0
     return count
 
 

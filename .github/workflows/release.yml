@@ -8,6 +8,9 @@ permissions:
   contents: read
 
 jobs:
+  full:
+    uses: ./.github/workflows/full.yml
+
   wheel:
     strategy:
       matrix:
@@ -36,7 +39,7 @@ jobs:
           path: dist
 
   publish:
-    needs: wheel
+    needs: [full, wheel]
     runs-on: ubuntu-latest
     permissions:
       contents: write

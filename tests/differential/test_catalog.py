@@ -1,9 +1,9 @@
 """Comitia and TLC agree on the verdict, state counts and depth of every bundled model.
 
-    pytest tests/differential/test_catalog.py --catalog-states 0 --tlc-states 0
+    pytest tests/differential/test_catalog.py --all-cases --tlc-states 0
 
 This command includes the largest models and runs TLC on all of them, which may take minutes each. Without
-`--tlc-states`, larger models are compared with TLC's recorded counts.
+`--tlc-states`, larger models are compared with their recorded counts.
 """
 
 from __future__ import annotations
@@ -22,8 +22,12 @@ from comitia.model.diagnostics import InputError
 
 from ..conftest import JAVA_OPTIONS
 
-LONG_DISTINCT = 60_000
-"""Models with more distinct states than this take long to check, so their tests are started first."""
+GATE_STATES = 8_000
+"""Only the complete run checks the models that generate more states than this, except for the defaults."""
+OPTIMISED_STATES = 200_000
+"""Models that generate more states than this are compiled with optimisation, and their tests are started first."""
+UNCONFIRMED_STATES = 200_000
+"""Up to this size, TLC checks each model whose recorded counts are not its own."""
 TLC_SECONDS = 3_600
 INTERPRETED_STATES = 8_000
 """Models that generate fewer states than this are interpreted, because compiling them would take longer."""
@@ -39,27 +43,23 @@ def installed() -> None:
         pytest.skip(error.message)
 
 
-def models() -> list[object]:
-    """Return every model bundled with Comitia as a pytest parameter."""
-    return [pytest.param(model, id=model.name, marks=marks_of(model)) for model in catalog()]
-
-
 def marks_of(model: CatalogModel) -> list[pytest.MarkDecorator]:
-    is_long = (model.distinct or 0) > LONG_DISTINCT
-    return [pytest.mark.long] * is_long
+    """Put the default models into the gate, and a sample of the small ones."""
+    size = model.generated or 0
+    marks = [pytest.mark.long] * (size > OPTIMISED_STATES)
+    if model.default:
+        return marks
+    return [*marks, pytest.mark.full if size > GATE_STATES else pytest.mark.sampled(5)]
 
 
-@pytest.mark.sampled(5)
-@pytest.mark.slow(quick=1)
-@pytest.mark.parametrize("model", models())
+@pytest.mark.slow
+@pytest.mark.parametrize("model", [pytest.param(model, id=model.name, marks=marks_of(model)) for model in catalog()])
 def test_a_model_matches_tlc(
-    model: CatalogModel, catalog_states: int, tlc_states: int, monkeypatch: pytest.MonkeyPatch, tmp_path: Path
+    model: CatalogModel, tlc_states: int, monkeypatch: pytest.MonkeyPatch, tmp_path: Path
 ) -> None:
-    if catalog_states and (model.generated or 0) > catalog_states:
-        pytest.skip(f"it generates more than {catalog_states} states (--catalog-states)")
     if (model.generated or 0) > QUICK_STATES:
         monkeypatch.delenv(JAVA_OPTIONS, raising=False)
-    if (model.distinct or 0) > LONG_DISTINCT:
+    if (model.generated or 0) > OPTIMISED_STATES:
         monkeypatch.setenv(FLAGS_VARIABLE, "-O1")
     engine = "interpreted" if (model.generated or 0) < INTERPRETED_STATES else "compiled"
     ours = run_check(find_target(model.name), Request(engine))
@@ -69,8 +69,9 @@ def test_a_model_matches_tlc(
     assert count_topics(ours.warnings) == model.warnings, "the catalog expects a warning that is not given"
     if model.simulate is not None:
         return  # TLC's simulation picks different behaviours
-    if tlc_states and (model.generated or 0) > tlc_states and (model.source or "").startswith("TLC"):
-        return  # counts from any other source still have to be compared with TLC's
+    limit = tlc_states if (model.source or "").startswith("TLC") else max(tlc_states, UNCONFIRMED_STATES)
+    if tlc_states and (model.generated or 0) > limit:
+        return
     theirs = run_in_tlc(model, tmp_path)
     # TLC checks liveness during the search and stops at a violation, so its state counts are partial.
     if ours.verdict is Verdict.PROPERTY:

@@ -16,8 +16,8 @@ from comitia.checker.targets.catalog import CatalogModel, CatalogProof, proofs, 
 from comitia.checker.targets.seeded_bugs import dropped_guards, seeded_bugs
 
 EXPLICIT_STATES = 1_000
-LARGER_SECONDS = 600
-"""The time allowed for a seeded bug that needs a larger bound than its proof has."""
+GATE_SECONDS = 5
+"""Only the complete run takes the proofs that need more time than this."""
 
 
 class Refuted(BaseException):
@@ -27,11 +27,6 @@ class Refuted(BaseException):
 def stop_if_refuted(obligation: Obligation) -> None:
     if obligation.answer is Answer.REFUTED:
         raise Refuted(obligation.lemma, obligation.action)
-
-
-def skip_if_too_long(seconds: int, config: pytest.Config) -> None:
-    if seconds > config.getoption("--proof-seconds"):
-        pytest.skip(f"needs --proof-seconds {seconds}")
 
 
 def name_of(entry: CatalogProof | CatalogModel) -> str:
@@ -60,30 +55,36 @@ def bugs_against(proof: CatalogProof) -> list[CatalogModel]:
     return [bug for bug in bugs if all(f'"{guard}"' in text for guard in dropped_guards(bug))]
 
 
+def constants_for(proof: CatalogProof, bug: CatalogModel) -> tuple[dict[str, str], bool]:
+    """Return the bug's constants that apply to the proof, and whether they raise one of its bounds."""
+    config = (specs_folder() / proof.config).read_text(encoding="utf-8")
+    own = dict(re.findall(r"(\w+) (?:=|<-) (.*)", config)) | proof.constants
+    constants = {name: value for name, value in bug.constants.items() if name in (DROPPED if proof.any_size else own)}
+    return constants, any(value.isdigit() and int(value) > int(own[name]) for name, value in constants.items())
+
+
+def case_of(proof: CatalogProof, *bugs: CatalogModel) -> object:
+    is_long = proof.seconds > GATE_SECONDS or any(constants_for(proof, bug)[1] for bug in bugs)
+    return pytest.param(proof, *bugs, marks=[pytest.mark.full, pytest.mark.long] * is_long)
+
+
 @pytest.mark.slow
-@pytest.mark.sampled(6)
-@pytest.mark.parametrize("proof", proofs(), ids=name_of)
-def test_a_bundled_proof_succeeds(proof: CatalogProof, pytestconfig: pytest.Config) -> None:
-    skip_if_too_long(proof.seconds, pytestconfig)
+@pytest.mark.sampled(2)
+@pytest.mark.parametrize("proof", [case_of(proof) for proof in proofs()], ids=name_of)
+def test_a_bundled_proof_succeeds(proof: CatalogProof) -> None:
     result = comitia.prove_inductive(proof.name)
     assert (result.verdict, result.warnings) == ("proved", ()), result.report
     assert {one["lemma"] for one in result.details["obligations"] if one["goal"] == "implication"} == {*proof.implies}
 
 
 @pytest.mark.slow
-@pytest.mark.sampled(40)
+@pytest.mark.sampled(15)
 @pytest.mark.parametrize(
-    ("proof", "bug"), [(proof, bug) for proof in first_proofs() for bug in bugs_against(proof)], ids=name_of
+    ("proof", "bug"), [case_of(proof, bug) for proof in first_proofs() for bug in bugs_against(proof)], ids=name_of
 )
-def test_a_seeded_bug_breaks_the_proof(
-    proof: CatalogProof, bug: CatalogModel, monkeypatch: pytest.MonkeyPatch, pytestconfig: pytest.Config
-) -> None:
+def test_a_seeded_bug_breaks_the_proof(proof: CatalogProof, bug: CatalogModel, monkeypatch: pytest.MonkeyPatch) -> None:
     """The proof takes the bug's `constants`, which must name every value that the bug needs and the proof lacks."""
-    config = (specs_folder() / proof.config).read_text(encoding="utf-8")
-    own = dict(re.findall(r"(\w+) (?:=|<-) (.*)", config)) | proof.constants
-    constants = {name: value for name, value in bug.constants.items() if name in (DROPPED if proof.any_size else own)}
-    if any(value.isdigit() and int(value) > int(own[name]) for name, value in constants.items()):
-        skip_if_too_long(LARGER_SECONDS, pytestconfig)
+    constants, _ = constants_for(proof, bug)
     monkeypatch.setattr(induction, "prove_inductive", partial(induction.prove_inductive, on_obligation=stop_if_refuted))
     with suppress(Refuted):
         result = comitia.prove_inductive(proof.name, constants=constants)

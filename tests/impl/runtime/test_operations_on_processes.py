@@ -23,7 +23,7 @@ from comitia.impl.runtime.processes import Processes
 from .deployment import PATIENCE_SECONDS, Deployment
 from .harness import run, until
 
-pytestmark = [pytest.mark.slow, pytest.mark.sampled(2)]
+pytestmark = pytest.mark.slow
 RELEASE = "2dbf04e"
 MAIN = "from comitia.checker.start import main; main()"
 

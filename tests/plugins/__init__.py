@@ -1,0 +1,1 @@
+"""The pytest plugins that select, limit and record the tests."""

@@ -1,0 +1,105 @@
+"""Runs pytest with our plugins on small projects."""
+
+import os
+import subprocess
+import sys
+
+import pytest
+
+from ..conftest import pytest_plugins as PLUGINS
+from ..imports import ROOT
+
+pytestmark = pytest.mark.slow
+XDIST = ("-p", "xdist.plugin", "-n", "1")
+CASES = """
+def test_plain(): pass
+
+@pytest.mark.full
+def test_full(): pass
+
+@pytest.mark.slow(quick=1)
+@pytest.mark.sampled(3)
+@pytest.mark.parametrize("case", range(3))
+@pytest.mark.parametrize("engine", "ab")
+def test_sampled(case, engine): pass
+"""
+FAILURES = """
+@pytest.fixture
+def broken():
+    yield
+    assert "FIXED" in os.environ
+
+def test_plain(): pass
+def test_call(): assert "FIXED" in os.environ
+def test_teardown(broken): pass
+"""
+SKIPS = """
+def test_corpus(): pytest.skip("no --corpus DIR given")
+def test_history(): pytest.skip("the commit 2dbf04e is not in this checkout")
+def test_tool(): pytest.skip("TLC is not installed")
+"""
+HANG = """
+def test_hang():
+    signal.alarm(0)
+    with subprocess.Popen("sleep 900 & wait", shell=True, stdout=subprocess.PIPE) as child:
+        try:
+            child.wait()
+        except BaseException:
+            child.stdout.read()  # ends only when the grandchild is gone
+
+def test_next(): pass
+"""
+
+
+class Project:
+    def __init__(self, folder, tests):
+        self.folder, self.file = folder, folder / "tests" / "test_cases.py"
+        self.file.parent.mkdir()
+        self.file.write_text("import os, pytest, signal, subprocess\n" + tests)
+        (folder / "pytest.ini").touch()
+
+    def run(self, *words, code=0, outcome="PASSED", **variables):
+        """Run pytest, and return the names of the tests with this outcome."""
+        command = [sys.executable, "-m", "pytest", "-rA", *(f"-p{name}" for name in PLUGINS), *words]
+        variables |= {"PYTHONPATH": str(ROOT), "PYTEST_DISABLE_PLUGIN_AUTOLOAD": "1", "PY_COLORS": "0"}
+        done = subprocess.run(
+            command, cwd=self.folder, env=os.environ | variables, capture_output=True, text=True, check=False
+        )
+        self.output = done.stdout + done.stderr
+        assert done.returncode == code, self.output
+        return {
+            line.split()[1].partition("::test_")[2] for line in done.stdout.splitlines() if line.startswith(outcome)
+        }
+
+
+def test_the_gate_is_fixed_and_the_shards_cover_all_cases(tmp_path):
+    project = Project(tmp_path, CASES)
+    assert (project.run(), project.run("--tier=slow")) == ({"plain", "sampled[a-0]"}, {"sampled[b-2]"})
+    first, second = (project.run("--tier=all", "--all-cases", f"--shard={index}/2") for index in (1, 2))
+    assert len(first) + len(second) == len(first | second) == 8
+
+
+@pytest.mark.parametrize("words", [pytest.param((), marks=pytest.mark.full), XDIST], ids=["alone", "xdist"])
+def test_a_run_resumes_after_the_tests_that_passed_on_the_same_tree(tmp_path, words):
+    project, words = Project(tmp_path, FAILURES), (*words, "--out=log")
+    project.run(*words, code=1)
+    assert project.run(*words, FIXED="1") == {"call", "teardown"}
+    assert project.run(*words) == set()
+    project.file.write_text(project.file.read_text() + "\n")
+    project.run(*words, code=2)
+    assert "has results for tree" in project.output
+
+
+def test_an_unexpected_skip_fails(tmp_path):
+    project = Project(tmp_path, SKIPS)
+    assert project.run("--strict-skips", code=1, outcome="FAILED") == {"tool"}
+    project.file.with_name("test_module.py").write_text("import pytest; pytest.importorskip('no_such_module')")
+    words = "--strict-skips", "--all-cases", "--continue-on-collection-errors"
+    assert project.run(*words, code=1, outcome="FAILED") == {"tool", "history"}
+    assert "unexpected skip: could not import" in project.output
+
+
+def test_a_test_that_hangs_fails_and_its_processes_are_killed(tmp_path):
+    project = Project(tmp_path, HANG)
+    assert project.run("--test-seconds=3", code=1) == {"next"}
+    assert "the test took more than 3 s" in project.output
