@@ -203,6 +203,11 @@ class RaftCore:
         """Try to transfer leadership to `successor`, until a timeout. Raises ValueError if that is this server."""
         return self.give(Transfer(successor))
 
+    def restart_transfers(self) -> None:
+        """Start all snapshot transfers again with the latest snapshot, because the driver has lost an older one."""
+        for flow in self._flows.values():
+            flow.snapshot = None
+
     def compact(self, index: int, data: bytes) -> Effects:
         """Replace the entries up to `index` by `data`, the state machine's state after that entry.
 

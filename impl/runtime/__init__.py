@@ -31,6 +31,7 @@ from .errors import (
     StorageRefused,
 )
 from .machine import Digestible, Keyed, Readable, StateMachine, Streamable
+from .metrics import serve_metrics
 from .network.tls import Tls
 from .protocol import Raft, Replicated
 from .replica import Replica
@@ -82,5 +83,6 @@ __all__ = [
     "recover",
     "replace_member",
     "restore",
+    "serve_metrics",
     "survey",
 ]

@@ -122,6 +122,7 @@ class Admission:
                 raise
 
         self.checked.apply = apply_and_note
+        self.checked.files.is_read_only = True
         require_machine(self._notebook, self.machine_class, "name its class with --machine MODULE:CLASS")
         self._version.require(self._notebook, recovered, "Name the code that wrote it with --machine MODULE:CLASS")
         self._make_member(recovered, self.nodes)

@@ -59,7 +59,7 @@ class Checkpoints:
         if self._member.faults.votes_on_states and self._states.unwritten:
             # The checkpoint that these members vote for becomes stable at once, and is then referred to in the log.
             await self._states.write()
-            self._stored_bytes = self._compact_bytes + 1
+            self.make_due()
         if done.checkpoint is not None:
             await self._install(done.checkpoint)
         else:
@@ -69,6 +69,10 @@ class Checkpoints:
                 self._writing = None
             if done.record is not None:
                 self._append(done.record)
+
+    def make_due(self) -> None:
+        """Ask for a checkpoint, however short the log is."""
+        self._stored_bytes = self._compact_bytes + 1
 
     def is_due(self) -> bool:
         """Return True if the log is long enough for `begin`. Raises the error of a failed background write."""

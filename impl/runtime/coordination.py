@@ -158,6 +158,10 @@ class Coordination:
         self._now = 0.0
         self._index_deadlines()
 
+    def count_leases(self) -> int:
+        """Return the number of leases that no command has ended yet."""
+        return len(self._leases)
+
     def saved(self) -> Saved:
         """Return the state, to be encoded at once."""
         return Saved(self._revision, self._last_number, self._has_gap, self._leases, self._locks, list(self._history))

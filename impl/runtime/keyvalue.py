@@ -148,6 +148,16 @@ class KeyValueStore:
         if self._coordination is not None:
             self._coordination.skip_ahead()
 
+    @property
+    def coordinated_store(self) -> KeyValueStore:
+        """The store that has this state machine's leases."""
+        return self
+
+    @property
+    def lease_count(self) -> int:
+        """The number of leases, for the metrics."""
+        return 0 if self._coordination is None else self._coordination.count_leases()
+
     def save(self) -> bytes:
         if self._coordination is None:
             return _encode(self._values)

@@ -123,6 +123,11 @@ class CheckedMachine:
         self.saved_bytes = size
         self._limit.admits(size)
 
+    def count_leases(self) -> int | None:
+        """Return the number of leases, or None if the machine has no such thing."""
+        store = getattr(self._machine, "coordinated_store", None)
+        return None if store is None else store.lease_count
+
     def remember_blank_state(self) -> None:
         """Save the state of the new machine. Loading it frees the memory of one large state before the next."""
         state = _bytes_from("save", self._machine.save)
@@ -131,6 +136,7 @@ class CheckedMachine:
     def load(self, state: bytes) -> None:
         """Replace the machine's state."""
         large = self.files.attach()
+        self.saved_bytes = len(state if large is None else large)
         try:
             if large is not None and self._blank is not None:
                 self._machine.load(self._blank)

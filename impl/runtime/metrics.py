@@ -1,13 +1,55 @@
-"""A replica's counters, and their Prometheus endpoint."""
+"""A replica's counters, and the HTTP server for its Prometheus metrics and its health check."""
 
 from __future__ import annotations
 
+import asyncio
+import math
+import socket
+import threading
+import time
+from bisect import bisect_left
 from collections.abc import Iterator, Mapping
+from contextlib import suppress
 from dataclasses import dataclass
-from typing import Protocol
+from http import HTTPStatus
+from http.server import BaseHTTPRequestHandler
+from itertools import accumulate
+from socketserver import ThreadingTCPServer
+from typing import Any, Protocol
 
 from .errors import ServiceError, reason_of
 from .network.handshake import parse_address
+from .network.requests import Answer, Status
+
+HEALTH_SECONDS = 3.0
+"""The time in which a quorum must answer a health check."""
+REUSE_SECONDS = 1.0
+"""A verdict is reused this long, because each check adds to the log."""
+ANSWER_SECONDS = HEALTH_SECONDS + 2
+LATENCY_BOUNDS = 0.0005, 0.001, 0.0025, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1.0, 2.5, 5.0, 10.0
+_EXECUTED = Status.DONE, Status.FAILED
+
+
+class Latencies:
+    """A histogram of the seconds from a request to its result. The last count is for those above all bounds."""
+
+    def __init__(self) -> None:
+        self.counts = [0] * (len(LATENCY_BOUNDS) + 1)
+        self.seconds = 0.0
+
+    def timing(self, answer: Answer) -> Answer:
+        """Return a callback that records the time until its first result. Byzantine members reuse callbacks."""
+        begin: float | None = time.perf_counter()
+
+        def timed(status: Status, result: bytes) -> None:
+            nonlocal begin
+            if begin is not None and status in _EXECUTED:
+                seconds, begin = time.perf_counter() - begin, None
+                self.counts[bisect_left(LATENCY_BOUNDS, seconds)] += 1
+                self.seconds += seconds
+            answer(status, result)
+
+        return timed
 
 
 @dataclass(slots=True)
@@ -20,17 +62,17 @@ class Counters:
     write_seconds: float = 0.0
     sent: int = 0
     dropped: int = 0
+    latencies: Latencies | None = None
+    """Requests are timed only once metrics are served."""
 
 
 class Measured(Protocol):
     """The parts of a started replica that the metrics read."""
 
-    name: str
     counters: Counters
 
-    @property
-    def leader(self) -> str | None: ...
-    def status(self) -> Mapping[str, object]: ...
+    def gauges(self) -> Mapping[str, object]: ...
+    async def check_health(self, timeout: float | None = None) -> None: ...
 
 
 _GAUGES = {
@@ -38,40 +80,123 @@ _GAUGES = {
     "committed": "The last index that is committed",
     "applied": "The last index that the state machine has applied",
     "sessions": "Client sessions that are open",
+    "is_leader": "1 while this member leads",
+    "has_leader": "1 while this member knows a leader",
+    "state_bytes": "The size of the state when it was last saved or loaded",
+    "folder_bytes": "The size of the log, checkpoints and states on disk",
+    "leases": "Leases that have not ended",
+    "certificate_expiry_timestamp_seconds": "When this member's certificate or one of its issuers expires",
 }
 
 
-def serve_metrics(address: str, replica: Measured) -> None:
-    """Serve Prometheus metrics at `address` from now on. Raises ServiceError."""
-    from prometheus_client import CollectorRegistry, start_http_server  # pyright: ignore[reportMissingImports]
-    from prometheus_client.core import (  # pyright: ignore[reportMissingImports]
-        CounterMetricFamily,
-        GaugeMetricFamily,
-        Metric,
-        SummaryMetricFamily,
-    )
+def serve_metrics(address: str, replica: Measured) -> ThreadingTCPServer:
+    """Serve Prometheus metrics and /health at `address`, until `shutdown` of the result. Raises ServiceError.
 
-    class Collector:
-        """Reads the values at each scrape."""
-
-        def collect(self) -> Iterator[Metric]:
-            now, counters = replica.status(), replica.counters
-            for name, text in _GAUGES.items():
-                value = now.get(name)
-                if isinstance(value, int):
-                    yield GaugeMetricFamily(f"comitia_{name}", text, value)
-            yield GaugeMetricFamily("comitia_is_leader", "1 while this member leads", replica.leader == replica.name)
-            seconds = "Writes to the disk, and how long they took"
-            yield SummaryMetricFamily("comitia_write_seconds", seconds, counters.writes, counters.write_seconds)
-            yield CounterMetricFamily("comitia_written_bytes", "Bytes written to the log", counters.written_bytes)
-            yield CounterMetricFamily("comitia_rounds", "Rounds of inputs that were handled together", counters.rounds)
-            yield CounterMetricFamily("comitia_messages_sent", "Messages to other members", counters.sent)
-            yield CounterMetricFamily("comitia_messages_dropped", "Messages that could not be sent", counters.dropped)
-
-    registry = CollectorRegistry()
-    registry.register(Collector())  # pyright: ignore[reportArgumentType]
+    Call it in the event loop of the started replica.
+    """
     try:
-        host, port = parse_address(address)
-        start_http_server(port, host, registry)
+        server = _Server(parse_address(address), _Pages(replica))
     except (OSError, ValueError) as error:
         raise ServiceError(f"cannot serve metrics at {address}: {reason_of(error)}") from error
+    threading.Thread(target=server.serve_forever, name="metrics", daemon=True).start()
+    return server
+
+
+class _Pages:
+    """Makes the pages in the replica's event loop, because no other thread may read its state."""
+
+    def __init__(self, replica: Measured) -> None:
+        self.loop = asyncio.get_running_loop()
+        self._replica = replica
+        self._latencies = replica.counters.latencies = replica.counters.latencies or Latencies()
+        self._checking = asyncio.Lock()
+        self._verdict, self._checked_at = (HTTPStatus.SERVICE_UNAVAILABLE, ""), -math.inf
+
+    async def health(self) -> tuple[HTTPStatus, str]:
+        """Return whether a quorum serves."""
+        async with self._checking:
+            if time.monotonic() - self._checked_at >= REUSE_SECONDS:
+                try:
+                    await self._replica.check_health(HEALTH_SECONDS)
+                    self._verdict = HTTPStatus.OK, "a quorum serves"
+                except ServiceError as error:
+                    self._verdict = HTTPStatus.SERVICE_UNAVAILABLE, str(error)
+                self._checked_at = time.monotonic()
+            return self._verdict
+
+    async def metrics(self) -> _Scrape:
+        """Return the current metrics."""
+        return _Scrape(list(self._families()))
+
+    def _families(self) -> Iterator[Any]:
+        from prometheus_client.core import (  # pyright: ignore[reportMissingImports]
+            CounterMetricFamily,
+            GaugeMetricFamily,
+            HistogramMetricFamily,
+            SummaryMetricFamily,
+        )
+
+        now, counters = self._replica.gauges(), self._replica.counters
+        for name, text in _GAUGES.items():
+            if isinstance(value := now.get(name), int | float):
+                yield GaugeMetricFamily(f"comitia_{name}", text, value)
+        buckets = list(zip([*map(str, LATENCY_BOUNDS), "+Inf"], accumulate(self._latencies.counts), strict=True))
+        text = "Commands and queries, and how long their results took"
+        yield HistogramMetricFamily("comitia_request_seconds", text, buckets, self._latencies.seconds)
+        text = "Writes to the disk, and how long they took"
+        yield SummaryMetricFamily("comitia_write_seconds", text, counters.writes, counters.write_seconds)
+        yield CounterMetricFamily("comitia_written_bytes", "Bytes written to the log", counters.written_bytes)
+        yield CounterMetricFamily("comitia_rounds", "Rounds of inputs that were handled together", counters.rounds)
+        yield CounterMetricFamily("comitia_messages_sent", "Messages to other members", counters.sent)
+        yield CounterMetricFamily("comitia_messages_dropped", "Messages that could not be sent", counters.dropped)
+
+
+@dataclass(eq=False)
+class _Scrape:
+    """The metrics at one moment, as a Prometheus collector."""
+
+    families: list[Any]
+
+    def collect(self) -> list[Any]:
+        return self.families
+
+
+class _Server(ThreadingTCPServer):
+    """Answers in threads, so that it can report an event loop that is blocked."""
+
+    allow_reuse_address = daemon_threads = True
+
+    def __init__(self, address: tuple[str, int], pages: _Pages) -> None:
+        self.address_family = socket.getaddrinfo(*address, type=socket.SOCK_STREAM)[0][0]
+        super().__init__(address, _handler_of(pages))
+
+
+def _handler_of(pages: _Pages) -> type[BaseHTTPRequestHandler]:
+    from prometheus_client import CollectorRegistry, MetricsHandler  # pyright: ignore[reportMissingImports]
+
+    class Handler(MetricsHandler):
+        timeout = ANSWER_SECONDS
+
+        def handle(self) -> None:
+            with suppress(ConnectionError):  # The caller has given up.
+                super().handle()
+
+        def do_GET(self) -> None:
+            # Any other path has the metrics, so /healthz must not: it would always look healthy.
+            page = pages.health if self.path.startswith("/health") else pages.metrics
+            try:
+                found = asyncio.run_coroutine_threadsafe(page(), pages.loop).result(ANSWER_SECONDS)
+            except TimeoutError:
+                found = HTTPStatus.SERVICE_UNAVAILABLE, "this member does not respond"
+            if isinstance(found, _Scrape):
+                self.registry = CollectorRegistry(auto_describe=True)
+                self.registry.register(found)  # pyright: ignore[reportArgumentType]
+                super().do_GET()
+                return
+            status, text = found
+            self.send_response(status)
+            self.send_header("Content-Type", "text/plain; charset=utf-8")
+            self.end_headers()
+            self.wfile.write(f"{text}\n".encode())
+
+    return Handler

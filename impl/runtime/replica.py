@@ -113,11 +113,13 @@ class Replica(Receiver):
         beginning = Beginning(initial_state, first_revision, bool(replaces))
         self._admission = Admission(name, self.nodes, cluster, self._protocol, machine, self._storage, beginning)
         checked = self._admission.checked
+        self.counters = Counters()
         self._router = Router(
             self._seal,
             Exports(checked),
             administrators,
             self.log,
+            self.counters,
             status=self._status_if_running,
             has_input=self._has_input,
             stop=self._stop,
@@ -135,7 +137,6 @@ class Replica(Receiver):
         self._connected: Mapping[str, str] | None = None
         self._reported_at = self._sightings_saved_at = 0.0
         self._told_leader: str | None = None
-        self.counters = Counters()
         self._checkpoints = Checkpoints(
             self._storage, self._writer, checked, compact_bytes, self.counters, self.log, self._is_awake.set
         )
@@ -162,6 +163,12 @@ class Replica(Receiver):
     async def remove_member(self, name: str, timeout: float | None = None) -> None:
         """Remove a replica from the cluster."""
         await self._client.remove_member(name, timeout)
+
+    async def check_health(self, timeout: float | None = None) -> None:
+        """Raise ServiceError unless this replica takes part and a quorum serves; see `Client.check_health`."""
+        if not self._router.is_serving:
+            raise ServiceError(f"{self.name} takes no part in its cluster; see its log")
+        await self._client.check_health(timeout)
 
     @property
     def leader(self) -> str | None:
@@ -195,6 +202,18 @@ class Replica(Receiver):
         if self._seal.is_set:
             status["sealed"] = True
         return status
+
+    def gauges(self) -> dict[str, object]:
+        """Return `status` and the other current values for the metrics. Those that do not apply are None."""
+        checked, tls = self._admission.checked, self._transport.accepting
+        return self.status() | {
+            "is_leader": self.leader == self.name,
+            "has_leader": self.leader is not None if self._protocol.traits.has_leader else None,
+            "state_bytes": checked.saved_bytes,
+            "folder_bytes": self._storage.used_bytes() if isinstance(self._storage, DiskStorage) else None,
+            "leases": checked.count_leases(),
+            "certificate_expiry_timestamp_seconds": tls and tls.expiry.seconds,
+        }
 
     async def hand_over(self, timeout: float = HAND_OVER_SECONDS) -> bool:
         """Prepare this started replica to be closed: finish its clients' commands, and let another member lead.
@@ -232,7 +251,7 @@ class Replica(Receiver):
         """Recover the stored data, accept connections and join the protocol."""
         loop = asyncio.get_running_loop()
         try:
-            recovered = await self._recover()
+            recovered = await loop.run_in_executor(self._writer, self._storage.recover)
             self._assemble(recovered)
             await self._transport.listen(self._listen_at)
         except BaseException as error:
@@ -266,14 +285,13 @@ class Replica(Receiver):
         Return the position, the state, whether the folder records this state machine, and the members in its log.
         """
         try:
-            return self._admission.salvage(await self._recover(), note_failure)
+            read = self._storage.inspect if isinstance(self._storage, DiskStorage) else self._storage.recover
+            recovered = await asyncio.get_running_loop().run_in_executor(self._writer, read)
+            return self._admission.salvage(recovered, note_failure)
         finally:
             self._storage.close()
             self._writer.shutdown()
             await self._client.close()
-
-    def _recover(self) -> asyncio.Future[Recovered]:
-        return asyncio.get_running_loop().run_in_executor(self._writer, self._storage.recover)
 
     def _assemble(self, recovered: Recovered) -> None:
         """Create the member and the parts around it. Raises ServiceError if the folder is not admitted."""
@@ -282,7 +300,8 @@ class Replica(Receiver):
         self._router.member = member
         self._peers = Peers(self.name, self.nodes, member, roster, admission.repair, self._stop, self._seal)
         self._transport = Transport(self._identity, self, self._peers, self._protocol.frame_limit)
-        self._keeper = StateKeeper(member, self._transport, self._deliver, self._stop)
+        member.address_in_use = self._transport.address_in_use
+        self._keeper = StateKeeper(member, self._transport, self._deliver, self._stop, self._save_again)
         self._checkpoints.resume(member, self._keeper, recovered)
         if self._peers.awaited:
             advice = f"if it is the member's latest data, you may delete {roster.location_note} and start again"
@@ -365,7 +384,7 @@ class Replica(Receiver):
         self._connected = self._member.addresses
         if self._member.members:
             self._roster.retire_all_but(self._member.members)
-        await self._transport.connect(self._connected)
+        await self._transport.connect(self._connected, self.nodes)
 
     def _report(self) -> None:
         """Compare results with the other members, and tell them of this member's progress."""
@@ -430,6 +449,11 @@ class Replica(Receiver):
             await self._follow_membership()
         if self._checkpoints.is_due() and self._failure is None:
             await self._checkpoints.begin()
+
+    async def _save_again(self) -> None:
+        """Ask for a checkpoint. The health check adds the log entry that a core needs for one. Raises ServiceError."""
+        await self.check_health()
+        self._checkpoints.make_due()
 
     def _post(self, letters: list[Letter]) -> None:
         if not letters:

@@ -11,12 +11,14 @@ from .exports import BARRIER, EXPORT_KINDS, Exports
 from .limits import Limit
 from .logs import Log
 from .members.member import Member
+from .metrics import Counters
 from .network.requests import KINDS, MAX_RESULT_BYTES, Answer, Kind, Status, pack_head, unpack
 from .network.transport import Incoming
 from .seal import Seal
 
 # Python 3.11 is slow to look up enumeration members, and every request needs these.
 _STATUS, _SUBMIT = Kind.STATUS, Kind.SUBMIT
+_TIMED = frozenset({Kind.SUBMIT, Kind.READ, Kind.MESSAGE})
 _ADMINISTRATIVE = frozenset({Kind.TRANSFER, Kind.CHANGE, Kind.SEAL, *EXPORT_KINDS})
 
 
@@ -35,12 +37,14 @@ class Router:
         exports: Exports,
         administrators: Collection[str] | None,
         log: Log,
+        counters: Counters,
         *,
         status: Callable[[], dict[str, object] | None],
         has_input: Callable[[], None],
         stop: Callable[[ServiceError], None],
     ) -> None:
         self.is_serving = False
+        self._counters = counters
         self._seal, self._exports = seal, exports
         self._administrators = None if administrators is None else frozenset(administrators)
         self._result_limit = Limit("result bytes", MAX_RESULT_BYTES, log)
@@ -99,6 +103,8 @@ class Router:
         if kind is _STATUS and (status := self._status()) is not None:
             answer(Status.DONE, msgspec.json.encode(status))
         elif self.is_serving and not (self._seal.is_set and self._seal.withholds(client, kind, Status.DONE)):
+            if (latencies := self._counters.latencies) is not None and kind in _TIMED:
+                answer = latencies.timing(answer)
             self.member.request_received(client, kind, body, answer)
             self._has_input()
         elif kind is not Kind.MESSAGE:

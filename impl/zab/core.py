@@ -164,6 +164,11 @@ class ZabCore:
         self._owes_ack = False
         return self._effects()
 
+    def restart_transfers(self) -> None:
+        """Start all snapshot transfers again with the latest snapshot, because the driver has lost an older one."""
+        for follower in self._followers.values():
+            follower.restart_snapshot(self.history, self._ticks)
+
     def durable_state(self) -> DurableState:
         """Return the state that is on disk once the last effects are carried out."""
         return self.history.durable_state()

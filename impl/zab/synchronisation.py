@@ -67,6 +67,11 @@ class Follower:
         self._timer = RetryTimer()
         self._catch_up.begin(now)
 
+    def restart_snapshot(self, history: History, now: int) -> None:
+        """Start the transfer again with the latest snapshot, if the follower is waiting for one."""
+        if self.is_synchronising and self._snapshot is not None and not self._has_snapshot:
+            self.synchronise(history, 0, self._until, now)
+
     def next_part(
         self, source: str, dest: str, epoch: int, history: History, limit: int, now: int
     ) -> Snap | Diff | None:

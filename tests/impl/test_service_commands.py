@@ -117,6 +117,7 @@ def test_a_member_by_itself(tmp_path):
     with urllib.request.urlopen(f"http://{metrics}/metrics") as answer:
         figures = answer.read().decode()
     assert "\ncomitia_is_leader 1.0\n" in figures and "\ncomitia_term 1.0\n" in figures
+    assert client(tmp_path, "health") == (0, "a quorum serves\n")
     assert client(tmp_path, "export", str(tmp_path / "state")) == (0, "")
     assert (tmp_path / "state").read_bytes() == b"\x81\xa1a\xc4\x01b"
     # A second one on the same folder is refused, and does not disturb the first.
@@ -124,6 +125,8 @@ def test_a_member_by_itself(tmp_path):
     assert again.returncode == 255 and f"Error: {tmp_path / 'n1'}: another process uses this folder" in again.stderr
     assert client(tmp_path, "get", "a") == (0, "b\n")
     stop(process)
+    assert client(tmp_path, "--timeout", "0.1", "health")[0] == 3
+    assert client(tmp_path, "status")[0] == 0
     wrong = subprocess.run(
         [*COMMAND, "node", "n1", "--cluster", file, "--metrics", "9"], capture_output=True, check=False
     )

@@ -6,7 +6,7 @@ cannot undo the change. So a request waits until a majority of the new voters ha
 
 from __future__ import annotations
 
-from collections.abc import Mapping
+from collections.abc import Callable, Mapping
 from dataclasses import dataclass
 
 import msgspec  # pyright: ignore[reportMissingImports]
@@ -30,12 +30,12 @@ class _Waiting:
 
 
 class Changes:
-    """The `waiting` requests for changes at the member with `core`. `nodes` has the configured addresses."""
+    """The `waiting` requests for changes at the member with `core`. `addresses` returns where the members are."""
 
-    def __init__(self, core: RaftCore, nodes: Mapping[str, str]) -> None:
+    def __init__(self, core: RaftCore, addresses: Callable[[], Mapping[str, str]]) -> None:
         self.waiting: list[_Waiting] = []
         self._core = core
-        self._nodes = nodes
+        self._addresses = addresses
         self._patience_ticks = max(MIN_PATIENCE_TICKS, PATIENCE_TIMEOUTS * core.config.election_ticks)
 
     def request(self, request: ChangeRequest, answer: Answer) -> None:
@@ -105,9 +105,6 @@ class Changes:
         if not voters:
             raise ValueError("the last voter cannot leave")
         return Membership(voters, learners, data=msgspec.msgpack.encode(addresses))
-
-    def _addresses(self) -> dict[str, str]:
-        return {**self._nodes, **addresses_in(self._core.membership)}
 
 
 def addresses_in(membership: Membership) -> dict[str, str]:

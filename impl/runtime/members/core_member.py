@@ -265,6 +265,11 @@ class CoreMember(SessionMember):
             self._compaction = Compaction(require_state_size(state, MAX_STATE_BYTES))
         return None
 
+    def restart_transfers(self) -> None:
+        # Only a core that sends snapshots in parts holds on to an old one.
+        if restart := getattr(self.core, "restart_transfers", None):
+            restart()
+
     def checkpoint_written(self) -> None:
         self._is_written, self._is_being_written = self._is_being_written, False
 

@@ -7,7 +7,7 @@ core and returns what to send and store, and `apply` updates the state machine a
 from __future__ import annotations
 
 from abc import ABC, abstractmethod
-from collections.abc import Iterable, Mapping, Sequence
+from collections.abc import Callable, Iterable, Mapping, Sequence
 from dataclasses import dataclass, field
 from typing import TypeAlias
 
@@ -48,6 +48,8 @@ class Member(ABC):
     """The source of this member's time stamps."""
     addresses: Mapping[str, str]
     """The members to keep connections to. It is replaced by a new object whenever the membership changes."""
+    address_in_use: Callable[[str, str], str] = staticmethod(lambda _name, address: address)
+    """Corrects a member's address, if it has been reached at another."""
     members: frozenset[str]
     voters: frozenset[str]
     faults: FaultModel = CrashFaults()
@@ -66,6 +68,9 @@ class Member(ABC):
 
         An empty result means that the message must be dropped, because its reference is not wanted or not authentic.
         """
+
+    def restart_transfers(self) -> None:  # noqa: B027
+        """Send the latest snapshot to peers that are getting an older one. Most cores always do."""
 
     def held_states(self) -> Iterable[bytes]:
         """Return the saved states that the core holds besides the stored ones."""

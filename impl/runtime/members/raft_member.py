@@ -141,7 +141,7 @@ class RaftMember(SessionMember):
             self._trace = TraceFile(trace, head, records=self._records, may_begin=recovered == Recovered())
             self._tracer = Tracer(self.core, is_restart=not self._trace.is_new)
         self._nodes = {**founders, **nodes}
-        self._changes = Changes(self.core, self._nodes)
+        self._changes = Changes(self.core, self._addresses_in_use)
         self._is_replayed = self._is_handing_over = False
         self._inputs: deque[tuple[Input, Answer | None]] = deque()
         # The queued commands, which the core gets as one input, and the callback for each.
@@ -296,12 +296,15 @@ class RaftMember(SessionMember):
             self.addresses = {peer: known[peer] for peer in peers if peer in known}
             self.members, self.voters = membership.members, membership.voters
 
+    def _addresses_in_use(self) -> dict[str, str]:
+        return {name: self.address_in_use(name, address) for name, address in self._addresses().items()}
+
     def _addresses(self) -> dict[str, str]:
         return {**self._nodes, **addresses_in(self.core.membership)}
 
     def _place_of(self, member: str | None) -> bytes:
         """Return a member's name and address for a redirect, because the client may not know it yet."""
-        address = None if member is None else self._addresses().get(member)
+        address = None if member is None else self._addresses_in_use().get(member)
         return b"" if address is None else f"{member} {address}".encode()
 
     def apply(self) -> None:
@@ -375,6 +378,9 @@ class RaftMember(SessionMember):
         self._checkpoint = MachineSnapshot(index, log.term_at(index), log.membership_at(index), data)
         return self._encoded_state(self._checkpoint)
 
+    def restart_transfers(self) -> None:
+        self.core.restart_transfers()
+
     def checkpoint_written(self) -> None:
         if self._checkpoint is not None:
             self._compaction = Compaction(self._checkpoint.index, self._checkpoint.data)
@@ -420,6 +426,7 @@ class RaftMember(SessionMember):
             "log": [core.log.first_index, core.log.last_index],
             "voters": sorted(members.voters),
             "learners": sorted(members.learners),
+            "addresses": {name: at for name, at in self._addresses_in_use().items() if name in members.members},
             "matched": dict(core.match_index) if core.role is Role.LEADER else {},
             "sessions": len(self.sessions),
             **({"joining": True} if core.is_joining else {}),

@@ -6,6 +6,7 @@ import asyncio
 import random
 import ssl
 import zlib
+from collections import deque
 from collections.abc import Callable
 from contextlib import suppress
 from typing import Generic, TypeVar
@@ -28,13 +29,21 @@ class Link(Generic[Kind]):
     """Successive connections to the member `dest` at `address`, made by `make`.
 
     While there is a `connection`, `ready` is set. Otherwise `reason` says why there is none. `is_superseded` is True
-    if the last attempt reached a member of a cluster that has replaced this one.
+    if the last attempt reached a member of a cluster that has replaced this one. If there is a `fallback` address,
+    each failed attempt switches to the other one. `address_in_use` is the last that has worked.
     """
 
     def __init__(
-        self, dest: str, make: Callable[[], Kind], address: str, context: ssl.SSLContext | None, log: Log
+        self,
+        dest: str,
+        make: Callable[[], Kind],
+        address: str,
+        context: ssl.SSLContext | None,
+        log: Log,
+        fallback: str = "",
     ) -> None:
-        self.address = address
+        self.address = self.address_in_use = address
+        self._addresses = deque(dict.fromkeys((address, fallback or address)))
         self.connection: Kind | None = None
         self.reason = "not connected yet"
         self.is_superseded = False
@@ -78,20 +87,26 @@ class Link(Generic[Kind]):
 
     async def _keep_connected(self) -> None:
         delay = FIRST_DELAY_SECONDS
+        reasons: dict[str, str] = {}
         while True:
+            address = self._addresses[0]
             self._is_up.clear()
             try:
-                connection = await dial(self._make, parse_address(self.address), self._context)
+                connection = await dial(self._make, parse_address(address), self._context)
             except (OSError, ServiceError, ValueError) as error:
                 self.is_superseded = isinstance(error, Superseded)
-                if reason_of(error) != self.reason:
-                    self.reason = reason_of(error)
-                    fields = {"peer": self._dest, "address": self.address, "reason": self.reason}
+                self.reason = reason_of(error)
+                self._addresses.rotate()
+                if self.reason != reasons.get(address):
+                    reasons[address] = self.reason
+                    fields = {"peer": self._dest, "address": address, "reason": self.reason}
                     self._log.warning("cannot reach a member", extra=fields)
             else:
                 self._log.info("connected to a member", extra={"peer": self._dest})
                 self.connection, delay = connection, FIRST_DELAY_SECONDS
                 self.is_superseded = False
+                self.address_in_use = address
+                reasons.clear()
                 self._in_flight.clear()
                 self.ready.set()
                 await connection.over

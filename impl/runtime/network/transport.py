@@ -221,18 +221,28 @@ class Transport:
             loop = asyncio.get_running_loop()
             self._certificate_timer = loop.call_later(CERTIFICATE_SECONDS, self._watch_certificate)
 
-    async def connect(self, addresses: Mapping[str, str]) -> None:
-        """Keep connections to these members, and to no others."""
+    async def connect(self, addresses: Mapping[str, str], listed: Mapping[str, str]) -> None:
+        """Keep connections to these members, and to no others.
+
+        The log and the node list may disagree on an address, and either may be older. So the `listed` one is tried too.
+        """
         for dest, link in list(self.links.items()):
             if addresses.get(dest) != link.address:
                 del self.links[dest]
                 await link.close()
         for dest, address in addresses.items():
             if dest not in self.links:
-                self.links[dest] = self._link(dest, address)
+                self.links[dest] = self._link(dest, address, listed.get(dest, ""))
 
-    def _link(self, dest: str, address: str) -> Link[Outgoing]:
-        return Link(dest, lambda: Outgoing(self, dest), address, self.connecting, self.log)
+    def address_in_use(self, dest: str, address: str) -> str:
+        """Return where the member `dest`, which is expected at `address`, was last reached."""
+        if dest == self.identity.name:
+            return self.identity.address
+        link = self.links.get(dest)
+        return link.address_in_use if link is not None and link.address == address else address
+
+    def _link(self, dest: str, address: str, fallback: str = "") -> Link[Outgoing]:
+        return Link(dest, lambda: Outgoing(self, dest), address, self.connecting, self.log, fallback)
 
     def send(self, dest: str, *parts: bytes) -> bool:
         """Send one frame to a member. Return False if it is dropped."""
@@ -305,6 +315,6 @@ class Transport:
             self._certificate_timer.cancel()
         if self._server is not None:
             self._server.close()
-        await self.connect({})
+        await self.connect({}, {})
         for connection in list(self.incoming):
             connection.close()

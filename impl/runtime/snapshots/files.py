@@ -11,6 +11,7 @@ empty unless the state was saved in the background; see `members.saver`.
 from __future__ import annotations
 
 import asyncio
+import errno
 import hashlib
 import os
 import re
@@ -150,6 +151,8 @@ class StateFiles:
         """The size of the file behind the last saved or loaded state, or 0 if it has none."""
         self.takes_parts = False
         """True while the state is being saved for a background write."""
+        self.is_read_only = False
+        """True while a folder is only examined. Saved states then get a reference, but no file."""
         self._threshold = threshold
         # During a save: the size from which the machine's state is detached, and its parts if it is.
         self._detaches_from: int | None = None
@@ -172,7 +175,9 @@ class StateFiles:
             return found
         parts = [*found, _LENGTH.pack(0)]
         reference = _reference_to(parts)
-        self._unwritten[reference], self.latest_bytes = parts, size_of(reference)
+        self.latest_bytes = size_of(reference)
+        if not self.is_read_only:
+            self._unwritten[reference] = parts
         return reference
 
     def begin_save(self, save: Callable[[], bytes]) -> bytes | None:
@@ -280,6 +285,17 @@ class StateFiles:
         """Return the path of the file that `reference` names."""
         assert self.folder is not None
         return _path_of(self.folder, reference)
+
+    def damage_of(self, reference: bytes) -> str:
+        """Read a file, and return what is wrong with it, if anything. Raises OSError if that cannot be told now."""
+        try:
+            with self.path_of(reference).open("rb") as file:
+                found = _reference_to(iter(lambda: file.read(SYNC_BYTES), b""))
+        except OSError as error:
+            if error.errno in (errno.EMFILE, errno.ENFILE, errno.ENOMEM):
+                raise
+            return reason_of(error)
+        return "" if found == reference else "the state fails its checksum"
 
     @property
     def unwritten(self) -> Collection[bytes]:

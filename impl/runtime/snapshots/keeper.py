@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import asyncio
-from collections.abc import Callable
+from collections.abc import Awaitable, Callable
 from pathlib import Path
 
 from ..errors import ServiceError, StorageFailed, reason_of
@@ -12,13 +12,15 @@ from ..network.handshake import SNAPSHOT
 from ..network.transport import Transport
 from .files import MAGIC, references_in
 from .pauses import PAUSE, Pauses
+from .repairs import Repairs
 from .transfers import PART, REQUEST, Transfers
 
 
 class StateKeeper:
     """Looks after the large states of `member`.
 
-    `deliver` passes a message on to the member. `stop` is called with an error that must stop it.
+    `deliver` passes a message on to the member. `stop` is called with an error that must stop it. `save_again`
+    asks for a new checkpoint.
     """
 
     def __init__(
@@ -27,11 +29,14 @@ class StateKeeper:
         transport: Transport,
         deliver: Callable[[str, bytes], None],
         stop: Callable[[ServiceError], None],
+        save_again: Callable[[], Awaitable[None]],
     ) -> None:
         self._member = member
         self._transport = transport
         self._deliver = deliver
         self._transfers = Transfers(member.states, self._send, stop, transport.log)
+        self._repairs = Repairs(member, self._transfers, self._needed, save_again, transport.log)
+        self._transfers.before_upload = self._check
         self.pauses = Pauses(transport.identity.name, self._announce, is_byzantine=member.faults.votes_on_states)
         member.states.before_pause = self.pauses.begin
         # The references in the latest checkpoint and the records after it, and the last ones sent to each peer.
@@ -80,7 +85,8 @@ class StateKeeper:
         member = self._member
         if not member.waiting and not self._transfers.is_fetching:
             self._transfers.fetched.clear()
-        used = self._stored.union(member.held_states(), self._transfers.fetched, *self._offered.values())
+        self._repairs.has_saved.set()
+        used = self._needed().union(self._transfers.fetched, *self._offered.values())
         try:
             # Renaming is quick, and hides the files from transfers. Freeing their blocks may take long.
             drafts = [path.replace(path.with_suffix(".draft")) for path in member.states.unused(used)]
@@ -88,6 +94,13 @@ class StateKeeper:
             raise StorageFailed(f"{error.filename}: {reason_of(error)}") from error
         if drafts:
             asyncio.get_running_loop().run_in_executor(None, self._delete, drafts)
+
+    def _needed(self) -> set[bytes]:
+        return self._stored.union(self._member.held_states())
+
+    def _check(self, reference: bytes) -> None:
+        if reference in self._needed().union(*self._offered.values()):
+            self._repairs.check(reference)
 
     def _delete(self, drafts: list[Path]) -> None:
         for path in drafts:
@@ -98,6 +111,7 @@ class StateKeeper:
 
     async def close(self) -> None:
         """End all transfers, and a save in progress."""
+        await self._repairs.close()
         await self._transfers.close()
         if (writing := self._member.states.cancel_save()) is not None:
             await asyncio.wait([writing])

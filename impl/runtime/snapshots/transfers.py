@@ -41,13 +41,16 @@ class Transfers:
     """Serves and fetches the `files` of one member.
 
     `send` sends a frame to a member. `stop` is called with an error of the disk. `fetched` has the references of the
-    delivered messages, whose files must be kept until the core has handled them.
+    delivered messages, whose files must be kept until the core has handled them. A `damaged` file counts as
+    missing. `before_upload` is called when a member asks for the beginning of a file.
     """
 
     def __init__(
         self, files: StateFiles, send: Callable[[str, bytes], None], stop: Callable[[ServiceError], None], log: Log
     ) -> None:
         self.fetched: set[bytes] = set()
+        self.damaged: set[bytes] = set()
+        self.before_upload: Callable[[bytes], None] = lambda _reference: None
         self._files = files
         self._send = send
         self._stop = stop
@@ -79,6 +82,8 @@ class Transfers:
         reference, offset = _PLACE.unpack_from(body)
         if kind == REQUEST:
             if self._files.folder is not None and reference not in self._files.unwritten:
+                if offset == 0:
+                    self.before_upload(reference)
                 self._send(sender, PART + body[: _PLACE.size] + self._read_part(reference, offset))
             return
         download = self._downloads.get(sender)
@@ -96,6 +101,8 @@ class Transfers:
             await asyncio.wait(tasks)
 
     def _read_part(self, reference: bytes, offset: int) -> bytes:
+        if reference in self.damaged:
+            return b""
         try:
             with self._files.path_of(reference).open("rb") as file:
                 file.seek(offset)
@@ -104,9 +111,12 @@ class Transfers:
             self._log.info("cannot send a state", extra={"reason": reason_of(error)})
             return b""
 
+    def _has(self, reference: bytes) -> bool:
+        return reference not in self.damaged and self._files.path_of(reference).exists()
+
     def _deliver(self, reference: bytes, deliver: Callable[[], None]) -> bool:
         """Call `deliver` and return True if the file is here."""
-        is_here = self._files.path_of(reference).exists()
+        is_here = self._has(reference)
         if is_here:
             self.fetched.add(reference)
             deliver()
@@ -119,7 +129,7 @@ class Transfers:
             with suppress(TimeoutError):
                 async with asyncio.timeout(MAX_RETRIES * RETRY_SECONDS + size_of(reference) / SLOW_BYTES_PER_SECOND):
                     has_turn = await self._turn.acquire()
-            if not self._files.path_of(reference).exists():
+            if not self._has(reference):
                 await self._download(sender, download)
                 self._log.info("fetched a state", extra=fields)
             self._deliver(reference, download.deliver)
@@ -149,6 +159,7 @@ class Transfers:
             if draft.reference != download.reference:
                 raise ValueError("it fails its checksum")
             draft.finish()
+            self.damaged.discard(download.reference)
         finally:
             draft.close()
 

@@ -22,6 +22,7 @@ import itertools
 import json
 import os
 from collections.abc import Callable, Collection, Mapping, Sequence
+from contextlib import suppress
 from pathlib import Path
 from typing import ParamSpec, TypeVar
 
@@ -140,6 +141,14 @@ class DiskStorage:
                 if descriptor is not None:
                     os.close(descriptor)
             self._descriptor = self._lock = None
+
+    def used_bytes(self) -> int:
+        """Return the total size of the storage's files."""
+        total = 0
+        for path in self.folder.glob("*"):
+            with suppress(FileNotFoundError):  # A thread may just have deleted it.
+                total += path.stat().st_size if _is_storage_file(path.name) else 0
+        return total
 
     # Notebook --------------------------------------------------------------------------------------------------------
 

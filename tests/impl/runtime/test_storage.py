@@ -2,16 +2,19 @@
 
 from __future__ import annotations
 
+import errno
 import os
 import subprocess
 import sys
 from pathlib import Path
+from unittest import mock
 
 import pytest
 from comitia.impl.runtime.errors import StorageDamaged, StorageFailed, StorageRefused
 from comitia.impl.runtime.storage import disk as disk_module
 from comitia.impl.runtime.storage import files
 from comitia.impl.runtime.storage.disk import DiskStorage
+from comitia.impl.runtime.storage.files import sync, sync_folder
 from comitia.impl.runtime.storage.memory import MemoryStorage
 from comitia.impl.runtime.storage_suite import StorageSuite
 from hypothesis import given, settings
@@ -24,6 +27,7 @@ def no_waiting_for_the_disk():
         patch.setattr(disk_module, "sync", lambda descriptor: None)
         patch.setattr(files, "sync", lambda descriptor: None)
         patch.setattr(files, "sync_folder", lambda folder: None)
+        patch.setattr(disk_module, "sync_folder", lambda folder: None)
         yield
 
 
@@ -232,3 +236,27 @@ def test_a_full_disk_closes_the_storage(tmp_path, monkeypatch):
             storage.append([b"two"])
     storage.close()
     assert recovered(tmp_path) == (b"one",)
+
+
+def test_a_start_needs_no_room_for_a_copy_of_the_log(tmp_path):
+    segment = written(tmp_path, is_closed=False)
+    before = segment.read_bytes()
+    with mock.patch.object(os, "write", wraps=os.write) as write:
+        recovered(tmp_path)
+    data = b"".join(call.args[1] for call in write.call_args_list)
+    # The last batch may be only in the page cache, after a failed fsync.
+    assert b"four" in data and b"three" not in data and segment.read_bytes().startswith(before)
+
+
+@pytest.mark.parametrize("number", [errno.ENOTSUP, errno.EIO])
+def test_macos_falls_back_to_fsync_only_where_a_full_sync_is_unsupported(tmp_path, monkeypatch, number):
+    monkeypatch.setattr(files, "sys", mock.Mock(platform="darwin"))
+    monkeypatch.setattr(files, "fcntl", mock.Mock(**{"fcntl.side_effect": OSError(number, "failed")}))
+    for call in (lambda: sync(0), lambda: sync_folder(tmp_path)):
+        with mock.patch.object(os, "fsync") as fsync:
+            if number == errno.EIO:
+                with pytest.raises(OSError, match="failed"):
+                    call()
+            else:
+                call()
+        assert fsync.called == (number == errno.ENOTSUP)

@@ -135,9 +135,9 @@ def test_who_does_not_read_his_answers_is_not_read_from():
     run(main)
 
 
-def make_tls(folder, authority, name) -> Tls:
+def make_tls(folder, authority, name, **validity) -> Tls:
     """Files with a certificate for `name`."""
-    certificate = authority.issue_cert(name)
+    certificate = authority.issue_cert(name, **validity)
     files = Tls(folder / f"{name}.pem", folder / f"{name}.key", folder / f"{name}.ca")
     certificate.cert_chain_pems[0].write_to_path(files.certificate)
     certificate.private_key_pem.write_to_path(files.key)

@@ -1,0 +1,153 @@
+"""What operators see of a running cluster: health, metrics, status and certificates."""
+
+from __future__ import annotations
+
+import asyncio
+import threading
+from contextlib import contextmanager
+from datetime import UTC, datetime, timedelta
+
+import pytest
+import trustme
+from comitia.impl.commands import common
+from comitia.impl.runtime import Client, NotLeader, connect_async, metrics, serve_metrics
+from comitia.impl.runtime.admin.status import statuses
+from comitia.impl.runtime.cluster import PROTOCOLS
+from comitia.impl.runtime.keyvalue import KeyValueStore
+from comitia.impl.runtime.network.expiry import Expiry
+from comitia.impl.runtime.processes import free_addresses
+
+from .deployment import PATIENCE_SECONDS, deployed
+from .harness import run, service, until
+from .test_transport import make_tls
+
+DAY = timedelta(days=1)
+
+
+@contextmanager
+def pages_of(replica):
+    """Yield a function that returns the HTTP status and the text of a page."""
+
+    async def get(path):
+        reader, writer = await asyncio.open_connection(*server.server_address)
+        writer.write(f"GET {path} HTTP/1.0\r\n\r\n".encode())
+        head, _, text = (await reader.read()).decode().partition("\r\n\r\n")
+        writer.close()
+        return int(head.split()[1]), text
+
+    with serve_metrics("127.0.0.1:0", replica) as server:
+        try:
+            yield get
+        finally:
+            server.shutdown()
+
+
+@pytest.fixture(autouse=True)
+def patience(monkeypatch):
+    monkeypatch.setattr(metrics, "HEALTH_SECONDS", PATIENCE_SECONDS)
+    monkeypatch.setattr(metrics, "ANSWER_SECONDS", PATIENCE_SECONDS)
+    monkeypatch.setattr(metrics, "REUSE_SECONDS", 0)
+
+
+@pytest.mark.slow(quick=1)
+@pytest.mark.parametrize("protocol", PROTOCOLS)
+def test_health_says_whether_a_quorum_serves(tmp_path, protocol, monkeypatch, caplog):
+    async def main():
+        async with deployed(tmp_path, protocol) as cluster:
+            await cluster.client.check_health()
+            leader = await cluster.client.find_leader()
+            *_, first, second = [name for name in cluster.names if name != leader]
+            with pages_of(cluster.replicas[leader]) as get:
+                await cluster.stop(first)
+                assert await get("/health") == (200, "a quorum serves\n")
+                await cluster.stop(second)
+                with monkeypatch.context() as patch:
+                    patch.setattr(metrics, "HEALTH_SECONDS", 0.3)
+                    assert (await get("/health"))[0] == 503
+                with pytest.raises(NotLeader):
+                    await cluster.client.check_health(0.3)
+                await cluster.start(first, second)
+                assert (await get("/health"))[0] == 200
+            assert not cluster.replicas[leader].status().get("sessions")
+
+    run(main)
+    assert "the state machine raised" not in caplog.text
+
+
+@pytest.mark.slow(quick=1)
+@pytest.mark.parametrize("protocol", ["raft", "pbft"])
+def test_metrics_are_read_in_the_event_loop(tmp_path, protocol):
+    async def main():
+        async with (
+            deployed(tmp_path, protocol, size=1, machine=KeyValueStore, compact_bytes=1000) as cluster,
+            connect_async(cluster.file, timeout=PATIENCE_SECONDS) as store,
+        ):
+            replica, threads = cluster.replicas["n1"], set()
+            status = replica.status
+            replica.status = lambda: threads.add(threading.get_ident()) or status()
+            with pages_of(replica) as get:
+                await store.put("k", "v" * 5000)
+                await cluster.client.export()
+                async with store.lock("L", 100):
+                    _, text = await get("/metrics")
+            found = {line.split()[0][8:]: float(line.split()[1]) for line in text.splitlines() if line[0] != "#"}
+            assert found["has_leader"] == found["leases"] == 1 and threads == {threading.get_ident()}
+            assert found["state_bytes"] > 5000 and found["folder_bytes"] > 5000
+            assert found["request_seconds_count"] >= 2 and found["request_seconds_sum"] > 0
+
+    run(main)
+
+
+def test_status_has_the_members_that_the_file_lacks(tmp_path):
+    async def main():
+        async with deployed(tmp_path, "raft", size=1) as cluster:
+            (address,) = free_addresses(1)
+            cluster.edit(nodes={**cluster.nodes, "n2": address})
+            await cluster.start("n2", is_joining=True)
+            await cluster.client.add_member("n2", address)
+            for key in ("role", "error"):
+                async with Client(cluster.nodes, cluster=cluster.replicas["n1"].cluster) as client:
+                    _, added = await statuses(client)
+                assert added["name"] == "n2" and key in added
+                await cluster.replicas["n2"].close()
+
+    run(main)
+
+
+@pytest.mark.slow(quick=1)
+@pytest.mark.parametrize("run_loop", [asyncio.run, common.run], ids=["asyncio", "uvloop"])
+def test_certificates_are_renewed_without_a_restart(tmp_path, caplog, run_loop):
+    old, new, now = trustme.CA(), trustme.CA(), datetime.now(UTC).replace(microsecond=0)
+    own = make_tls(tmp_path, old, "n1", not_after=now + DAY)
+
+    async def await_refusal(client, reason):
+        call = asyncio.create_task(client.check_health(PATIENCE_SECONDS))
+        await until(lambda: any(one.msg == "refused a certificate" and reason in one.reason for one in caplog.records))
+        assert call.cancel()
+
+    async def main():
+        expired = make_tls(tmp_path, old, "app", not_after=now - DAY)
+        async with service(names=("n1",), tls=own) as cluster, Client(cluster.nodes, tls=expired) as client:
+            assert "a certificate expires soon" in caplog.messages
+            await await_refusal(client, "expired")
+            assert "a certificate has expired" in caplog.messages
+            # Half of a renewal leaves the old certificate in use.
+            new.issue_cert("n1").private_key_pem.write_to_path(own.key)
+            stale = make_tls(tmp_path, old, "app")
+            assert await client.submit(b"1") == b"1" and "cannot reload the certificate" in caplog.text
+            make_tls(tmp_path, new, "n1", not_after=now + 100 * DAY)
+            async with Client(cluster.nodes, tls=make_tls(tmp_path, new, "other")) as other:
+                assert await other.submit(b"1") == b"2"
+            expiry = cluster.replicas["n1"].gauges()["certificate_expiry_timestamp_seconds"]
+            assert expiry == (now + 100 * DAY).timestamp()
+            new.cert_pem.write_to_path(stale.authority)
+            async with Client(cluster.nodes, tls=stale) as other:
+                await await_refusal(other, "issuer")
+
+    run_loop(main())
+
+
+def test_the_expiry_of_the_authority_counts(tmp_path):
+    end = datetime(3500, 1, 1, tzinfo=UTC)
+    tls = make_tls(tmp_path, trustme.CA(), "n1", not_after=end)
+    assert Expiry(tls.certificate, tls.authority).seconds < end.timestamp()

@@ -1,0 +1,191 @@
+"""Clusters survive edited addresses, changed permissions and damaged state files, and commands respect their files."""
+
+from __future__ import annotations
+
+import asyncio
+import os
+import shutil
+from dataclasses import replace
+
+import pytest
+from comitia.impl import raft
+from comitia.impl.agreement.snapshots import CheckpointPolicy
+from comitia.impl.multipaxos.core import MultiPaxosCore
+from comitia.impl.paxos.log import PaxosLog
+from comitia.impl.runtime import Client, admission, back_up, byzantine, recover, replace_member, restore, survey
+from comitia.impl.runtime import cluster as cluster_module
+from comitia.impl.runtime.cluster import PROTOCOLS
+from comitia.impl.runtime.members import hotstuff, tendermint
+from comitia.impl.runtime.processes import free_addresses
+from comitia.impl.runtime.snapshots.files import StateFiles, size_of
+from comitia.impl.runtime.storage.files import birth_stamp
+from comitia.impl.zab.core import ZabCore
+
+from .deployment import PATIENCE_SECONDS, deployed
+from .harness import Counter, run, until
+
+
+@pytest.fixture
+def short_logs(monkeypatch):
+    """Put every state into a file, and keep no log entries that it covers."""
+    make_raft, make_config = cluster_module.Raft, byzantine.service_config
+    config = replace(raft.Config.service(), retained_entries=0)
+    monkeypatch.setattr(cluster_module, "Raft", lambda **options: make_raft(config, **options))
+    monkeypatch.setattr(
+        byzantine, "service_config", lambda *names: replace(make_config(*names), checkpoint_interval=4, window=8)
+    )
+    monkeypatch.setattr(admission, "StateFiles", lambda folder, _threshold: StateFiles(folder, 0))
+    for core, name in ((PaxosLog, "retained_slots"), (MultiPaxosCore, "retained_slots"), (ZabCore, "retained")):
+        monkeypatch.setitem(core.__init__.__kwdefaults__, name, 0)
+    for module in (hotstuff, tendermint):
+        monkeypatch.setattr(module, "CHECKPOINTS", CheckpointPolicy(4, 1000, 0, size_of))
+
+
+@pytest.mark.slow
+def test_edited_addresses_count_for_members_that_were_replaced(tmp_path):
+    async def main():
+        async with deployed(tmp_path, "raft") as cluster:
+            await cluster.client.submit(b"1")
+            for name in ("n2", "n3"):
+                await cluster.level(1)
+                await cluster.stop(name)
+                cluster.wipe(name)
+                await cluster.start(name, is_joining=True)
+                await replace_member(cluster.file, name)
+            nodes, name = dict(zip(cluster.names, free_addresses(3), strict=True)), cluster.replicas["n1"].cluster
+            await cluster.stop()
+            cluster.edit(nodes=nodes)
+            await cluster.start()
+            # This client depends on the addresses in redirects.
+            async with Client({"n1": nodes["n1"]}, cluster=name, timeout=PATIENCE_SECONDS) as client:
+                await client.transfer("n2")
+                assert await client.submit(b"1") == b"2"
+            await cluster.level(2)
+
+    run(main)
+
+
+@pytest.mark.slow
+@pytest.mark.usefixtures("short_logs")
+@pytest.mark.parametrize("protocol", ["raft", "zab", "multipaxos", "paxos", "epaxos"])
+def test_a_damaged_state_file_is_saved_again(tmp_path, protocol, caplog):
+    async def main():
+        async with deployed(tmp_path, protocol, compact_bytes=500) as cluster:
+            await cluster.level(0)
+            await cluster.stop("n3")
+            total, seen = 0, {name: set() for name in cluster.replicas}
+            # EPaxos keeps the commands since its last snapshot but one.
+            while min(map(len, seen.values())) < 4:
+                for name, checkpoints in seen.items():
+                    checkpoints.update(tmp_path.glob(f"{name}/checkpoint-*[0-9]"))
+                await cluster.client.submit(b"1")
+                total += 1
+            await cluster.stop()
+            cluster.options["compact_bytes"] = 2**26
+            await cluster.start("n1", "n2")
+            await cluster.client.submit(b"0")
+            await cluster.level(total)
+            for path in tmp_path.glob("n[12]/state-*"):
+                path.write_bytes(path.read_bytes()[:-1] + b"!")
+            await cluster.start("n3")
+            await cluster.level(total)
+
+    run(main)
+    assert "a state file is damaged" in caplog.messages
+
+
+@pytest.mark.slow
+@pytest.mark.usefixtures("short_logs")
+@pytest.mark.parametrize("protocol", ["pbft", "tendermint", "hotstuff"])
+def test_a_byzantine_member_fetches_a_copy_of_a_damaged_state_file(tmp_path, protocol):
+    async def main():
+        async with deployed(tmp_path, protocol) as cluster:
+            for _ in range(6):
+                await cluster.client.submit(b"1")
+            await cluster.level(6)
+            owner, peer = cluster.replicas["n1"], cluster.replicas["n2"]
+
+            def shared():
+                both = owner._keeper._needed() & peer._keeper._needed()
+                return both - {b"", *owner._member.states.unwritten}
+
+            reference = min(await until(shared))
+            path = owner._member.states.path_of(reference)
+            content = path.read_bytes()
+            path.write_bytes(content[:-1] + b"!")
+            peer._keeper._send("n1", b"q" + reference + bytes(8))
+            await until(lambda: reference not in shared() or path.read_bytes() == content)
+
+    run(main)
+
+
+@pytest.mark.slow(quick=1)
+@pytest.mark.usefixtures("short_logs")
+@pytest.mark.parametrize("protocol", PROTOCOLS)
+def test_a_survey_changes_no_file(tmp_path, protocol):
+    def files():
+        return {path: (path.stat().st_ctime_ns, path.read_bytes()) for path in tmp_path.glob("n1/*")}
+
+    async def main():
+        async with deployed(tmp_path, protocol, size=1) as cluster:
+            for _ in range(14):
+                await cluster.client.submit(b"1")
+        with max(tmp_path.glob("n1/log-*")).open("ab") as log:
+            log.write(b"torn")
+        (tmp_path / "n1" / "checkpoint-9.draft").touch()
+        (tmp_path / "n1" / "lock").unlink()
+        before = files()
+        assert (await survey(cluster.file, Counter)).state == b"14" and files() == before
+
+    run(main)
+
+
+@pytest.mark.slow(quick=1)
+@pytest.mark.parametrize("command", ["restore", "recover", "replace"])
+def test_a_successor_keeps_the_permissions_of_the_cluster_file(tmp_path, command):
+    async def main():
+        async with deployed(tmp_path, "zab") as cluster:
+            cluster.file.chmod(0o644)
+            await back_up(cluster.file, tmp_path / "saved")
+            await cluster.stop(*["n3"] * (command == "replace"))
+            if command == "restore":
+                new = await restore(tmp_path / "saved", cluster.file, in_place=True)
+            elif command == "recover":
+                new = await recover(await survey(cluster.file, Counter))
+            else:
+                new = await replace_member(cluster.file, "n3")
+        names = "cluster.json", f"{new.replaces[0]}.json", new.backup, "saved"
+        assert [(tmp_path / name).stat().st_mode & 0o777 for name in names] == [0o644, 0o644, 0o640, 0o600]
+
+    run(main)
+
+
+@pytest.mark.parametrize("action", ["chmod", "overwrite", "overwrite what differs", "hard links"])
+def test_a_chmod_makes_no_copy_but_older_files_do(tmp_path, action):
+    folder, copy = tmp_path / "n1", tmp_path / "copy"
+
+    async def main():
+        async with deployed(tmp_path, "raft", started=["n1"]) as cluster:
+            await cluster.stop()
+            shutil.copytree(folder, copy, copy_function=os.link if action == "hard links" else shutil.copy2)
+            log = max(copy.glob("log-*")).read_bytes()
+            await asyncio.sleep(0.02)  # The times of files are coarse.
+            await cluster.start("n1")
+            await cluster.stop()
+            assert max(copy.glob("log-*")).read_bytes() == log
+            has_birth_times = bool(birth_stamp(folder))
+            if action == "chmod":
+                for path in folder.iterdir():
+                    path.chmod(0o640)
+            elif action == "hard links":
+                cluster.wipe("n1")
+                copy.rename(folder)
+            else:
+                if action == "overwrite what differs" and has_birth_times:
+                    (copy / "identity.json").unlink()
+                shutil.copytree(copy, folder, dirs_exist_ok=True)
+            await asyncio.sleep(0.02)  # The times of files are coarse.
+            await cluster.start("n1")
+            assert ("waits_for" in cluster.replicas["n1"].status()) == (action != "chmod" or not has_birth_times)
+
+    run(main)
