@@ -3,6 +3,8 @@
 from __future__ import annotations
 
 import asyncio
+import signal
+import socket
 import threading
 from contextlib import contextmanager
 from datetime import UTC, datetime, timedelta
@@ -10,13 +12,14 @@ from datetime import UTC, datetime, timedelta
 import pytest
 import trustme
 from comitia.impl.commands import common
-from comitia.impl.runtime import Client, NotLeader, connect_async, metrics, serve_metrics
+from comitia.impl.runtime import Client, NotLeader, connect_async, create_cluster, metrics, serve_metrics
 from comitia.impl.runtime.admin.status import statuses
 from comitia.impl.runtime.cluster import PROTOCOLS
 from comitia.impl.runtime.keyvalue import KeyValueStore
 from comitia.impl.runtime.network.expiry import Expiry
 from comitia.impl.runtime.processes import free_addresses
 
+from .. import test_service_commands as commands
 from .deployment import PATIENCE_SECONDS, deployed
 from .harness import run, service, until
 from .test_transport import make_tls
@@ -96,6 +99,40 @@ def test_metrics_are_read_in_the_event_loop(tmp_path, protocol):
             assert found["request_seconds_count"] >= 2 and found["request_seconds_sum"] > 0
 
     run(main)
+
+
+@pytest.mark.slow
+def test_a_blocked_member_is_not_healthy(monkeypatch):
+    monkeypatch.setattr(metrics, "ANSWER_SECONDS", 0.1)
+
+    async def main():
+        async with service(names=("n1",)) as cluster:
+            with serve_metrics("127.0.0.1:0", cluster.replicas["n1"]) as server:
+                server.RequestHandlerClass.timeout = None
+                with socket.create_connection(server.server_address) as caller, caller.makefile() as answer:
+                    caller.sendall(b"GET /health HTTP/1.0\r\n\r\n")
+                    text = answer.read()
+                server.shutdown()
+        assert " 503 " in text and "does not respond" in text
+
+    run(main)
+
+
+@pytest.mark.slow
+def test_a_node_reloads_by_itself_and_survives_sighup(tmp_path):
+    authority, file = trustme.CA(), tmp_path / "cluster.json"
+    create_cluster(file, "raft", {"n1": free_addresses(1)[0]})
+    tls = make_tls(tmp_path, authority, "n1")
+    options = "--certificate", tls.certificate, "--key", tls.key, "--authority", tls.authority
+    process = commands.start("node", "n1", "--cluster", file, *options)
+    try:
+        commands.read_until(process, "started")
+        process.send_signal(signal.SIGHUP)
+        make_tls(tmp_path, authority, "n1")
+        commands.read_until(process, "reloaded the certificate")
+        assert commands.client(tmp_path, *map(str, options), "health")[0] == 0
+    finally:
+        commands.stop(process)
 
 
 def test_status_has_the_members_that_the_file_lacks(tmp_path):

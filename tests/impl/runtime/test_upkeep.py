@@ -69,8 +69,12 @@ def test_edited_addresses_count_for_members_that_were_replaced(tmp_path):
 @pytest.mark.usefixtures("short_logs")
 @pytest.mark.parametrize("protocol", ["raft", "zab", "multipaxos", "paxos", "epaxos"])
 def test_a_damaged_state_file_is_saved_again(tmp_path, protocol, caplog):
+    class Ordered(Counter):
+        def keys_of(self, command):
+            """Let nothing commute, because EPaxos keeps commuting commands in its log for longer."""
+
     async def main():
-        async with deployed(tmp_path, protocol, compact_bytes=500) as cluster:
+        async with deployed(tmp_path, protocol, machine=Ordered, compact_bytes=500) as cluster:
             await cluster.level(0)
             await cluster.stop("n3")
             total, seen = 0, {name: set() for name in cluster.replicas}
