@@ -37,6 +37,8 @@ def short_logs(monkeypatch):
     monkeypatch.setattr(admission, "StateFiles", lambda folder, _threshold: StateFiles(folder, 0))
     for core, name in ((PaxosLog, "retained_slots"), (MultiPaxosCore, "retained_slots"), (ZabCore, "retained")):
         monkeypatch.setitem(core.__init__.__kwdefaults__, name, 0)
+    # EPaxos keeps commuting commands in its log for longer.
+    monkeypatch.setattr(cluster_module, "_can_commute", lambda _protocol: False)
     for module in (hotstuff, tendermint):
         monkeypatch.setattr(module, "CHECKPOINTS", CheckpointPolicy(4, 1000, 0, size_of))
 
@@ -69,12 +71,8 @@ def test_edited_addresses_count_for_members_that_were_replaced(tmp_path):
 @pytest.mark.usefixtures("short_logs")
 @pytest.mark.parametrize("protocol", ["raft", "zab", "multipaxos", "paxos", "epaxos"])
 def test_a_damaged_state_file_is_saved_again(tmp_path, protocol, caplog):
-    class Ordered(Counter):
-        def keys_of(self, command):
-            """Let nothing commute, because EPaxos keeps commuting commands in its log for longer."""
-
     async def main():
-        async with deployed(tmp_path, protocol, machine=Ordered, compact_bytes=500) as cluster:
+        async with deployed(tmp_path, protocol, compact_bytes=500) as cluster:
             await cluster.level(0)
             await cluster.stop("n3")
             total, seen = 0, {name: set() for name in cluster.replicas}
