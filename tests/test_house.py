@@ -235,4 +235,4 @@ def test_the_top_level_has_no_stray_files():
 
 def test_ci_runs_the_test_command_of_the_readme():
     assert "&& .venv/bin/pytest -n auto --dist worksteal\n" in (ROOT / "README.md").read_text(encoding="utf-8")
-    assert '"$bin/pytest" -n auto --dist worksteal ||' in (ROOT / ".ci" / "run").read_text(encoding="utf-8")
+    assert '"$bin/pytest" -n auto --dist worksteal --tier all ' in (ROOT / ".ci" / "run").read_text(encoding="utf-8")

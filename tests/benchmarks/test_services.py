@@ -10,6 +10,7 @@ from click.testing import CliRunner
 from ..tools.benchmarks import services
 
 
+@pytest.mark.full
 @pytest.mark.slow
 def test_a_short_round(tmp_path):
     options = ["--folder", str(tmp_path), "--clients", "1,8", "--seconds", "0.3", "--repeats", "1", "--alone"]

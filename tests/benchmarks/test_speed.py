@@ -72,6 +72,7 @@ def test_the_documented_halves_follow_the_rule(half):
     assert {half_of(name.partition("@")[0].replace("/", "+")) for name in names} == {half}
 
 
+@pytest.mark.full
 @pytest.mark.slow
 def test_both_checkers_run_on_the_tuning_half_only(tmp_path, monkeypatch):
     monkeypatch.chdir(tmp_path)

@@ -7,6 +7,7 @@ import pytest
 from ..tools.benchmarks.traces import RUNS, main
 
 
+@pytest.mark.full
 @pytest.mark.slow
 def test_the_table_has_a_row_for_each_trace(capsys: pytest.CaptureFixture[str]) -> None:
     main(lengths=(60,))

@@ -31,7 +31,7 @@ def test_basic_hotstuff_conforms_under_every_attack_too() -> None:
 
 @pytest.mark.slow(quick=1)
 @pytest.mark.parametrize("guard", SEEDED_BUGS)
-@pytest.mark.sampled(2)
+@pytest.mark.sampled(5)
 def test_the_seeds_of_the_published_table_show_the_bug(guard: str) -> None:
     assert_published_seeds_expose("hotstuff", guard)
 

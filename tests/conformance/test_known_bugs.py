@@ -13,6 +13,8 @@ from .bugs import byzantine, crash
 from .bugs.bug import Bug
 
 MAX_SEEDS = 500
+SLOWDOWNS = ("progress", "traffic")
+"""These failures need long runs. In the gate, `tests/impl/test_progress.py` covers slowdowns."""
 SHORT_BOUND_MS = 4200
 """A bound for progress that the correct Byzantine cores meet with these seeds. It ends a stuck run sooner."""
 
@@ -30,8 +32,10 @@ def assert_is_found(bug: Bug, simulator: Simulator | None = None) -> None:
 
 
 @pytest.mark.slow
-@pytest.mark.sampled(4)
-@pytest.mark.parametrize("name", crash.BUGS)
+@pytest.mark.parametrize(
+    "name",
+    [pytest.param(name, marks=[pytest.mark.full] * (bug.failure in SLOWDOWNS)) for name, bug in crash.BUGS.items()],
+)
 def test_a_seed_finds_a_bug_of_a_crash_tolerant_core_and_passes_without_it(name: str) -> None:
     assert_is_found(crash.BUGS[name])
 

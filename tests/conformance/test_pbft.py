@@ -17,7 +17,7 @@ from .harness import PBFT, pbft_validator, replay
 from .runs import unexpected_warnings
 
 RUNS = 100
-CHUNKS = 4
+CHUNKS = 5
 ACTIONS = {
     *("SendRequest", "AcceptReply", "AcceptRequest", "SendPrePrepare", "AcceptPrePrepare", "SendCommit", "Execute"),
     *("TakeCheckpoint", "CollectGarbage", "TransferState"),
@@ -27,7 +27,7 @@ ACTIONS = {
 
 @pytest.mark.slow
 @pytest.mark.parametrize("chunk", range(CHUNKS))
-@pytest.mark.sampled(4)
+@pytest.mark.sampled(5)
 def test_under_every_attack_correct_replicas_agree_progress_and_conform(chunk: int) -> None:
     seeds = range(chunk * RUNS // CHUNKS, (chunk + 1) * RUNS // CHUNKS)
     counts, _ = assert_all_conform("pbft", seeds)
@@ -56,7 +56,7 @@ def test_the_published_table_has_every_seeded_bug() -> None:
 
 @pytest.mark.slow
 @pytest.mark.parametrize("guard", SEEDED_BUGS)
-@pytest.mark.sampled(4)
+@pytest.mark.sampled(9)
 def test_the_seeds_of_the_published_table_show_the_bug(guard: str) -> None:
     assert_published_seeds_expose("pbft", guard)
 

@@ -41,7 +41,7 @@ SERVICES = [name for name, scenario in SCENARIOS.items() if isinstance(scenario,
 
 @pytest.mark.slow
 @pytest.mark.parametrize("scenario", [name for name in SCENARIOS if name not in SERVICES])
-@pytest.mark.sampled(2)
+@pytest.mark.sampled(4)
 def test_runs_conform(scenario: str) -> None:
     validator = raft_validator()
     for seed in range(SEEDS):
@@ -70,7 +70,7 @@ def test_runs_of_services_conform_and_take_every_action() -> None:
 
 @pytest.mark.slow
 @pytest.mark.parametrize("part", range(4))
-@pytest.mark.sampled(4)
+@pytest.mark.full
 def test_every_run_passes_the_oracles_and_conforms(part: int) -> None:
     seeds = range(1000 + part * RUNS // 4, 1000 + (part + 1) * RUNS // 4)
     counts, _ = assert_all_pass(run_seeds("raft", seeds, SIMULATORS["raft"].scenario_names))
@@ -79,7 +79,7 @@ def test_every_run_passes_the_oracles_and_conforms(part: int) -> None:
 
 @pytest.mark.slow
 @pytest.mark.parametrize("bug", FOUND_IN_RUNS, ids=[bug.guard for bug in FOUND_IN_RUNS])
-@pytest.mark.sampled(3)
+@pytest.mark.sampled(7)
 def test_a_missing_guard_is_found(bug: SeededBug) -> None:
     assert bug.scenario is not None
     validator = raft_validator()
@@ -97,7 +97,7 @@ def test_a_missing_guard_is_found(bug: SeededBug) -> None:
 
 @pytest.mark.slow
 @pytest.mark.parametrize("bug", FOUND_IN_SERVICES, ids=[bug.guard for bug in FOUND_IN_SERVICES])
-@pytest.mark.sampled(2)
+@pytest.mark.sampled(3)
 def test_a_missing_guard_of_a_service_is_found(bug: SeededBug) -> None:
     assert bug.scenario is not None
     validator = extended_raft_validator()
@@ -120,7 +120,7 @@ Maps the name of each guard to a description of the difference.
 
 @pytest.mark.slow
 @pytest.mark.parametrize("bug", FOUND_IN_RUNS, ids=[bug.guard for bug in FOUND_IN_RUNS])
-@pytest.mark.sampled(4)
+@pytest.mark.sampled(13)
 def test_a_core_without_a_guard_follows_the_specification_without_it(bug: SeededBug) -> None:
     assert bug.scenario is not None
     validator = Validator(load_module(RAFT))

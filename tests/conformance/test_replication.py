@@ -12,7 +12,6 @@ from .services import assert_campaign_passes
 
 @pytest.mark.slow
 @pytest.mark.parametrize("name", REGISTERED)
-@pytest.mark.sampled(2)
 def test_runs_pass_the_oracles_and_conform(name: str, request: pytest.FixtureRequest) -> None:
     runs = 50 if request.config.getoption("--all-cases") else 10
     assert_campaign_passes(find_protocol(name), runs, [*SCENARIOS, *[RANDOM] * len(SCENARIOS)])

@@ -63,6 +63,7 @@ def test_members_are_killed_while_another_attacks(tmp_path, request):
         merge_and_validate(processes, protocol, faulty=["n4"])
 
 
+@pytest.mark.full
 @pytest.mark.slow
 def test_pbft_conforms_although_its_members_are_killed(tmp_path, request):
     cluster = make_cluster(tmp_path, "pbft", dict(zip(NAMES, free_addresses(4), strict=True)))

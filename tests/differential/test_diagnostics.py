@@ -25,7 +25,7 @@ def old_tlc() -> None:
 
 
 @pytest.mark.slow(quick=1)
-@pytest.mark.sampled(40)
+@pytest.mark.sampled(150)
 @pytest.mark.parametrize("path", CASES, ids=lambda path: f"{path.parent.name}/{path.stem}")
 def test_the_exit_code(path: Path) -> None:
     case = read_archive(path)

@@ -89,7 +89,7 @@ def compare(module: str, workers: int) -> None:
 
 @pytest.mark.slow
 @pytest.mark.parametrize("name", MODELS)
-@pytest.mark.sampled(12)
+@pytest.mark.sampled(27)
 def test_a_model_of_the_catalog(name: str) -> None:
     compare(name, workers=1)
 

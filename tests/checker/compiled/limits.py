@@ -1,4 +1,4 @@
-"""A helper that runs compiled searches under resource limits."""
+"""Helpers that run compiled searches under resource limits, and under stress."""
 
 from __future__ import annotations
 
@@ -7,6 +7,11 @@ from pathlib import Path
 import pytest
 from comitia.checker.compiled.toolchain import build
 from comitia.checker.compiled.toolchain.translation import Translation
+
+STRESS_FLAGS = "-O0 -DGIVE_WAY=usleep(99) -DTRIAL_MISSES=2 -DFINGERPRINT_MASK=0xffffffffffff"
+"""Provoke races, bypass memo tables early, and change the fingerprints. Each set of flags costs a build of the runtime,
+so the tests share this one.
+"""
 
 
 def limit_searches(monkeypatch: pytest.MonkeyPatch, folder: Path, limit: str) -> None:

@@ -74,7 +74,6 @@ def test_a_resumed_search_equals_an_uninterrupted_one(tmp_path: Path, extra: str
         assert resumed > 2
 
 
-@pytest.mark.sampled(2)
 @pytest.mark.slow
 @pytest.mark.parametrize("extra", ["", "SYMMETRY Symmetry"])
 def test_fingerprint_collisions_do_not_merge_states(

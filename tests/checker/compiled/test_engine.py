@@ -16,7 +16,7 @@ from comitia.model.diagnostics import UnsupportedModelError
 from comitia.model.values import show
 
 from ..interpreted.models import COUNTER, COUNTER_CONFIG, behaviour, problem
-from .limits import limit_searches
+from .limits import STRESS_FLAGS, limit_searches
 
 pytestmark = pytest.mark.usefixtures("compiler")
 
@@ -63,7 +63,7 @@ Late == at # [p \\in 1..6 |-> IF p = 3 THEN 0 ELSE 3]
 @pytest.mark.sampled(2)
 @pytest.mark.slow
 @pytest.mark.parametrize("more", ["", "INVARIANT Late"])
-@pytest.mark.parametrize("flags", [None, "-O0 -DGIVE_WAY=usleep(99)"])
+@pytest.mark.parametrize("flags", [None, STRESS_FLAGS])
 def test_a_state_found_by_many_workers_counts_once(
     tmp_path: Path, more: str, flags: str | None, monkeypatch: pytest.MonkeyPatch
 ) -> None:

@@ -181,7 +181,6 @@ def test_a_search_that_cannot_move_to_disk_says_why(tmp_path: Path, monkeypatch:
 
 
 @pytest.mark.slow
-@pytest.mark.sampled(3)
 @pytest.mark.skipif(sys.platform != "linux", reason="reads /proc")
 @pytest.mark.parametrize("workers", ["2"])
 def test_resident_memory_stays_within_the_budget(tmp_path: Path, workers: str) -> None:
@@ -277,7 +276,6 @@ def test_a_search_is_saved_if_its_queue_cannot_be_written(tmp_path):
 
 
 @pytest.mark.slow
-@pytest.mark.sampled(3)
 @pytest.mark.skipif(sys.platform != "linux", reason="reads /proc")
 @pytest.mark.parametrize("size", [6])
 def test_a_temporal_check_stays_within_the_budget_and_names_its_need(size, capfd):

@@ -93,7 +93,7 @@ def checked(posed: Problem, engine: Engine) -> CheckResult:
     return engine.check(posed, options=Options(vacuity=False, keep_going=True))
 
 
-@pytest.mark.sampled(2)
+@pytest.mark.sampled(3)
 @pytest.mark.slow
 @pytest.mark.parametrize("seed", range(3))
 def test_random_properties(seed: int, tmp_path: Path, asked: list[str], monkeypatch: pytest.MonkeyPatch) -> None:
@@ -125,7 +125,7 @@ def test_random_properties(seed: int, tmp_path: Path, asked: list[str], monkeypa
     assert not {*GRAPH} & {*asked}
 
 
-@pytest.mark.sampled(2)
+@pytest.mark.full
 @pytest.mark.slow
 @pytest.mark.parametrize("seed", range(2))
 def test_fairness_equals_its_definition_on_a_graph_of_many_components(seed: int, tmp_path: Path) -> None:

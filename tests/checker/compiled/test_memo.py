@@ -13,6 +13,7 @@ from comitia.checker.runs.compiled import CompiledEngine, translation
 from comitia.checker.runs.interpreted import InterpretedEngine
 
 from ..interpreted.models import behaviour, problem
+from .limits import STRESS_FLAGS
 
 pytestmark = pytest.mark.usefixtures("compiler")
 
@@ -85,10 +86,9 @@ Next == Leave \\/ Return \\/ \\E p \\in P : Send(p) \\/ Take(p)
 """
 
 
-@pytest.mark.sampled(2)
 @pytest.mark.slow
 @pytest.mark.parametrize(
-    ("limit", "outside", "flags"), [("3", "{}", "-O0"), ("2", "{}", "-O0 -DTRIAL_MISSES=2"), ("3", "sent", "-O0")]
+    ("limit", "outside", "flags"), [("3", "{}", "-O0"), ("2", "{}", STRESS_FLAGS), ("3", "sent", "-O0")]
 )
 def test_memo_keys_use_parts_of_variables(
     tmp_path: Path, limit: str, outside: str, flags: str, monkeypatch: pytest.MonkeyPatch
@@ -138,7 +138,7 @@ Alike == \\A u \\in V : <<{u}, u>> \\notin edges
 
 @pytest.mark.slow(quick=1)
 @pytest.mark.parametrize("invariant", ["Reached", "Some", "Apart", "Alike"])
-@pytest.mark.parametrize("flags", ["-O0", "-O0 -DTRIAL_MISSES=2"])
+@pytest.mark.parametrize("flags", ["-O0", STRESS_FLAGS])
 def test_lookups_and_recursive_calls_are_memoised(
     tmp_path: Path, invariant: str, flags: str, monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -163,7 +163,7 @@ def test_lookups_and_recursive_calls_are_memoised(
 
 @pytest.mark.slow(quick=1)
 @pytest.mark.parametrize("more", ["INVARIANT Once", "INVARIANT Short", "INVARIANT Once\nCONSTRAINT Short"])
-@pytest.mark.parametrize("flags", ["-O0", "-O0 -DTRIAL_MISSES=2"])
+@pytest.mark.parametrize("flags", ["-O0", STRESS_FLAGS])
 def test_memoisation_changes_nothing(tmp_path: Path, more: str, flags: str, monkeypatch: pytest.MonkeyPatch) -> None:
     """A memo table is bypassed for a while after too many misses.
 
@@ -218,7 +218,7 @@ Next == \E p \in {"a", "b"}, v \in 1..2 : Step(p, v)
 
 
 @pytest.mark.slow(quick=1)
-@pytest.mark.parametrize("flags", ["-O0", "-O0 -DTRIAL_MISSES=2"])
+@pytest.mark.parametrize("flags", ["-O0", STRESS_FLAGS])
 def test_updated_items_and_loops_over_arguments_are_cached(tmp_path, flags, monkeypatch):
     """In `[f EXCEPT ![i] = e]`, the value of e may be memoised under a key made of the values that e reads.
 

@@ -18,6 +18,8 @@ from comitia.checker.runs.interpreted import InterpretedEngine
 from comitia.checker.targets.catalog import find_target
 from comitia.checker.targets.loading import load_problem
 
+from .limits import STRESS_FLAGS
+
 FILES = Path(__file__).parents[2] / "testdata" / "checkpoints"
 ENGINES: dict[str, Engine] = {"interpreted": InterpretedEngine(), "compiled": CompiledEngine(2)}
 WHOLE = ("pass", 457, 168, 9)
@@ -52,7 +54,7 @@ def test_a_search_resumes_from_format_2(tmp_path: Path, engine: str) -> None:
 
 @pytest.mark.slow
 def test_the_compiled_search_restarts_if_fingerprints_differ(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setenv(build.FLAGS_VARIABLE, "-O0 -DFINGERPRINT_MASK=0xffffffffffff")
+    monkeypatch.setenv(build.FLAGS_VARIABLE, STRESS_FLAGS)
     (warning,) = resumed("compiled", tmp_path, *stored("compiled"))
     assert "the search starts again" in warning
 

@@ -249,7 +249,7 @@ def test_a_variable_outside_the_mapping_tells_steps_apart(tmp_path):
     assert agreed(model).verdict is Verdict.ACTION
 
 
-@pytest.mark.sampled(2)
+@pytest.mark.full
 @pytest.mark.slow
 @pytest.mark.parametrize(("bound", "verdict"), [(300, Verdict.PASS), (299, Verdict.PROPERTY)])
 def test_a_property_with_hundreds_of_instances(tmp_path, bound, verdict):

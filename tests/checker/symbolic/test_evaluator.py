@@ -13,6 +13,7 @@ MODELS = {model.module: model.name for model in reversed(catalog()) if model.ver
 """The first passing model of each module."""
 
 
+@pytest.mark.sampled(2)
 @pytest.mark.slow(quick=2)
 @pytest.mark.parametrize("seed", range(12))
 def test_random_expressions_over_unknown_values(seed, tmp_path):
@@ -21,6 +22,7 @@ def test_random_expressions_over_unknown_values(seed, tmp_path):
     assert Counter(outcome for outcome, _ in outcomes)["value"] > len(outcomes) / 2
 
 
+@pytest.mark.sampled(5)
 @pytest.mark.slow
 @pytest.mark.parametrize("name", sorted(MODELS.values()))
 def test_steps_of_the_bundled_models(name):

@@ -51,7 +51,6 @@ def test_a_seed_repeats_its_run_and_a_campaign_resumes(tmp_path):
 
 
 @pytest.mark.slow
-@pytest.mark.sampled(2)
 @pytest.mark.parametrize("fix", ["wiped-members", "edited-node-lists"])
 def test_the_bug_behind_a_reverted_fix_is_found(tmp_path, fix):
     """The search ends at the first failure, so a change that moves the seeds does not break this test."""
