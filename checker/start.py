@@ -12,7 +12,7 @@ from collections.abc import Callable
 
 from ..model.gc_pause import gc_paused
 from .commands.streams import finish_streams, prepare_streams
-from .engine.interrupts import STOP_REQUESTS, exit_code_of
+from .engine.interrupts import STOP_REQUESTS, exit_code_of, raise_lost_interrupt
 
 CHECK_ALLOCATIONS = 500_000
 """The garbage collector's threshold during a check, in allocations. It is high because few objects become garbage."""
@@ -44,6 +44,7 @@ def tlc() -> None:
 
 def _start(module: str, *, is_check: bool) -> None:
     try:
+        sys.unraisablehook = raise_lost_interrupt
         STOP_REQUESTS.listen()
         prepare_streams()
         with gc_paused():

@@ -17,7 +17,7 @@ from typing import TYPE_CHECKING, Any
 
 from ...model.diagnostics import InputError, InternalError, MemoryExhausted, SpecError, TraceError
 from ...model.files import is_folder
-from ..engine.interrupts import STOP_REQUESTS
+from ..engine.interrupts import POLL_SECONDS, STOP_REQUESTS
 from ..page.options import DiagramOptions
 from .follow import follow
 from .logs.live import live_run
@@ -388,6 +388,9 @@ def _result(future: Future[Judgement]) -> Judgement | None:
     """Return the future's judgement, or None if a worker process died."""
     from concurrent.futures.process import BrokenProcessPool
 
+    while not future.done():  # an endless wait would miss a signal that one of the pool's threads receives
+        with suppress(TimeoutError):
+            future.exception(POLL_SECONDS)
     try:
         return future.result()
     except BrokenProcessPool:

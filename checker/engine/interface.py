@@ -126,6 +126,13 @@ class InitialObserver(Protocol):
     def initial_states(self, generated: int, distinct: int) -> None: ...
 
 
+@runtime_checkable
+class CompilerObserver(Protocol):
+    """An Observer that is also told how many files are being compiled, while the search waits for them."""
+
+    def compiling(self, files: int) -> None: ...
+
+
 class Engine(Protocol):
     """Checks the assumptions of a model, and then all its behaviours (`check`) or random ones (`simulate`).
 

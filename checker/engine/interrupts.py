@@ -9,10 +9,11 @@ from __future__ import annotations
 
 import os
 import signal
+import sys
 import time
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 from contextlib import contextmanager, suppress
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, TypeVar
 
 if TYPE_CHECKING:
     from .interface import Interruption
@@ -26,6 +27,8 @@ REPEAT_SECONDS = 1.0
 The command `timeout` sends its signal twice: to the process, and then to its process group.
 """
 NOTICE = b"stopping after the current state; press Ctrl-C to stop at once\n"
+POLL_SECONDS = 0.05
+T = TypeVar("T")
 
 
 class Stopped(KeyboardInterrupt):
@@ -39,6 +42,41 @@ class Stopped(KeyboardInterrupt):
 def exit_code_of(interrupt: KeyboardInterrupt) -> int:
     """Return the exit code of an interrupted command: 128 plus the signal's number, or 3 if `--stop-after` expired."""
     return interrupt.exit_code if isinstance(interrupt, Stopped) else 128 + signal.SIGINT
+
+
+def interruptible(work: Callable[[], T], cancel: Callable[[], None], waiting: Callable[[], None] | None = None) -> T:
+    """Run `work` in another thread, and call `waiting` regularly. After an interrupt, call `cancel` until it ends.
+
+    No interrupt can then strike `work` halfway, for example between starting a process and noting its id. Each wait has
+    a timeout: only the main thread runs signal handlers, and it does not wake if another thread receives the signal.
+    """
+    from threading import Lock, Thread
+
+    results: list[T] = []
+    failures: list[BaseException] = []
+    claim, running = Lock(), Lock()  # an interrupt could leave the inner lock of a Future or an Event held
+
+    def run() -> None:
+        if claim.acquire(blocking=False):
+            try:
+                results.append(work())
+            except BaseException as failure:
+                failures.append(failure)
+            running.release()
+
+    running.acquire()
+    try:
+        Thread(target=run, daemon=True).start()
+        while not running.acquire(timeout=POLL_SECONDS):
+            if waiting is not None:
+                waiting()
+    finally:
+        while not (results or failures or claim.acquire(blocking=False)):
+            cancel()
+            running.acquire(timeout=POLL_SECONDS)
+    if failures:
+        raise failures.pop()
+    return results[0]
 
 
 class StopRequests:
@@ -105,6 +143,20 @@ class StopRequests:
                         os.write(2, NOTICE)
                 return
         raise Stopped(self.exit_code)
+
+
+def raise_lost_interrupt(unraisable: sys.UnraisableHookArgs) -> None:
+    """Serve as `sys.unraisablehook`: if Python has discarded an interrupt in a finaliser, raise it again soon."""
+    lost = unraisable.exc_value
+    if not isinstance(lost, KeyboardInterrupt):
+        sys.__unraisablehook__(unraisable)
+        return
+
+    def raise_again(_number: int, _frame: object) -> None:
+        raise lost
+
+    signal.signal(signal.SIGALRM, raise_again)
+    signal.setitimer(signal.ITIMER_REAL, POLL_SECONDS)
 
 
 STOP_REQUESTS = StopRequests()

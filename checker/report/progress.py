@@ -15,69 +15,69 @@ LOG_SECONDS = 30.0
 """The time between two progress lines outside a terminal."""
 
 
-class ProgressLine:
-    """An Observer that keeps the latest statistics, and shows them on `stream`."""
+class StatusLine:
+    """A line that is updated in place on a terminal, and printed now and then elsewhere."""
 
     def __init__(self, stream: TextIO) -> None:
-        self.last: Stats | None = None
         self._stream = stream
         self._is_terminal = stream.isatty()
         self._is_shown = False
-        self._start = time.monotonic()
-        self._previous = (self._start, 0)
+        self._start = self._updated = time.monotonic()
+
+    def _update(self, text: str) -> bool:
+        """Show `text`. Return False if it is too early for another line."""
+        now = time.monotonic()
+        if self._is_terminal:
+            import shutil  # slow to import
+
+            self._is_shown = True
+            print(ERASE_LINE + text[: shutil.get_terminal_size().columns - 1], end="", file=self._stream, flush=True)
+        elif now - self._updated >= LOG_SECONDS:
+            print(f"progress: {text}", file=self._stream, flush=True)
+        else:
+            return False
+        self._updated = now
+        return True
+
+    def clear(self) -> None:
+        """Erase the line, if it is shown."""
+        if self._is_shown:
+            print(ERASE_LINE, end="", file=self._stream, flush=True)
+            self._is_shown = False
+
+
+class ProgressLine(StatusLine):
+    """An Observer that keeps the latest statistics, and shows them on `stream`."""
+
+    last: Stats | None = None
+    _generated = 0
 
     def progress(self, stats: Stats) -> None:
-        """Show `stats`, with the rate measured since the previous call."""
+        """Show `stats`, with the rate measured since the previous line."""
         if stats.hint is not None and (self.last is None or self.last.hint != stats.hint):
             self.clear()
             print(f"hint: {stats.hint}", file=self._stream, flush=True)
         self.last = stats
         now = time.monotonic()
-        then, generated = self._previous
-        if not self._is_terminal and now - then < LOG_SECONDS:
-            return
-        rate = (stats.generated - generated) / (now - then) if now > then else 0.0
-        self._previous = (now, stats.generated)
-        if not self._is_terminal:
-            print(f"progress: {progress_text(stats, rate, now - self._start)}", file=self._stream, flush=True)
-            return
-        import shutil  # slow to import
+        rate = (stats.generated - self._generated) / (now - self._updated) if now > self._updated else 0.0
+        if self._update(progress_text(stats, rate, now - self._start)):
+            self._generated = stats.generated
 
-        width = shutil.get_terminal_size().columns - 1
-        self._stream.write(ERASE_LINE + progress_text(stats, rate, now - self._start)[:width])
-        self._stream.flush()
-        self._is_shown = True
-
-    def clear(self) -> None:
-        """Erase the progress line, if it is shown."""
-        if self._is_shown:
-            self._stream.write(ERASE_LINE)
-            self._stream.flush()
-            self._is_shown = False
+    def compiling(self, files: int) -> None:
+        seconds = time.monotonic() - self._start
+        self._update(f"compiling C++, {f'{files} files' if files > 1 else '1 file'} left, {seconds:.0f} s")
 
 
-class ProgressBar:
+class ProgressBar(StatusLine):
     """Shows the finished share of a task on `stream`."""
 
     WIDTH = 20
 
-    def __init__(self, stream: TextIO) -> None:
-        self._stream = stream
-        self._logged = time.monotonic()
-
     def show(self, share: float, text: str) -> None:
-        if self._stream.isatty():
-            import shutil  # slow to import
+        bar = f"[{'#' * int(share * self.WIDTH):{self.WIDTH}}] " if self._is_terminal else ""
+        self._update(f"{bar}{share:.0%}, {text}")
 
-            line = f"[{'#' * int(share * self.WIDTH):{self.WIDTH}}] {share:.0%}, {text}"
-            print(ERASE_LINE + line[: shutil.get_terminal_size().columns - 1], end="", file=self._stream, flush=True)
-        elif time.monotonic() - self._logged >= LOG_SECONDS:
-            self._logged = time.monotonic()
-            print(f"progress: {share:.0%}, {text}", file=self._stream, flush=True)
-
-    def close(self) -> None:
-        if self._stream.isatty():
-            print(ERASE_LINE, end="", file=self._stream, flush=True)
+    close = StatusLine.clear
 
 
 def progress_text(stats: Stats, rate: float, elapsed_seconds: float) -> str:

@@ -98,7 +98,7 @@ class Compilation:
     def build(self, translation: Translation) -> Path:
         """Return the executable for the C++. Raise SpecError if there is no compiler, or if it fails."""
         try:
-            return build.build(translation)
+            return build.build(translation, None, self._run.observer and self._run.observer.compiling)
         except build.CompilerMissing as missing:
             raise InputError(str(missing)) from missing
         except (build.CompilationFailed, OSError) as failure:

@@ -5,7 +5,7 @@ from __future__ import annotations
 from functools import cached_property
 
 from ...model.structs import replace
-from ..engine.interface import InitialObserver, Observer
+from ..engine.interface import CompilerObserver, InitialObserver, Observer
 from ..interpreted.program import Program
 from ..results.check_result import Stats
 
@@ -20,6 +20,8 @@ class GrowthWatch:
 
     def __init__(self, program: Program, observer: Observer | None) -> None:
         self._program, self._observer = program, observer
+        self.notice: str | None = None
+        """A warning that must not wait for the end of the search."""
 
     @cached_property
     def _warning(self) -> str | None:
@@ -32,7 +34,13 @@ class GrowthWatch:
 
     def progress(self, stats: Stats) -> None:
         if self._observer is not None:
-            self._observer.progress(replace(stats, hint=stats.hint or self._warning) if self._is_long(stats) else stats)
+            hint = stats.hint or self.notice or (self._warning if self._is_long(stats) else None)
+            self.notice = None if hint == self.notice else self.notice
+            self._observer.progress(replace(stats, hint=hint) if hint else stats)
+
+    def compiling(self, files: int) -> None:
+        if isinstance(self._observer, CompilerObserver):
+            self._observer.compiling(files)
 
     def initial_states(self, generated: int, distinct: int) -> None:
         if isinstance(self._observer, InitialObserver):

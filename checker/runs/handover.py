@@ -137,7 +137,10 @@ class CompilerHandover:
         self.search_starts()
         self._start()
         if self._builder is not None:
-            self._builder.join()
+            while self._builder.is_alive():  # an endless wait would miss a signal that another thread receives
+                self._builder.join(PAUSE_STEP_SECONDS)
+                if self._run.observer is not None and self._compiler is not None:
+                    self._run.observer.compiling(self._compiler.jobs.count())
             self._finish()
 
     def stop_compiler(self) -> None:
@@ -177,7 +180,7 @@ class CompilerHandover:
         except (NotCompilable, build.CompilerMissing) as reason:
             span = reason.span if isinstance(reason, NotCompilable) else None
             place = "" if span is None else f" ({span.place})"
-            self._run.warnings.append(f"interpreted, which is slower: {reason}{place}")
+            self._warn(f"interpreted, which is slower: {reason}{place}")
             return
         self._translated, self._compiler = (unit, translation), compiler
         if build.has_runtime(compiler):
@@ -192,6 +195,11 @@ class CompilerHandover:
         self._builder = Thread(target=compile_text, daemon=True)
         self._builder.start()
 
+    def _warn(self, text: str) -> None:
+        self._run.warnings.append(text)
+        if self._run.observer is not None:
+            self._run.observer.notice = text
+
     def _finish(self) -> None:
         """Handle the end of the C++ compilation: raise HandedOver if it succeeded, or add a warning if it failed."""
         from ..compiled.toolchain import build
@@ -204,4 +212,4 @@ class CompilerHandover:
         if not isinstance(self._failure, build.CompilationFailed | OSError):
             raise self._failure
         cause = "" if isinstance(self._failure, OSError) else "the C++ compiler failed: "
-        self._run.warnings.append(f"interpreted, since {cause}{build.first_error_line(self._failure)}")
+        self._warn(f"interpreted, since {cause}{build.first_error_line(self._failure)}")

@@ -7,16 +7,15 @@ are limited by z3's resource counter instead of the clock, so an answer does not
 from __future__ import annotations
 
 import time
-from collections.abc import Callable, Iterable, Sequence
-from concurrent.futures import ThreadPoolExecutor, wait
+from collections.abc import Iterable, Sequence
 from dataclasses import dataclass
 from typing import Any
 
+from ..engine.interrupts import interruptible
 from .circuit import NO, YES, Assignment, Circuit, Lit
 
 MAX_RESOURCES = 2**32 - 1
 """z3 stores its limits in 32 bits."""
-POLL_SECONDS = 0.05
 
 
 @dataclass(frozen=True)
@@ -64,23 +63,11 @@ class TextSolver:
             self.z3.set(timeout=int(min(milliseconds, MAX_RESOURCES)))
         terms = (z3.Ast * len(assumed))(*(self.boolean(name).as_ast() for name in assumed))
         # `Solver.check` would test the sort of each assumption in Python, which dominates the time of easy queries.
-        answer = self._interruptible(
-            lambda: z3.Z3_solver_check_assumptions(self._context.ref(), self.z3.solver, len(assumed), terms)
+        answer = interruptible(  # Python handles no signal while its main thread is inside z3
+            lambda: z3.Z3_solver_check_assumptions(self._context.ref(), self.z3.solver, len(assumed), terms),
+            self._context.interrupt,
         )
         return None if answer == z3.Z3_L_UNDEF else answer == z3.Z3_L_TRUE
-
-    def _interruptible(self, query: Callable[[], int]) -> int:
-        """Run a query in another thread, because Python handles no signal while its main thread is inside z3."""
-        with ThreadPoolExecutor(1) as pool:
-            future = pool.submit(query)
-            try:
-                while not wait([future], POLL_SECONDS).done:
-                    pass
-            finally:
-                while not future.done():  # a signal handler has raised an exception
-                    self._context.interrupt()
-                    wait([future], POLL_SECONDS)
-        return future.result()
 
     def core(self) -> list[str]:
         """List assumptions that suffice to make the last query unsatisfiable."""

@@ -74,11 +74,15 @@ def group_limits(root: Path = Path("/")) -> Iterator[int]:
 
 
 def resident_bytes() -> int:
-    """Return the resident memory of this process; without /proc, its peak."""
+    """Return the resident memory of this process and its companions; on Linux without /proc, this process's peak."""
+    if sys.platform == "darwin":
+        import psutil
+
+        return psutil.Process().memory_info().rss + COMPANION_BYTES.get()
     try:
         with open("/proc/self/statm", "rb", buffering=0) as file:
             return int(file.read(128).split()[1]) * os.sysconf("SC_PAGE_SIZE") + COMPANION_BYTES.get()
     except OSError:
         import resource
 
-        return resource.getrusage(resource.RUSAGE_SELF).ru_maxrss * (1 if sys.platform == "darwin" else 1024)
+        return resource.getrusage(resource.RUSAGE_SELF).ru_maxrss * 1024 + COMPANION_BYTES.get()

@@ -2,17 +2,20 @@
 
 from __future__ import annotations
 
+import fcntl
 import hashlib
 import os
 import pickle
+import stat
 import sys
+import termios
 import time
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager
 from functools import partial
 from importlib.metadata import version
 from pathlib import Path
-from typing import Any
+from typing import Any, TextIO
 
 from ....model.diagnostics import InputError, InternalError, SpecError
 from ...engine.interface import Interruption, Options
@@ -22,6 +25,7 @@ from ..toolchain.cache import PROGRAM, find_or_make
 from .ranks import JOINED, Ranks, Resources, T, Task
 
 MIN_SLEEP_SECONDS, MAX_SLEEP_SECONDS = 0.0001, 0.01
+DRAIN_SECONDS = 10.0
 SLOT_BYTES = 256
 """Values up to this size are gathered in one operation."""
 SOURCES = (".py", ".cpp", ".hpp", ".tla")
@@ -154,10 +158,19 @@ class World(Ranks):
     def _abort(self) -> None:
         """End all ranks, because they would wait for this one for ever."""
         try:
-            sys.stderr.flush()
-            sys.stdout.flush()
+            _drain(sys.stderr)
+            _drain(sys.stdout)
         finally:
             self._group.Abort(SpecError.exit_code)
+
+
+def _drain(stream: TextIO) -> None:
+    """Flush a stream, and wait until the launcher has read it. An abort discards what is still in the pipe."""
+    stream.flush()
+    end = time.monotonic() + DRAIN_SECONDS
+    is_pipe = stat.S_ISFIFO(os.fstat(stream.fileno()).st_mode)
+    while is_pipe and any(fcntl.ioctl(stream, termios.FIONREAD, bytes(4))) and time.monotonic() < end:
+        time.sleep(MAX_SLEEP_SECONDS)
 
 
 def _wait(request: Any) -> None:

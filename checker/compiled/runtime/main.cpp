@@ -3,8 +3,6 @@
 #include <unistd.h>
 
 #include <algorithm>
-#include <chrono>
-#include <condition_variable>
 #include <cstdio>
 #include <cstdlib>
 #include <mutex>
@@ -198,9 +196,7 @@ static void write_result(Text& text, const Result& result) {
 // --- the process -----------------------------------------------------------------------------------------------------
 
 static std::mutex output_lock;  // keeps progress lines out of the replies to graph queries
-static std::mutex end_lock;
-static std::condition_variable end_signal;
-static bool is_over;
+static bool is_over;            // guarded by `output_lock`
 
 Counts counts_so_far() {
     Counts counts{__atomic_load_n(&progress_base.generated_before, __ATOMIC_RELAXED),
@@ -214,7 +210,6 @@ Counts counts_so_far() {
 }
 
 static void print_progress() {
-    std::lock_guard<std::mutex> held(output_lock);
     flush_output();
     const auto [generated, found_states, expanded] = counts_so_far();
     std::printf("{\"progress\":[%llu,%llu,%llu,%llu],\"usage\":[%llu,%llu]}\n", (unsigned long long)generated,
@@ -237,18 +232,17 @@ bool should_continue() {
 }
 
 static void* report_progress(void*) {
-    std::unique_lock<std::mutex> held(end_lock);
-    while (!end_signal.wait_for(held, std::chrono::milliseconds(250), [] { return is_over; })) print_progress();
-    return nullptr;
+    for (;;) {
+        usleep(250'000);
+        std::lock_guard<std::mutex> held(output_lock);
+        if (is_over) return nullptr;
+        print_progress();
+    }
 }
 
-static void end_progress(pthread_t progress) {
-    {
-        std::lock_guard<std::mutex> held(end_lock);
-        is_over = true;
-    }
-    end_signal.notify_one();
-    pthread_join(progress, nullptr);
+static void end_progress() {
+    std::lock_guard<std::mutex> held(output_lock);
+    is_over = true;
 }
 
 void start_constants() {
@@ -261,7 +255,7 @@ void start_constants() {
 static void* first_worker(void*) {
     static Text answer;
     bool moves_to_disk = false;
-    pthread_t progress = start_thread(report_progress, nullptr);
+    pthread_detach(start_thread(report_progress, nullptr));
     run_or_exit([&] {
         Loader* loader = resumed_from();
         start_constants();
@@ -278,7 +272,7 @@ static void* first_worker(void*) {
         write_result(answer, result);
         std::fill_n(hits, SPECIFICATION.points * 2, 0);  // regenerating a counterexample must not count as coverage
     });
-    end_progress(progress);
+    end_progress();
     update_host();
     std::fwrite(answer.bytes, 1, answer.size, stdout);
     std::fflush(stdout);

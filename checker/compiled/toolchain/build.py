@@ -16,13 +16,14 @@ import sys
 from _blake2 import blake2b  # not from hashlib, because importing hashlib loads OpenSSL
 from collections.abc import Callable, Iterator, Sequence
 from contextlib import contextmanager, suppress
-from functools import cache
+from functools import cache, partial
 from itertools import chain
 from pathlib import Path
 from threading import Lock
 
 from ....model.caching import cache_folders, write_whole
 from ....model.structs import Struct, field, replace
+from ...engine.interrupts import interruptible
 from ...engine.workers import processors
 from .cache import PROGRAM, Make, find_in, find_or_make, make_in
 from .translation import HEADERS, Translation
@@ -81,6 +82,10 @@ GNU = "Free Software Foundation"
 LINKERS = ("mold", "lld", "gold")
 """Linkers that take a fifth of the time of GNU ld, which is slow to read the standard library."""
 FAST_LINK_FLAGS = ("-fno-use-linker-plugin", "-Wl,--build-id=none")
+ZIG_FLAGS = ("-g0", "-mcpu=baseline", "-fno-sanitize=undefined", "-D_LIBCPP_REMOVE_TRANSITIVE_INCLUDES")
+"""Unlike other compilers, zig by default adds debug information and checks, and compiles for this very processor."""
+ZIG_LINK_FLAGS = ("-nostdlib++", "-rtlib=none", "-lunwind", "-s", "-Wl,--gc-sections")
+"""Flags that keep zig from building its libraries. The files in `runtime/zig` take their place."""
 
 
 class CompilerMissing(Exception):
@@ -129,30 +134,33 @@ class Jobs:
             self._running.append(process)
         return process
 
+    def count(self) -> int:
+        """Return the number of running compilers."""
+        return sum(one.poll() is None for one in self._running) + sum(group.count() for group in self._subgroups)
+
     def stop(self) -> None:
         """Terminate all running compilers and refuse to start new ones."""
         with self._lock:
             self._is_stopped = True
         for group in self._subgroups:
             group.stop()
-        for process in self._running:
-            _signal_all(process, signal.SIGTERM)
+        _terminate(self._running)
 
 
-def _terminate(process: subprocess.Popen[str]) -> None:
-    """Terminate a compiler, giving it time to remove its temporary files before killing it."""
-    _signal_all(process, signal.SIGTERM)
-    try:
-        process.communicate(timeout=GRACE_SECONDS)
-    except subprocess.TimeoutExpired:
+def _terminate(processes: Sequence[subprocess.Popen[str]]) -> None:
+    """Terminate compilers, giving them time to remove their temporary files before killing them."""
+    for process in processes:
+        _signal_all(process, signal.SIGTERM)
+    for process in processes:
+        with suppress(subprocess.TimeoutExpired):
+            process.wait(GRACE_SECONDS)
         _signal_all(process, signal.SIGKILL)
-        process.communicate()
 
 
 def _signal_all(process: subprocess.Popen[str], number: signal.Signals) -> None:
     """Send a signal to a running compiler and its child processes."""
     if process.poll() is None:
-        with suppress(ProcessLookupError):
+        with suppress(ProcessLookupError, PermissionError):  # macOS raises the latter for a process that just ended
             os.killpg(process.pid, number)
 
 
@@ -161,6 +169,8 @@ class Compiler(Struct, eq=True):
     version: str
     is_gnu: bool = False
     jobs: Jobs = field(default_factory=Jobs)
+    libcxx: Path | None = None
+    """The sources of the standard library, if the compiler builds that itself, as zig does."""
 
     def flags(self, optimisation: str) -> tuple[str, ...]:
         """Return the compiler flags. $COMITIA_CXXFLAGS, if set, replaces `optimisation`."""
@@ -182,12 +192,20 @@ def find_compiler() -> Compiler:
     if chosen:
         candidates.append(tuple(shlex.split(chosen)))
     candidates += [(found,) for name in COMPILERS if (found := shutil.which(name))]
-    if importlib.util.find_spec("ziglang") is not None:
-        candidates.append((sys.executable, "-m", "ziglang", "c++"))
     for command in candidates:
         output = _version(command)
         if output is not None:
             return Compiler(command, output.partition("\n")[0], GNU in output)
+    return find_zig()
+
+
+def find_zig() -> Compiler:
+    """Return the compiler of the `ziglang` wheel. Raises CompilerMissing if it is not installed."""
+    package = importlib.util.find_spec("ziglang")
+    if package is not None and package.origin is not None:
+        zig = Path(package.origin).with_name("zig")
+        if version := _version((str(zig), "c++")):
+            return Compiler((str(zig), "c++", *ZIG_FLAGS), version, libcxx=zig.parent / "lib" / "libcxx" / "src")
     raise CompilerMissing(
         "no C++ compiler was found: install g++ or clang++, name one in $CXX, or `pip install comitia[native]`"
     )
@@ -201,16 +219,23 @@ def _version(command: tuple[str, ...]) -> str | None:
     return completed.stdout
 
 
-def build(translation: Translation, compiler: Compiler | None = None) -> Path:
+def build(
+    translation: Translation, compiler: Compiler | None = None, progress: Callable[[int], None] | None = None
+) -> Path:
     """Return the executable of a specification, compiling it unless it is cached.
 
+    Meanwhile, `progress` regularly receives the number of files being compiled.
     Raises CompilerMissing, CompilationFailed, or OSError if no folder can hold the executable.
     """
     compiler = compiler or find_compiler()
     key = _digest(compiler, SPECIFICATION_OPTIMISATION, *compiler.quick_build_flags, translation.text)
-    return find_or_make(
-        key, PROGRAM, lambda target, folder: _compile_parts(compiler, translation.parts(processors()), folder, target)
-    )
+    own = replace(compiler, jobs=compiler.jobs.subgroup())
+
+    def make(target: Path, folder: Path) -> None:
+        work = partial(_compile_parts, own, translation.parts(processors()), folder, target)
+        interruptible(work, own.jobs.stop, lambda: progress(own.jobs.count()) if progress else None)
+
+    return find_or_make(key, PROGRAM, make)
 
 
 def describe_exit(status: int) -> str:
@@ -235,10 +260,11 @@ def _compile_parts(compiler: Compiler, parts: Sequence[str], folder: Path, targe
         # Precompiling the headers costs more than it saves in one build, and many caches see only one, as in CI.
         headers = _headers(compiler) if any(folder.parent.glob(f"*{PROGRAM}")) else []
         _compile_with_fallback(compiler, [*compiler.quick_build_flags, *headers], *commands)
+        library = _standard_library(compiler)
         objects = [*map(str, runtime()), *objects]
     # The linker keeps the first copy of an inline function. The runtime's copies are better optimised, so they go
     # first.
-    _compile_with_fallback(compiler, _linker(compiler), [*objects, "-o", str(target)])
+    _compile_with_fallback(compiler, [*library, *_linker(compiler)], [*objects, "-o", str(target)])
 
 
 @contextmanager
@@ -290,10 +316,26 @@ def _linker(compiler: Compiler) -> list[str]:
     return [f"-fuse-ld={found[0]}", *FAST_LINK_FLAGS] if found else []
 
 
+def _standard_library(compiler: Compiler) -> list[str]:
+    """Return the arguments that make zig link only the needed parts of its standard library, building them once."""
+    if compiler.libcxx is None:
+        return []
+    units, flags = (
+        sorted((RUNTIME / "zig").glob("*.cpp")),
+        ("-std=c++23", "-ffunction-sections", "-I", str(compiler.libcxx)),
+    )
+    try:
+        return [*ZIG_LINK_FLAGS, *map(str, _objects(compiler, units, find_or_make, flags))]
+    except CompilationFailed:  # this version of zig has other files
+        return []
+
+
 def runtime_objects(compiler: Compiler) -> list[Path]:
     """Return the runtime's object files, taken from the package or the cache, or compiled now."""
-    return _runtime_units(
-        compiler, lambda key, make: find_in(PREBUILT, key, RUNTIME_OBJECT) or find_or_make(key, RUNTIME_OBJECT, make)
+    return _objects(
+        compiler,
+        RUNTIME_UNITS,
+        lambda key, suffix, make: find_in(PREBUILT, key, suffix) or find_or_make(key, suffix, make),
     )
 
 
@@ -327,22 +369,24 @@ def prebuild() -> None:
     shutil.rmtree(PREBUILT, ignore_errors=True)
     PREBUILT.mkdir()
     try:
-        _runtime_units(find_compiler(), lambda key, make: make_in(PREBUILT, key, RUNTIME_OBJECT, make))
+        _objects(find_compiler(), RUNTIME_UNITS, partial(make_in, PREBUILT))
     except (CompilerMissing, CompilationFailed) as failure:
         print(f"warning: the runtime is not precompiled: {first_error_line(failure)}", file=sys.stderr)
 
 
-def _runtime_units(compiler: Compiler, obtain: Callable[[str, Make], Path]) -> list[Path]:
+def _objects(
+    compiler: Compiler, units: Sequence[Path], obtain: Callable[[str, str, Make], Path], flags: Sequence[str] = ()
+) -> list[Path]:
     from concurrent.futures import ThreadPoolExecutor
 
     def compiled(unit: Path) -> Path:
-        return obtain(
-            _runtime_key(compiler, unit),
-            lambda target, _folder: _compile(compiler, RUNTIME_OPTIMISATION, ["-c", str(unit), "-o", str(target)]),
-        )
+        def make(target: Path, _folder: Path) -> None:
+            _compile(compiler, RUNTIME_OPTIMISATION, [*flags, "-c", str(unit), "-o", str(target)])
 
-    with ThreadPoolExecutor(len(RUNTIME_UNITS)) as pool:
-        return list(pool.map(compiled, RUNTIME_UNITS))
+        return obtain(_runtime_key(compiler, unit), RUNTIME_OBJECT, make)
+
+    with ThreadPoolExecutor(len(units)) as pool:
+        return list(pool.map(compiled, units))
 
 
 @cache
@@ -399,6 +443,4 @@ def _compile(compiler: Compiler, optimisation: str, *commands: Sequence[str]) ->
     except OSError as error:
         raise CompilationFailed(str(error)) from error
     finally:
-        for process in started:
-            if process.poll() is None:
-                _terminate(process)
+        _terminate(started)

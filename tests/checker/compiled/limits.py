@@ -18,7 +18,7 @@ def limit_searches(monkeypatch: pytest.MonkeyPatch, folder: Path, limit: str) ->
     """Make later searches run under `ulimit`, with `limit` as its arguments."""
     real = build.build
 
-    def with_little(translation: Translation) -> Path:
+    def with_little(translation: Translation, *_: object) -> Path:
         wrapper = folder / "wrapper"
         wrapper.write_text(f'#!/bin/sh\nulimit {limit}\nexec {real(translation)} "$@"\n')
         wrapper.chmod(0o755)

@@ -133,7 +133,7 @@ def _broken_program(folder: Path) -> Path:
 def test_a_program_that_cannot_run_falls_back_to_the_interpreter(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    monkeypatch.setattr(build, "build", lambda text, compiler=None: _broken_program(tmp_path))
+    monkeypatch.setattr(build, "build", lambda *_: _broken_program(tmp_path))
     result = check(tmp_path)
     assert (result.engine, str(result.verdict), result.stats.distinct) == ("interpreted", "pass", 1000)
     assert result.warnings == ("interpreted, since the compiled program does not run here: it ended with status 127",)
@@ -147,7 +147,7 @@ def test_a_program_that_cannot_run_falls_back_to_the_interpreter(
 def test_a_cached_program_from_another_machine_is_rebuilt(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     real, asked = build.build, []
 
-    def found_first(text: Translation, compiler: build.Compiler | None = None) -> Path:
+    def found_first(text: Translation, compiler: build.Compiler | None = None, *_: object) -> Path:
         asked.append(text)
         return _broken_program(tmp_path) if len(asked) == 1 else real(text, compiler)
 

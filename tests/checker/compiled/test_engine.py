@@ -441,7 +441,7 @@ def test_a_failing_compiler_is_an_error(tmp_path: Path, monkeypatch: pytest.Monk
 
 
 def test_a_full_disk_is_an_error(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
-    def full(_text: str) -> Path:
+    def full(*_: object) -> Path:
         raise OSError(errno.ENOSPC, "No space left on device")
 
     monkeypatch.setattr(build, "build", full)

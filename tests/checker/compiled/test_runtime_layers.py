@@ -10,7 +10,7 @@ from comitia.checker.compiled.toolchain.build import RUNTIME, RUNTIME_UNITS
 
 LAYERS = ("values", "search", "liveness", "runtime")
 """The runtime's folders, lowest first. A file may include only files of its own layer or a lower one."""
-SOURCES = sorted(path.resolve() for path in RUNTIME.rglob("*.[hc]pp"))
+SOURCES = sorted(path.resolve() for path in RUNTIME.rglob("*.[hc]pp") if path.parent.name != "zig")
 
 
 def _includes(path: Path) -> list[Path]:
