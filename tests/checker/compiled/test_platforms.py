@@ -1,0 +1,77 @@
+"""Builds the runtime and a generated specification with zig: for this machine, for macOS, and for Linux on Arm."""
+
+from __future__ import annotations
+
+import mmap
+import sys
+from collections.abc import Iterator
+from contextvars import ContextVar
+from pathlib import Path
+from types import SimpleNamespace
+
+import pytest
+from comitia.checker.compiled.driver import budget
+from comitia.checker.compiled.toolchain import build
+from comitia.checker.runs.compilation import Compilation
+from comitia.checker.runs.compiled import CompiledEngine
+from comitia.checker.runs.interpreted import InterpretedEngine
+from comitia.model.structs import replace
+
+from ...tools.campaigns.disk_search import facts
+from .test_external import PLAIN, mail, spilled
+
+FULL = pytest.mark.full
+
+
+@pytest.fixture
+def zig(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Iterator[build.Compiler]:
+    """Hide the system's compilers, and require that zig never builds its whole standard library."""
+    monkeypatch.setenv("ZIG_GLOBAL_CACHE_DIR", str(tmp_path / "zig"))
+    monkeypatch.setenv("PATH", "")
+    monkeypatch.delenv("CXX", raising=False)
+    yield build.find_compiler()
+    assert not list(tmp_path.rglob("libc++.a")), "runtime/zig/library.cpp lacks something that the runtime uses"
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("is_optimised", [False, pytest.param(True, marks=FULL)])
+def test_zig_replaces_the_systems_compiler(zig, tmp_path, monkeypatch, is_optimised):
+    if is_optimised:
+        monkeypatch.delenv(build.FLAGS_VARIABLE)
+    for config in (PLAIN + "SYMMETRY Symmetry INVARIANT Shown", "INIT Init NEXT Failing"):  # the second throws
+        posed = mail(tmp_path, config)
+        assert facts(CompiledEngine(2).check(posed)) == facts(spilled(posed)) == facts(InterpretedEngine().check(posed))
+
+
+class Translated(BaseException):
+    """Carries the C++ out of a check."""
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(
+    ("target", "offset", "machine"),  # the field of the Mach-O or ELF header that names the processor
+    [
+        ("aarch64-macos", 4, "0c000001"),
+        ("aarch64-linux-gnu", 18, "b700"),
+        pytest.param("x86_64-macos", 4, "07000001", marks=FULL),
+    ],
+)
+def test_a_specification_links_for_another_platform(zig, tmp_path, monkeypatch, target, offset, machine):
+    def stop(_compilation, translation):
+        raise Translated(translation)
+
+    monkeypatch.setattr(Compilation, "build", stop)
+    with pytest.raises(Translated) as raised:
+        CompiledEngine().check(mail(tmp_path, PLAIN + "INVARIANT Shown PROPERTY Keeps"))
+    program = build.build(raised.value.args[0], replace(zig, command=(*zig.command, "-target", target)))
+    assert program.read_bytes().startswith(bytes.fromhex(machine), offset)
+
+
+@pytest.mark.parametrize("platform", sorted({sys.platform, "darwin"}))
+def test_resident_memory_falls_and_includes_companions(monkeypatch, platform):
+    monkeypatch.setattr(budget, "sys", SimpleNamespace(platform=platform))
+    monkeypatch.setattr(budget, "COMPANION_BYTES", ContextVar("companions", default=1 << 40))
+    with mmap.mmap(-1, 64 << 20) as block:
+        block[:: mmap.PAGESIZE] = bytes(len(block) // mmap.PAGESIZE)
+        peak = budget.resident_bytes()
+    assert 1 << 40 < budget.resident_bytes() < peak - (32 << 20)
