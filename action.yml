@@ -8,10 +8,28 @@ runs:
   using: composite
   steps:
     - id: python
-      uses: actions/setup-python@v5
+      uses: actions/setup-python@v6
       with:
         python-version: "3.13"
         update-environment: false
+    # The wheel holds the compiled runtime, so it depends on the sources and on the runner's compiler and C library.
+    - id: key
+      shell: bash
+      run: |
+        cd "$GITHUB_ACTION_PATH"
+        describe() {
+          find pyproject.toml checker impl model specs -type f ! -name '*.pyc' -exec cksum {} + | sort
+          ${CXX:-c++} --version || true
+          getconf GNU_LIBC_VERSION || true
+        }
+        echo "digest=$(describe 2>&1 | "$PYTHON" -c "$DIGEST")" >>"$GITHUB_OUTPUT"
+      env:
+        PYTHON: ${{ steps.python.outputs.python-path }}
+        DIGEST: import hashlib, sys; print(hashlib.sha256(sys.stdin.buffer.read()).hexdigest())
+    - uses: actions/cache@v5
+      with:
+        path: ${{ runner.temp }}/comitia-wheel
+        key: comitia-${{ runner.os }}-${{ runner.arch }}-${{ steps.key.outputs.digest }}
     - name: Install Comitia
       shell: bash
       env:
@@ -20,7 +38,8 @@ runs:
         folder=$RUNNER_TEMP/comitia
         if [ ! -d "$folder/commands" ]; then
           "$PYTHON" -m venv "$folder"
-          "$folder/bin/pip" install --quiet "$GITHUB_ACTION_PATH"
+          [ -d "$folder-wheel" ] || "$folder/bin/pip" wheel --quiet --no-deps -w "$folder-wheel" "$GITHUB_ACTION_PATH"
+          "$folder/bin/pip" install --quiet "$folder-wheel"/*.whl
           mkdir "$folder/commands"
           ln -s "$folder"/bin/comitia* "$folder/commands"
         fi

@@ -29,10 +29,10 @@ jobs:
     env:
       KEY: full-${{ github.run_id }}-${{ matrix.shard }}
     steps:
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v6
         with:
           fetch-depth: 0 # the upgrade tests run earlier releases
-      - uses: actions/setup-python@v5
+      - uses: actions/setup-python@v6
         with:
           python-version: "3.11"
           cache: pip
@@ -40,14 +40,14 @@ jobs:
       # The distributed search is tested in network namespaces.
       - run: sudo sysctl -w kernel.apparmor_restrict_unprivileged_userns=0
       # A job that is run again resumes from the log of its last attempt.
-      - uses: actions/cache/restore@v4
+      - uses: actions/cache/restore@v5
         with:
           path: build/full.jsonl
           key: ${{ env.KEY }}-${{ github.run_attempt }}
           restore-keys: ${{ env.KEY }}-
       - run: .ci/full --shard=${{ matrix.shard }}/${{ strategy.job-total }} --out=build/full.jsonl
         timeout-minutes: 285
-      - uses: actions/cache/save@v4
+      - uses: actions/cache/save@v5
         if: failure()
         with:
           path: build/full.jsonl

@@ -11,6 +11,18 @@ jobs:
   full:
     uses: ./.github/workflows/full.yml
 
+  source:
+    runs-on: ubuntu-latest
+    timeout-minutes: 20
+    steps:
+      - uses: actions/checkout@v6
+      # This builds a wheel from the archive too, which shows that the archive is complete.
+      - run: pipx run build
+      - uses: actions/upload-artifact@v7
+        with:
+          name: source
+          path: dist/*.tar.gz
+
   wheel:
     strategy:
       matrix:
@@ -21,30 +33,30 @@ jobs:
     runs-on: ${{ matrix.os }}
     timeout-minutes: 20
     steps:
-      - uses: actions/checkout@v4
-      - uses: actions/setup-python@v5
+      - uses: actions/checkout@v6
+      - uses: actions/setup-python@v6
         with:
           python-version: "3.11"
-      - run: pip install build wheel && python -m build
+      - run: pip install build wheel && python -m build --wheel
       # The precompiled runtime is used only with the compiler and C library that built it. Elsewhere the first check
       # compiles its own, so the wheel works on older systems too.
       - run: wheel tags --remove --platform-tag ${{ matrix.tag }} dist/*.whl
-      - uses: actions/setup-python@v5
+      - uses: actions/setup-python@v6
         with:
           python-version: "3.14"
       - run: pip install dist/*.whl && cd "$RUNNER_TEMP" && comitia check raft --engine compiled
-      - uses: actions/upload-artifact@v4
+      - uses: actions/upload-artifact@v7
         with:
           name: ${{ matrix.tag }}
           path: dist
 
   publish:
-    needs: [full, wheel]
+    needs: [full, source, wheel]
     runs-on: ubuntu-latest
     permissions:
       contents: write
     steps:
-      - uses: actions/download-artifact@v4
+      - uses: actions/download-artifact@v8
         with:
           path: dist
           merge-multiple: true

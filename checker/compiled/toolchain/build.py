@@ -21,7 +21,7 @@ from itertools import chain
 from pathlib import Path
 from threading import Lock
 
-from ....model.caching import cache_folders, write_whole
+from ....model.caching import cache_folders, is_writable, write_whole
 from ....model.structs import Struct, field, replace
 from ...engine.interrupts import interruptible
 from ...engine.workers import processors
@@ -84,7 +84,7 @@ LINKERS = ("mold", "lld", "gold")
 FAST_LINK_FLAGS = ("-fno-use-linker-plugin", "-Wl,--build-id=none")
 ZIG_FLAGS = ("-g0", "-mcpu=baseline", "-fno-sanitize=undefined", "-D_LIBCPP_REMOVE_TRANSITIVE_INCLUDES")
 """Unlike other compilers, zig by default adds debug information and checks, and compiles for this very processor."""
-ZIG_LINK_FLAGS = ("-nostdlib++", "-rtlib=none", "-lunwind", "-s", "-Wl,--gc-sections")
+ZIG_LINK_FLAGS = ("-nostdlib++", "-rtlib=none", "-s", "-Wl,--gc-sections")
 """Flags that keep zig from building its libraries. The files in `runtime/zig` take their place."""
 
 
@@ -199,21 +199,26 @@ def find_compiler() -> Compiler:
     return find_zig()
 
 
-def find_zig() -> Compiler:
+def find_zig(*flags: str) -> Compiler:
     """Return the compiler of the `ziglang` wheel. Raises CompilerMissing if it is not installed."""
     package = importlib.util.find_spec("ziglang")
-    if package is not None and package.origin is not None:
+    folder = next(filter(is_writable, cache_folders()), None)
+    if package is not None and package.origin is not None and folder is not None:
         zig = Path(package.origin).with_name("zig")
-        if version := _version((str(zig), "c++")):
-            return Compiler((str(zig), "c++", *ZIG_FLAGS), version, libcxx=zig.parent / "lib" / "libcxx" / "src")
+        # By default zig needs a writable home, and even `--version` writes `a.o` into the current folder.
+        command = ("/usr/bin/env", f"ZIG_GLOBAL_CACHE_DIR={folder.absolute()}/zig", str(zig), "c++", *ZIG_FLAGS, *flags)
+        if version := _version(command, folder):
+            return Compiler(command, version, libcxx=zig.parent / "lib" / "libcxx" / "src")
     raise CompilerMissing(
         "no C++ compiler was found: install g++ or clang++, name one in $CXX, or `pip install comitia[native]`"
     )
 
 
-def _version(command: tuple[str, ...]) -> str | None:
+def _version(command: tuple[str, ...], folder: Path | None = None) -> str | None:
     try:
-        completed = subprocess.run([*command, "--version"], capture_output=True, text=True, check=True, timeout=120)
+        completed = subprocess.run(
+            [*command, "--version"], cwd=folder, capture_output=True, text=True, check=True, timeout=120
+        )
     except (OSError, subprocess.SubprocessError):
         return None
     return completed.stdout
@@ -324,8 +329,9 @@ def _standard_library(compiler: Compiler) -> list[str]:
         sorted((RUNTIME / "zig").glob("*.cpp")),
         ("-std=c++23", "-ffunction-sections", "-I", str(compiler.libcxx)),
     )
+    unwinder = [] if "-apple-" in compiler.version else ["-lunwind"]  # macOS has its own
     try:
-        return [*ZIG_LINK_FLAGS, *map(str, _objects(compiler, units, find_or_make, flags))]
+        return [*ZIG_LINK_FLAGS, *unwinder, *map(str, _objects(compiler, units, find_or_make, flags))]
     except CompilationFailed:  # this version of zig has other files
         return []
 

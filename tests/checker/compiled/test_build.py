@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import io
 import os
 import platform
 import re
@@ -18,9 +19,14 @@ from threading import Event
 import pytest
 from comitia.checker.compiled.toolchain import build
 from comitia.checker.compiled.toolchain.translation import Translation
+from comitia.checker.engine.interface import Limits
+from comitia.checker.report.progress import ProgressLine
+from comitia.checker.runs.auto import AutoEngine
+from comitia.checker.runs.compiled import CompiledEngine
 from comitia.model.caching import CACHE_VARIABLE
 
-from ..interpreted.models import write_model
+from ..interpreted.models import problem, write_model
+from .test_external import mail
 
 SMALL = "int main() { return 0; }\n"
 
@@ -161,6 +167,32 @@ def test_a_check_that_is_stopped_while_it_compiles_leaves_no_executable(
     assert not list(cache.glob("*.check")) + list(cache.glob("*.o")), (
         "a later check would mistake these files for complete ones"
     )
+
+
+def test_a_failing_compiler_is_reported_during_the_search(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(build, "find_compiler", lambda: build.Compiler(("sh", "-c", "echo no >&2; exit 1"), "broken"))
+    endless = "---- MODULE M ----\nEXTENDS Naturals\nVARIABLE x\nInit == x = 0\nNext == x' = x + 1\n===="
+    with pytest.raises(KeyboardInterrupt):
+        line = ProgressLine(Watcher("the C++ compiler failed: no"))
+        AutoEngine(1, 0.0).check(problem(tmp_path, "INIT Init NEXT Next", endless), Limits(3_000_000), line)
+
+
+def test_progress_is_shown_while_compiling(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(build, "find_compiler", lambda: build.Compiler(("sh", "-c", "exec sleep 60"), "slow"))
+    with pytest.raises(KeyboardInterrupt):
+        CompiledEngine().check(mail(tmp_path), Limits(), ProgressLine(Watcher(" files left")))
+
+
+class Watcher(io.StringIO):
+    """A terminal whose user presses Ctrl-C on seeing the given text."""
+
+    def isatty(self) -> bool:
+        return True
+
+    def write(self, text: str) -> int:
+        if self.getvalue() in text:
+            raise KeyboardInterrupt
+        return len(text)
 
 
 def test_a_compiler_that_starts_while_the_others_are_stopped_ends_too(monkeypatch: pytest.MonkeyPatch) -> None:

@@ -15,7 +15,7 @@ from comitia.checker.compiled.toolchain import build
 from comitia.checker.runs.compilation import Compilation
 from comitia.checker.runs.compiled import CompiledEngine
 from comitia.checker.runs.interpreted import InterpretedEngine
-from comitia.model.structs import replace
+from comitia.model.caching import CACHE_VARIABLE
 
 from ...tools.campaigns.disk_search import facts
 from .test_external import PLAIN, mail, spilled
@@ -24,12 +24,15 @@ FULL = pytest.mark.full
 
 
 @pytest.fixture
-def zig(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Iterator[build.Compiler]:
+def zig(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Iterator[None]:
     """Hide the system's compilers, and require that zig never builds its whole standard library."""
-    monkeypatch.setenv("ZIG_GLOBAL_CACHE_DIR", str(tmp_path / "zig"))
+    monkeypatch.setenv(CACHE_VARIABLE, str(tmp_path / "cache"))
+    monkeypatch.delenv("HOME", raising=False)
+    monkeypatch.chdir(tmp_path)
     monkeypatch.setenv("PATH", "")
     monkeypatch.delenv("CXX", raising=False)
-    yield build.find_compiler()
+    yield
+    assert not list(tmp_path.glob("*.o"))
     assert not list(tmp_path.rglob("libc++.a")), "runtime/zig/library.cpp lacks something that the runtime uses"
 
 
@@ -63,7 +66,8 @@ def test_a_specification_links_for_another_platform(zig, tmp_path, monkeypatch, 
     monkeypatch.setattr(Compilation, "build", stop)
     with pytest.raises(Translated) as raised:
         CompiledEngine().check(mail(tmp_path, PLAIN + "INVARIANT Shown PROPERTY Keeps"))
-    program = build.build(raised.value.args[0], replace(zig, command=(*zig.command, "-target", target)))
+    program = build.build(raised.value.args[0], build.find_zig("-target", target))
+    assert any(tmp_path.rglob("libunwind.a")) == ("linux" in target)
     assert program.read_bytes().startswith(bytes.fromhex(machine), offset)
 
 

@@ -13,6 +13,7 @@ import pytest
 from click.testing import CliRunner
 from comitia.checker.commands.cli import main
 from comitia.checker.compiled.toolchain import build
+from comitia.checker.targets.catalog import CatalogModel, catalog
 
 from ...tools.campaigns.disk_search import on_disk
 from ..interpreted.models import write_model
@@ -85,6 +86,15 @@ def test_every_kind_of_search(sanitizer: str, tmp_path: Path) -> None:
     check(file, "--simulate --seed 1 --num 20000", 12)
     check(write_model(tmp_path, CONFIG + "PROPERTY Ends", MODULE))
     check(write_model(tmp_path, CONFIG + "SYMMETRY Symmetry INVARIANT Defined", MODULE), code=76)
+
+
+MODELS = [one for one in catalog() if one.verdict in ("pass", "property") and 0 < (one.generated or 0) < 20_000]
+
+
+@pytest.mark.full
+@pytest.mark.parametrize("model", MODELS, ids=lambda model: model.name)
+def test_a_model_of_the_catalog(sanitizer: str, model: CatalogModel) -> None:
+    check(model.name, code=0 if model.verdict == "pass" else 13)
 
 
 FAULTY = """
