@@ -51,7 +51,6 @@ class LockedProgram:
                 except TimeoutError as error:
                     click.echo(str(error), err=True)
                     return ANSWER_IS_NO
-                await self._confirm_lease(name)
                 with watchdog() as pipe:
                     code = await self._supervise(self._start(token, pipe), name)
         except asyncio.CancelledError:
@@ -63,14 +62,6 @@ class LockedProgram:
     @property
     def _is_running_out(self) -> bool:
         return self._tenure.seconds_left <= GRACE * self._ttl
-
-    async def _confirm_lease(self, name: str) -> None:
-        """Wait for a renewal if the wait for the lock has used up the lease. Raises LeaseExpired."""
-        deadline = asyncio.get_running_loop().time() + self._ttl
-        while self._is_running_out:
-            if self._tenure.has_ended or asyncio.get_running_loop().time() > deadline:
-                raise LeaseExpired(f"the lease of the lock {name!r} was not renewed in time; try a longer --ttl")
-            await asyncio.sleep(POLL_SECONDS)
 
     def _start(self, token: int, pipe: int) -> subprocess.Popen[bytes]:
         # This helps if the watchdog is killed too. Without a session, the watchdog could not find the orphans.

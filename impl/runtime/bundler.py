@@ -4,11 +4,12 @@ from __future__ import annotations
 
 import asyncio
 import math
+import secrets
 import time
 from collections import deque
-from collections.abc import Sequence
+from collections.abc import Iterable, Sequence
 from dataclasses import dataclass
-from itertools import islice
+from itertools import islice, takewhile
 
 import msgspec  # pyright: ignore[reportMissingImports]
 
@@ -20,9 +21,12 @@ from .members.operations import (
     COMMAND,
     MAX_BUNDLE_OPERATIONS,
     MAX_OPERATION_BYTES,
+    NAME_BYTES,
+    NAMED,
     Bundle,
     ClockAnswer,
     Reading,
+    name_in,
 )
 
 READING_SECONDS = 0.1
@@ -40,6 +44,7 @@ class Call:
 
     operation: bytes
     result: asyncio.Future[bytes]
+    made_at: float
 
 
 class Bundler:
@@ -50,32 +55,38 @@ class Bundler:
         self._config = config
         # The state machine's need for the time, once f + 1 members have answered.
         self.need: Need | None = None
+        # The readings that the replicas have not confirmed yet, and the last bundle with those that it has.
         self._readings: list[Reading] = []
+        self._offer: tuple[bytes, list[Reading]] | None = None
+        # The time at which the last question for readings was asked that enough members answered.
         self._read_at = -math.inf
-        # True once the replicas have executed a bundle. They then accept all later ones.
-        self._is_accepted = False
-        # True from the first request with readings until the replicas answer it.
-        self._is_offered = False
+        # True once the replicas have executed a bundle, and a named request. They then accept all later ones.
+        self._is_accepted = self._is_name_accepted = False
 
     @property
     def bundles(self) -> bool:
         """True if the replicas are expected to accept a bundle."""
-        return self._is_accepted or self._is_offered or bool(self._readings)
+        return self._is_accepted or bool(self._readings)
 
     @property
     def wants_readings(self) -> bool:
         """True if the members should be asked for their clocks before the next request."""
-        is_useful = self.need is not Need.NONE or not self._is_accepted
-        return is_useful and time.monotonic() - self._read_at > READING_SECONDS
+        return self._uses_readings and time.monotonic() - self._read_at > READING_SECONDS
+
+    @property
+    def _uses_readings(self) -> bool:
+        return self.need is not Need.NONE or not self._is_name_accepted
 
     def lacks_time(self, call: Call) -> bool:
-        """Return True if a call must wait, because the state machine may require a time that is not there yet."""
-        return call.operation.startswith(COMMAND) and self.need in (None, Need.REQUIRED) and not self.bundles
+        """Return True if a command must wait for readings that are no older than it, or for the first agreed time."""
+        if not (self._uses_readings and call.operation.startswith(COMMAND)):
+            return False
+        return call.made_at - self._read_at > READING_SECONDS or (self.need is Need.REQUIRED and not self.bundles)
 
     @property
     def overflows(self) -> bool:
         """True if the queue is too long for one request."""
-        return not self.bundles or self._fitting() < len(self.queue)
+        return not self.bundles or self._fitting(self.queue) < len(self.queue)
 
     def has_calls(self) -> bool:
         """Drop the leading calls whose callers have given up, and return True if any call is left."""
@@ -88,40 +99,60 @@ class Bundler:
         given = sum(answer.reading is not None for answer in answers)
         return given >= self._config.quorum or len(answers) - given >= self._config.witness
 
-    def note_clocks(self, answers: Sequence[ClockAnswer]) -> None:
-        """Keep the members' readings for the next request. The replicas verify them."""
+    def note_clocks(self, answers: Sequence[ClockAnswer], asked_at: float) -> bool:
+        """Keep the members' readings for the next request, whose replicas verify them. Return False if too few came."""
         witness = self._config.witness
         readings = [answer.reading for answer in answers if answer.reading is not None]
-        self._readings, self._read_at = readings if len(readings) >= witness else [], time.monotonic()
-        if len(answers) >= witness:
-            self.need = sorted(answer.need for answer in answers)[-witness]
+        if len(answers) < self._config.quorum or len(readings) < witness:
+            # Either the agreed time has not begun, or faulty members could hold it back.
+            if self._is_accepted or len(answers) - len(readings) < witness:
+                return False
+            readings = []
+        self._readings, self._read_at = readings, asked_at
+        self.need = sorted(answer.need for answer in answers)[-witness]
+        return True
 
     def take(self) -> tuple[bytes, list[Call]]:
         """Return the next request's operation, and the calls in it.
 
         A call that is too large to share a request with the readings follows them in a request of its own.
         """
-        count = self._fitting() if self.bundles else 0
+        name = self._new_name()
+        count = self._fitting(takewhile(lambda call: not self.lacks_time(call), self.queue)) if self.bundles else 0
         if count <= 1 and not self._readings:
             call = self.queue.popleft()
-            return call.operation, [call]
+            return name + call.operation, [call]
         calls = [call for call in [self.queue.popleft() for _ in range(count)] if not call.result.done()]
-        readings, self._readings, self._is_offered = self._readings, [], True
-        return BUNDLE + _encode(Bundle(readings, [call.operation for call in calls])), calls
+        operation = name + BUNDLE + _encode(Bundle(self._readings, [call.operation for call in calls]))
+        self._offer = operation, self._readings
+        return operation, calls
+
+    def _new_name(self) -> bytes:
+        """Return a name for a request, or b"" unless the replicas are expected to accept one."""
+        if self._is_name_accepted or sum(bool(one.ages) for one in self._readings) >= self._config.witness:
+            return NAMED + secrets.token_bytes(NAME_BYTES - len(NAMED))
+        return b""
 
     def results_of(self, operation: bytes, calls: list[Call], answer: bytes) -> list[bytes]:
         """Return the results of the first `calls` of a request. The others were not executed, and are queued again."""
-        if not operation.startswith(BUNDLE):
-            return [answer]
-        results = _decode_results(answer[1:]) if answer.startswith(APPLIED) else []
-        self._is_accepted, self._is_offered = self._is_accepted or answer.startswith(APPLIED), False
+        name = name_in(operation)
+        is_bundle, result = operation.startswith(BUNDLE, len(name)), answer[len(name) :]
+        if name_in(answer) != name or (is_bundle and not result.startswith(APPLIED)):
+            # The replicas do not accept such a request yet, or a copy of this client's key has used its timestamp.
+            results, self._readings, self._read_at = [], [], -math.inf
+        else:
+            results = _decode_results(result[1:]) if is_bundle else [result]
+            self._is_accepted |= is_bundle
+            self._is_name_accepted |= bool(name)
+            if self._offer == (operation, self._readings):
+                self._readings = []
         self.queue.extendleft(reversed(calls[len(results) :]))
         return results
 
-    def _fitting(self) -> int:
+    def _fitting(self, calls: Iterable[Call]) -> int:
         """Return the number of leading calls that fit into one bundle."""
         size, count = len(BUNDLE + _encode(Bundle(self._readings, []))) + _ITEM_BYTES, 0
-        for call in islice(self.queue, MAX_BUNDLE_OPERATIONS):
+        for call in islice(calls, MAX_BUNDLE_OPERATIONS):
             size += len(call.operation) + _ITEM_BYTES
             if size > MAX_OPERATION_BYTES:
                 break

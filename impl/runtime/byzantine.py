@@ -8,7 +8,7 @@ from functools import partial
 from pathlib import Path
 
 from .byzantine_client import ByzantineClient
-from .client import TIMEOUT_SECONDS, Local
+from .client import TIMEOUT_SECONDS
 from .keys import Credentials
 from .machine import StateMachine
 from .members.agreement_member import AgreementMember
@@ -18,6 +18,7 @@ from .members.member import Member
 from .members.operations import MAX_STATE_BYTES, service_config
 from .members.pbft_member import PbftMember
 from .members.tendermint import TENDERMINT
+from .network.caller import Local
 from .network.tls import Tls
 from .protocol import OVERHEAD_BYTES, ServiceClient, Traits
 from .snapshots.files import LARGE_STATE_BYTES
@@ -92,8 +93,9 @@ def make_client(
     cluster: str,
     tls: Tls | None,
     timeout: float = TIMEOUT_SECONDS,
+    borrow: Callable[[], Sequence[Credentials]] = tuple,
 ) -> ByzantineClient:
     """Return a client that signs with the credentials `own`."""
     found = PROTOCOLS[protocol]
     options = {"title": found.title, "asks_all": found.asks_all, "cluster": cluster, "tls": tls, "timeout": timeout}
-    return ByzantineClient(nodes, service_config(tuple(nodes), clients), own, **options)
+    return ByzantineClient(nodes, service_config(tuple(nodes), clients), own, borrow=borrow, **options)

@@ -3,10 +3,11 @@
 from __future__ import annotations
 
 import asyncio
+import os
 import time
-import uuid
 from collections import Counter
 from collections.abc import Awaitable, Callable, Coroutine, Mapping, Sequence
+from contextlib import ExitStack
 from functools import partial
 from types import TracebackType
 from typing import Any, TypeVar
@@ -15,9 +16,8 @@ import msgspec  # pyright: ignore[reportMissingImports]
 
 from ..pbft import ClientCore, ClientEffects, Config
 from ..pbft.messages import Reply, Signed, fault_of
-from ..signing import MAX_PROOF_BYTES
 from .bundler import Bundler, Call
-from .client import TIMEOUT_SECONDS, Caller, enters_new_loop, require_size
+from .client import TIMEOUT_SECONDS, client_identity, enters_new_loop, keep_inherited, require_size
 from .clock import NOT_UPGRADED, Need
 from .errors import ClusterReplaced, CommandFailed, NotLeader, OutcomeUnknown, ResultTooLarge, ServiceError, reason_of
 from .exports import announce_marker, download
@@ -28,8 +28,10 @@ from .members.operations import (
     APPLIED,
     COMMAND,
     FAILED,
+    LONG_READINGS,
     MARKER,
     MAX_OPERATION_BYTES,
+    MAX_READING_BYTES,
     NO_SUCH_OPERATION,
     QUERY,
     TOO_LARGE,
@@ -37,7 +39,8 @@ from .members.operations import (
     Failures,
     signed_failures,
 )
-from .network.handshake import OLD_VERSION, Identity
+from .network.caller import Caller
+from .network.handshake import OLD_VERSION
 from .network.link import Link
 from .network.requests import Kind, Status
 from .network.tls import Tls
@@ -45,6 +48,8 @@ from .network.value_codec import CLIENT_CODEC
 
 TICK_SECONDS = 0.05
 CONNECT_SECONDS = 1.0
+MAX_CLOCK_SECONDS = 16.0
+"""The wait for clock readings doubles up to this, because slow commands delay the answers."""
 
 Value = TypeVar("Value")
 
@@ -136,7 +141,8 @@ class ByzantineClient:
 
     Commands that wait at the same time share one request. Each of its `credentials` can have one request in flight;
     more than one is used only if the commands do not fit, or if some member has not been upgraded. The replicas run the
-    protocol `title`. With `asks_all`, requests go to all of them at once.
+    protocol `title`. With `asks_all`, requests go to all of them at once. After a fork, `borrow` gives the child other
+    credentials.
     """
 
     def __init__(
@@ -150,16 +156,18 @@ class ByzantineClient:
         cluster: str = "default",
         tls: Tls | None = None,
         timeout: float = TIMEOUT_SECONDS,
+        borrow: Callable[[], Sequence[Credentials]] = tuple,
     ) -> None:
         self.nodes = dict(nodes)
         self.timeout = timeout
-        self.identity = Identity(cluster, f"client-{uuid.uuid4().hex[:12]}", "client", tls)
+        self.identity = client_identity(cluster, tls)
         self._title = title
         self._config = config
-        self._credentials = credentials
+        self._asks_all, self._borrow = asks_all, borrow
+        self._process = os.getpid()
+        self._clock_seconds = CONNECT_SECONDS
         self._context = tls.connecting() if tls else None
-        self._requesters = {one.name: _Requester(one, config, cluster, asks_all) for one in credentials}
-        self._free = list(self._requesters.values())
+        self._use(credentials)
         self._bundler = Bundler(config)
         self._has_ended = asyncio.Event()
         self._is_dispatching = False
@@ -169,6 +177,12 @@ class ByzantineClient:
         self._log = Log(client=self.identity.name)
         self._limit = Limit("command bytes", MAX_OPERATION_BYTES - 1, self._log)
         self._loop: asyncio.AbstractEventLoop | None = None
+
+    def _use(self, credentials: Sequence[Credentials]) -> None:
+        self._credentials = credentials
+        cluster = self.identity.cluster
+        self._requesters = {one.name: _Requester(one, self._config, cluster, self._asks_all) for one in credentials}
+        self._free = list(self._requesters.values())
 
     async def submit(self, command: bytes, timeout: float | None = None) -> bytes:
         """Apply `command` once, and return its result."""
@@ -188,6 +202,10 @@ class ByzantineClient:
             await self._request(MARKER, self.timeout if timeout is None else timeout)
         except OutcomeUnknown:
             raise NotLeader(None, self._answers()) from None
+
+    async def wait_for_news(self, request: bytes, seconds: float) -> bytes:
+        """Return b"" at once, because no single member can be trusted with a wait; see `Client.wait_for_news`."""
+        return b""
 
     async def find_leader(self, timeout: float | None = None) -> str:
         """Wait until a replica knows the primary, and return its name."""
@@ -215,8 +233,13 @@ class ByzantineClient:
         """Return a state that f + 1 replicas vouch for, with every command that was acknowledged before this call."""
         deadline = time.monotonic() + (self.timeout if timeout is None else timeout)
         marker, names = await announce_marker(self.ask, self.nodes, self._config.witness, deadline)
-        await self._request(marker, deadline - time.monotonic())
-        return await download(self.ask, names, self._config.witness, deadline)
+        with ExitStack() as stack:
+            # The members are silent while they save, and the state belongs to the connection.
+            for link in self._links.values():
+                if link.connection is not None:
+                    stack.enter_context(link.connection.tolerating_silence())
+            await self._request(marker, deadline - time.monotonic())
+            return await download(self.ask, names, self._config.witness, deadline)
 
     async def ask(self, name: str, kind: Kind, body: bytes, deadline: float) -> tuple[Status, bytes]:
         """Send one request of the wire protocol to the replica `name`; see `Ask`."""
@@ -281,11 +304,13 @@ class ByzantineClient:
         raise CommandFailed.described(result)
 
     async def _request(self, operation: bytes, timeout: float) -> bytes:
+        self._enter_loop()
+        if not self._requesters:
+            self._use(self._borrow())
         if not self._requesters:
             raise ServiceError("there is no key of a client here")
-        self._enter_loop()
         assert self._loop is not None
-        call = Call(operation, self._loop.create_future())
+        call = Call(operation, self._loop.create_future(), time.monotonic())
         self._enqueue(call)
         self._fail_if_replaced()
         timer = self._loop.call_later(timeout, _time_out, call)
@@ -293,7 +318,12 @@ class ByzantineClient:
             return await call.result
         except TimeoutError:
             bundler = self._bundler
-            if bundler.need is Need.REQUIRED and call in bundler.queue and bundler.lacks_time(call):
+            if (
+                bundler.need is Need.REQUIRED
+                and call in bundler.queue
+                and not bundler.bundles
+                and bundler.lacks_time(call)
+            ):
                 raise NotLeader(None, f"{NOT_UPGRADED}; {self._answers()}") from None
             raise OutcomeUnknown(f"no answer in time ({self._answers()})") from None
         finally:
@@ -356,20 +386,24 @@ class ByzantineClient:
 
     async def _read_clocks(self) -> None:
         """Fetch the members' signed clock readings."""
-        deadline = time.monotonic() + CONNECT_SECONDS
+        asked_at = time.monotonic()
+        deadline = asked_at + self._clock_seconds
 
         async def ask(replica: _Replica) -> ClockAnswer:
             if replica.version == OLD_VERSION:
                 return ClockAnswer(None, Need.NONE)
-            found = msgspec.msgpack.decode(await replica.ask(Kind.CLOCK, b"", deadline), type=ClockAnswer)
+            found = msgspec.msgpack.decode(await replica.ask(Kind.CLOCK, LONG_READINGS, deadline), type=ClockAnswer)
             if found.reading and (
-                found.reading.member != replica.dest or len(found.reading.signature) > MAX_PROOF_BYTES
+                found.reading.member != replica.dest or len(found.reading.signature) > MAX_READING_BYTES
             ):
                 raise ValueError("the reading is not this member's")
             return found
 
         answers, _ = await self._ask_all(ask, self._bundler.has_enough, deadline)
-        self._bundler.note_clocks(answers)
+        if self._bundler.note_clocks(answers, asked_at):
+            self._clock_seconds = CONNECT_SECONDS
+        elif time.monotonic() >= deadline - TICK_SECONDS:
+            self._clock_seconds = min(2 * self._clock_seconds, MAX_CLOCK_SECONDS)
 
     async def _read_failures(self, requester: _Requester, positions: Sequence[int]) -> dict[int, bytes]:
         """Return the texts that f + 1 replicas give for the exceptions at these positions of the last request."""
@@ -397,7 +431,10 @@ class ByzantineClient:
 
         timestamps, _ = await self._ask_all(ask, self._has_quorum, deadline)
         if len(timestamps) >= self._config.witness:
-            core.timestamp = max(core.timestamp, sorted(timestamps)[-self._config.witness])
+            executed = sorted(timestamps)[-self._config.witness]
+            if core.is_waiting and executed > core.timestamp:
+                self._log.warning("another client uses a copy of this key", extra={"key": core.client_id})
+            core.timestamp = max(core.timestamp, executed)
 
     def _has_quorum(self, answers: Sequence[object]) -> bool:
         return answers.count(answers[-1]) >= self._config.quorum
@@ -465,7 +502,8 @@ class ByzantineClient:
             news = [name for name, link in self._links.items() if link.connection is not known.get(name)]
             known = {name: link.connection for name, link in self._links.items()}
             for requester in self._requesters.values():
-                if requester.calls and all(call.result.done() for call in requester.calls):
+                # A request without calls only brings the readings for those in the queue.
+                if all(call.result.done() for call in requester.calls or self._bundler.queue):
                     requester.end(None)
                 for name in news:
                     self._send(requester.core.send_again(name))
@@ -494,7 +532,14 @@ class ByzantineClient:
         return self._links
 
     def _enter_loop(self) -> None:
-        """Drop the connections of an earlier event loop, as after `asyncio.run`."""
+        """Drop the connections of an earlier event loop, as after `asyncio.run`, and the keys of a parent process."""
+        if self._process != os.getpid():
+            self._process, self._loop = os.getpid(), None
+            self.identity = client_identity(self.identity.cluster, self.identity.tls)
+            keep_inherited(self._links, self._tasks)
+            for credentials in self._credentials:
+                credentials.release()
+            self._use(())
         if enters_new_loop(self._loop):
             self._loop = asyncio.get_running_loop()
             self._links, self._tasks, self._has_waited, self._is_dispatching = {}, set(), False, False

@@ -3,138 +3,44 @@
 from __future__ import annotations
 
 import asyncio
-import math
-import random
+import os
 import secrets
 import threading
 import time
 import uuid
-from collections.abc import Awaitable, Callable, Mapping
+from collections.abc import Awaitable, Mapping
 from contextlib import suppress
-from functools import partial
 from types import TracebackType
-from typing import Any, TypeAlias
+from typing import Any
 
 import msgspec  # pyright: ignore[reportMissingImports]
 
-from .errors import ClusterReplaced, CommandFailed, NotLeader, OutcomeUnknown, ServiceError, reason_of
+from .delivery import PATIENCE_SECONDS, PAUSE_SECONDS, Delivery, Routes, SessionOver, patience_before
+from .errors import NotLeader, OutcomeUnknown, ServiceError, reason_of
 from .exports import BARRIER, download
 from .limits import Limit
-from .logs import Log
-from .members.sessions import MAX_COMMAND_BYTES, MAX_UNANSWERED, NEW_SESSION, envelope
+from .members.sessions import MAX_COMMAND_BYTES, MAX_UNANSWERED, NEW_SESSION, envelope, farewell
+from .network.caller import Local, Overdue, Reply
 from .network.handshake import (
-    HANDSHAKE_CLOSED,
-    OLD_VERSION,
     REQUEST_BYTES,
-    Dialled,
     Identity,
-    Superseded,
-    dial,
     parse_address,
 )
-from .network.requests import STATUSES, Answer, ChangeRequest, Kind, Status, pack_head, unpack
+from .network.requests import ChangeRequest, Kind, Status
 from .network.tls import Tls
 
 TIMEOUT_SECONDS = 10.0
-ATTEMPT_SECONDS = 2.0
-"""The time after which a request is sent again, unless a large frame is crossing the connection."""
-PAUSE_SECONDS = 0.02
-MAX_PAUSE_SECONDS = 0.5
-MAX_ANSWER_BYTES = 2**28
+STATUS_SECONDS = 2.0
+FAREWELL_SECONDS = 1.0
+"""The longest wait for the end of the session, when a client is closed."""
 MAX_QUERY_BYTES = REQUEST_BYTES - 64
 """A member ends a connection that carries a larger request."""
 
 _PROBE = envelope(2**63 - 1, 0, 0, b"")
 """A command of a session that never exists. Members of every release order it, and then answer EXPIRED."""
-_NOBODY = None, 0.0, 0.0
 # Python 3.11 is slow to look up enumeration members, and every command needs these.
 _SUBMIT, _DONE = Kind.SUBMIT, Status.DONE
-Reply: TypeAlias = tuple[Status, bytes]
-Call: TypeAlias = Callable[[Kind, bytes, float, float], Awaitable[Reply]]
-Local: TypeAlias = tuple[str, Callable[[str, Kind, bytes, Answer], None]]
-
-
-class Caller(Dialled):
-    """A connection to one member. Answers may arrive in any order."""
-
-    def __init__(self, identity: Identity, dest: str) -> None:
-        super().__init__(identity, dest, MAX_ANSWER_BYTES)
-        self._number = 0
-        # The reply, the end of the attempt and the deadline of each call.
-        self._waiting: dict[int, tuple[asyncio.Future[Reply], float, float]] = {}
-        # All calls share one timer, because a timer for each would cost more than the call.
-        self._call_timer: asyncio.TimerHandle | None = None
-        self._next_limit = math.inf
-
-    def call(self, kind: Kind, body: bytes, limit: float, deadline: float) -> asyncio.Future[Reply]:
-        """Send a request, and return a future for its answer.
-
-        The future raises ConnectionError if the connection ends, and TimeoutError at `limit`. While a large frame is
-        crossing the connection, the wait is extended up to `deadline`. Both are times of `time.monotonic`.
-        """
-        self._number += 1
-        reply = self._loop.create_future()
-        self._waiting[self._number] = reply, limit, deadline
-        self.send(pack_head(self._number, kind), body)
-        if not self.is_open:
-            self._fail()
-        elif limit < self._next_limit:
-            self._wake_at(limit)
-        return reply
-
-    async def request(self, kind: Kind, body: bytes, deadline: float) -> Reply:
-        """Send a request, and return its answer. Raises OSError, or ServiceError if the member is too old for it."""
-        if self.version == OLD_VERSION and kind > Kind.MESSAGE:
-            raise ServiceError(f"{self.dest} runs an earlier version of Comitia; upgrade it first")
-        return await self.call(kind, body, deadline, deadline)
-
-    def _expire(self) -> None:
-        """Fail the calls that have timed out, and set the timer for the next one."""
-        now, extended = time.monotonic(), self.large_frame_at + ATTEMPT_SECONDS
-        self._next_limit = math.inf
-        for number, (reply, limit, deadline) in list(self._waiting.items()):
-            end = min(deadline, max(limit, extended))
-            if end > now:
-                self._next_limit = min(self._next_limit, end)
-                continue
-            del self._waiting[number]
-            if not reply.done():
-                reply.set_exception(TimeoutError())
-        if self._waiting:
-            self._wake_at(self._next_limit)
-
-    def _wake_at(self, limit: float) -> None:
-        if self._call_timer is not None:
-            self._call_timer.cancel()
-        self._next_limit = limit
-        self._call_timer = self._loop.call_later(limit - time.monotonic(), self._expire)
-
-    def tell(self, kind: Kind, body: bytes) -> None:
-        """Send a request that has no answer of its own."""
-        self.send(pack_head(0, kind), body)
-
-    def told(self, status: Status, body: bytes) -> None:
-        """Handle a frame that answers no call."""
-
-    def message_received(self, frame: bytes) -> None:
-        number, status, body = unpack(frame, STATUSES)
-        if number == 0:
-            self.told(status, body)
-        reply, _, _ = self._waiting.pop(number, _NOBODY)
-        if reply is not None and not reply.done():
-            reply.set_result((status, body))
-
-    def closed(self, error: Exception | None) -> None:
-        super().closed(error)
-        self._fail()
-
-    def _fail(self) -> None:
-        if self._call_timer is not None:
-            self._call_timer.cancel()
-        for reply, _, _ in self._waiting.values():
-            if not reply.done():
-                reply.set_exception(ConnectionError(reason_of(self.failure)))
-        self._waiting.clear()
+_INHERITED: list[object] = []
 
 
 class _Session:
@@ -191,7 +97,7 @@ class Client:
             result = await client.submit(b"command")
 
     Many commands may be in flight. Each is applied once, however often it is sent. `timeout`, in seconds, is the
-    default for all calls.
+    default for all calls. After a fork, the child gets a session of its own.
 
     A call raises NotLeader if no leader has answered in time and nothing was changed, OutcomeUnknown if something may
     have been changed, CommandFailed if the state machine raised, and ServiceError if the replicas refuse.
@@ -210,19 +116,24 @@ class Client:
             raise ValueError("a client needs at least one node")
         self.nodes = {name: parse_address(address) for name, address in nodes.items()}
         self.timeout = timeout
-        self.leader: str | None = None
-        self._identity = Identity(cluster, f"client-{uuid.uuid4().hex[:12]}", "client", tls)
-        self._context = tls.connecting() if tls else None
-        self._local = local
-        self._callers: dict[str, Caller] = {}
-        self._dialling: dict[str, asyncio.Lock] = {name: asyncio.Lock() for name in self.nodes}
+        self._routes = Routes(self.nodes, client_identity(cluster, tls), local)
+        self._process = os.getpid()
         self._session: _Session | None = None
         self._opening = asyncio.Lock()
         self._loop: asyncio.AbstractEventLoop | None = None
         self._thread = 0
-        log = self._log = Log(client=self._identity.name)
+        log = self._routes.log
         self._command_limit = Limit("command bytes", MAX_COMMAND_BYTES, log)
         self._query_limit = Limit("query bytes", MAX_QUERY_BYTES, log)
+
+    @property
+    def leader(self) -> str | None:
+        """The member that the next request goes to first."""
+        return self._routes.leader
+
+    @leader.setter
+    def leader(self, name: str | None) -> None:
+        self._routes.leader = name
 
     async def submit(self, command: bytes, timeout: float | None = None) -> bytes:
         """Apply `command` once, and return its result."""
@@ -238,7 +149,7 @@ class Client:
             number, body = session.begin(command)
             try:
                 return await self._deliver(_SUBMIT, body, deadline)
-            except _SessionOver as over:
+            except SessionOver as over:
                 if self._session is session:
                     self._session = None
                 if over.may_be_taken:
@@ -250,6 +161,24 @@ class Client:
         """Return the state machine's answer to `query`. The read is linearizable."""
         require_size("query", query, self._query_limit)
         return await self._deliver(Kind.READ, query, self._deadline(timeout))
+
+    async def wait_for_news(self, request: bytes, seconds: float) -> bytes:
+        """Have the leader hold a wait of the store for up to `seconds`, and return its news; see `members.waiters`.
+
+        Return b"" if there is none, or if no member is known to take waits. The caller then polls.
+        """
+        deadline, routes = self._deadline(seconds + PATIENCE_SECONDS), self._routes
+        caller = routes.connected(routes.leader)
+        if caller is None or not caller.takes_waits:
+            return b""
+        try:
+            status, news = await caller.call(Kind.READ, request, deadline, deadline)
+        except OSError:
+            routes.avoid(caller.dest)
+            return b""
+        # An older member passes the request to the store, which fails.
+        caller.takes_waits = status is not Status.FAILED
+        return news if status is _DONE else b""
 
     async def transfer(self, successor: str, timeout: float | None = None) -> None:
         """Make `successor` the leader, and wait until it leads."""
@@ -287,13 +216,13 @@ class Client:
         """Send one request of the wire protocol to the member `name`; see `Ask`."""
         self._enter_loop()
         try:
-            return await (await self._caller(name, deadline)).request(kind, body, deadline)
+            return await (await self._routes.dial(name, deadline)).request(kind, body, deadline)
         except (OSError, ValueError) as error:
             raise ServiceError(f"{name} does not answer: {reason_of(error)}") from error
 
     async def check_health(self, timeout: float | None = None) -> None:
         """Have a quorum store and order a request that changes nothing. Raises NotLeader if none does in time."""
-        with suppress(_SessionOver):
+        with suppress(SessionOver):
             await self._deliver(_SUBMIT, _PROBE, self._deadline(timeout), changes=False)
 
     async def find_leader(self, timeout: float | None = None) -> str:
@@ -306,8 +235,8 @@ class Client:
         if name not in self.nodes:
             raise ServiceError(f"{name!r} is none of the nodes {', '.join(self.nodes)}")
         try:
-            call = self._open_caller(name) or (await self._caller(name, deadline)).call
-            status, body = await call(Kind.STATUS, b"", deadline, deadline)
+            caller = self._routes.connected(name) or await self._routes.dial(name, deadline)
+            status, body = await caller.call(Kind.STATUS, b"", deadline, deadline)
         except (OSError, ValueError) as error:
             raise ServiceError(f"{name} does not answer: {reason_of(error)}") from error
         if status is not _DONE:
@@ -315,10 +244,16 @@ class Client:
         return msgspec.json.decode(body)
 
     async def close(self) -> None:
-        """End all connections."""
-        self._enter_loop()
-        for caller in self._callers.values():
-            caller.close()
+        """End the session, if the cluster answers at once, and all connections."""
+        deadline = self._deadline(min(self.timeout, FAREWELL_SECONDS))
+        session, self._session = self._session, None
+        try:
+            if session is not None:
+                # A session that stays behind ends when it is the least recently used one.
+                with suppress(SessionOver, ServiceError):
+                    await Delivery(self._routes, _SUBMIT, farewell(session.name), deadline, is_persistent=False).run()
+        finally:
+            self._routes.close()
 
     async def __aenter__(self) -> Client:
         return self
@@ -331,18 +266,26 @@ class Client:
     # Reaching the leader ---------------------------------------------------------------------------------------------
 
     def _enter_loop(self) -> None:
-        """Drop the connections and locks of an earlier event loop, as after `asyncio.run`."""
+        """Drop the connections and locks of an earlier event loop, as after `asyncio.run`, or of a parent process."""
+        if self._process != os.getpid():
+            self._leave_parent()
         # Looking up the running loop costs a system call, so the usual case is recognised by its thread.
         if self._loop is not None and self._thread == threading.get_ident() and self._loop.is_running():
             return
         is_new = enters_new_loop(self._loop)
         self._loop, self._thread = asyncio.get_running_loop(), threading.get_ident()
         if is_new:
-            self._callers.clear()
-            self._dialling = {name: asyncio.Lock() for name in self.nodes}
+            self._routes.forget_connections()
             self._opening = asyncio.Lock()
             if self._session is not None:
                 self._session.has_room = asyncio.Event()
+
+    def _leave_parent(self) -> None:
+        """Begin again in a forked process, whose commands would otherwise have the same numbers as its parent's."""
+        keep_inherited(self._routes)
+        identity = self._routes.identity
+        self._routes = Routes(self.nodes, client_identity(identity.cluster, identity.tls), None)
+        self._process, self._loop, self._session = os.getpid(), None, None
 
     def _deadline(self, timeout: float | None) -> float:
         """Begin a call, and return the time at which it must end."""
@@ -367,9 +310,10 @@ class Client:
 
     async def _is_empty(self, name: str, address: str, deadline: float) -> bool:
         """Return True if the member says that it waits for admission. One that is being moved may be down."""
+        identity = self._routes.identity
         try:
-            async with Client({name: address}, cluster=self._identity.cluster, tls=self._identity.tls) as direct:
-                status = await direct.status(name, min(ATTEMPT_SECONDS, (deadline - time.monotonic()) / 2))
+            async with Client({name: address}, cluster=identity.cluster, tls=identity.tls) as direct:
+                status = await direct.status(name, min(STATUS_SECONDS, (deadline - time.monotonic()) / 2))
         except (ServiceError, ValueError):  # The leader refuses a malformed address.
             return False
         return "joining" in status and not status["term"]
@@ -388,98 +332,34 @@ class Client:
         raise late
 
     async def _deliver(self, kind: Kind, body: bytes, deadline: float, *, changes: bool = True) -> bytes:
-        """Send a request to one member after another until the leader answers, and return the answer."""
-        tried: dict[str, str] = {}
-        may_be_taken = is_led = False
-        pause = PAUSE_SECONDS
-        while True:
-            target = self.leader or random.choice(list(self.nodes))
-            was_sent = False
+        """Return the leader's answer to a request. The usual case is handled here, and all others by a `Delivery`."""
+        routes = self._routes
+        caller, first = routes.connected(routes.leader), None
+        if caller is not None:
+            reply = caller.call(kind, body, patience_before(deadline), deadline)
             try:
-                limit = min(deadline, time.monotonic() + ATTEMPT_SECONDS)
-                call = self._open_caller(target) or (await self._caller(target, limit)).call
-                was_sent = True
-                status, answer = await call(kind, body, limit, deadline)
-            except Superseded as error:
-                raise (OutcomeUnknown if may_be_taken else ClusterReplaced)(str(error)) from None
-            except (OSError, ServiceError, ValueError) as error:
-                may_be_taken |= was_sent and changes
-                reason = reason_of(error)
-                # A restarting member behind a proxy looks the same as a mistake with TLS, so keep trying.
-                if HANDSHAKE_CLOSED in reason and reason != tried.get(target):
-                    self._log.warning("cannot reach a member", extra={"peer": target, "reason": reason})
-                self.leader, tried[target] = None, reason
-            else:
+                status, answer = await reply
                 if status is _DONE:
-                    self.leader = target
+                    routes.leader = caller.dest
                     return answer
-                if status is Status.EXPIRED:
-                    raise _SessionOver(may_be_taken)
-                _raise_final(status, answer)
-                may_be_taken |= status is Status.UNDECIDED and changes
-                tried[target] = (status is Status.BUSY and answer.decode()) or status.name.lower().replace("_", " ")
-                if status in (Status.NOT_LEADER, Status.UNDECIDED):
-                    self.leader = self._learn(answer.decode())
-                    if self.leader is not None and not is_led:
-                        is_led = True
-                        continue
-            is_led = False
-            if time.monotonic() + pause > deadline:
-                answers = ", ".join(f"{name}: {reason}" for name, reason in sorted(tried.items()))
-                if may_be_taken:
-                    raise OutcomeUnknown(f"no answer in time ({answers})")
-                raise NotLeader(self.leader, answers)
-            await asyncio.sleep(pause * random.uniform(0.5, 1))
-            pause = min(2 * pause, MAX_PAUSE_SECONDS)
+            except OSError as error:
+                reply = error.late if isinstance(error, Overdue) else reply
+            first = caller, reply
+        return await Delivery(routes, kind, body, deadline, changes=changes).run(first)
 
     def add_node(self, name: str, address: str) -> None:
         """Use `address` for the member `name` from now on. The membership does not change."""
-        self._learn(f"{name} {address}")
-
-    def _learn(self, place: str) -> str | None:
-        """Return the leader named in a redirect, and remember its address, because it may have joined recently."""
-        name, _, address = place.partition(" ")
-        if not address:
-            return None
         self.nodes[name] = parse_address(address)
-        self._dialling.setdefault(name, asyncio.Lock())
-        return name
-
-    def _open_caller(self, name: str) -> Call | None:
-        """Return the function that calls the member `name`, or None if there is no connection."""
-        if self._local is not None and name == self._local[0]:
-            return self._ask_here
-        caller = self._callers.get(name)
-        return caller.call if caller is not None and caller.is_open else None
-
-    async def _caller(self, name: str, deadline: float) -> Caller:
-        """Return a connection to `name`, dialling if necessary. Raises OSError, ServiceError or ValueError."""
-        async with asyncio.timeout(deadline - time.monotonic()), self._dialling[name]:
-            caller = self._callers.get(name)
-            if caller is None or not caller.is_open:
-                caller = await dial(partial(Caller, self._identity, name), self.nodes[name], self._context)
-                self._callers[name] = caller
-            return caller
-
-    async def _ask_here(self, kind: Kind, body: bytes, limit: float, deadline: float) -> Reply:
-        assert self._local is not None
-        reply: asyncio.Future[Reply] = asyncio.get_running_loop().create_future()
-
-        def answer(status: Status, result: bytes) -> None:
-            if not reply.done():
-                reply.set_result((status, result))
-
-        async with asyncio.timeout(limit - time.monotonic()):
-            self._local[1](self._identity.name, kind, body, answer)
-            return await reply
 
 
-class _SessionOver(Exception):
-    """The replicas have forgotten the session."""
+def client_identity(cluster: str, tls: Tls | None) -> Identity:
+    """Return an identity that no other client has."""
+    return Identity(cluster, f"client-{uuid.uuid4().hex[:12]}", "client", tls)
 
-    def __init__(self, may_be_taken: bool) -> None:
-        super().__init__()
-        self.may_be_taken = may_be_taken
+
+def keep_inherited(*owners: object) -> None:
+    """Keep a parent process's connections from being collected, which could remove them from its event loop."""
+    _INHERITED.extend(owners)
 
 
 def enters_new_loop(loop: asyncio.AbstractEventLoop | None) -> bool:
@@ -498,11 +378,3 @@ async def _before(deadline: float, wait: Awaitable[object], reason: str) -> None
             await wait
     except TimeoutError:
         raise NotLeader(None, reason) from None
-
-
-def _raise_final(status: Status, body: bytes) -> None:
-    """Raise the exception for an answer that a retry cannot change."""
-    if status is Status.FAILED:
-        raise CommandFailed.described(body)
-    if status is Status.REFUSED:
-        raise ServiceError(body.decode())

@@ -3,9 +3,11 @@
 The time is replicated state. It is the maximum of the time stamps in the log so far, so it is the same on all replicas
 and never goes back. Since a stamp from the future cannot be undone, no single clock determines one: under crash faults
 the accepting member stamps the median of the members' clocks, and under Byzantine faults f + 1 members must have signed
-the time (see `members.operations`). Clients' clocks are never used.
+the time (see `members.operations`). Clients' clocks are never used. Leases do not depend on this time (see `timers`).
 
 Release 2dbf04e does not understand stamps, so there are none until every member has been upgraded (see `peers`).
+Likewise, stamps and readings are *current* once every member speaks wire protocol 4. The first current one marks the
+position in the log from which the rules of that protocol hold.
 """
 
 from __future__ import annotations
@@ -16,14 +18,17 @@ import time
 from collections import deque
 from collections.abc import Callable, Collection
 from enum import IntEnum
+from typing import Protocol
 
 import msgspec  # pyright: ignore[reportMissingImports]
 
 from .machine import StateMachine
+from .timers import Ages
 
 MICROSECONDS = 1e6
 OFFSET_SAMPLES = 32
 """A delayed report makes a clock seem late, so the highest of this many samples counts."""
+STEP_MICROSECONDS = 100_000
 NOT_UPGRADED = "the agreed time starts once every member has run this version"
 
 
@@ -57,14 +62,28 @@ def need_of(apply: Callable[..., bytes]) -> Need:
     return Need.NONE
 
 
+class TimedStore(Protocol):
+    """The part of `KeyValueStore` that depends on time."""
+
+    is_current: bool
+
+    @property
+    def has_timers(self) -> bool: ...
+    def due_timers(self, limit: int) -> Ages: ...
+    def elapse(self, ages: Ages, now: float) -> None: ...
+
+
 class AgreedClock:
     """The replicated time and index. `apply` applies a command to `machine`, with its context if it takes one.
 
     `microseconds` is 0 until the first stamp. Until then an optional context is omitted, and a required one is zero.
+    `is_current` is True from the first current stamp on.
     """
 
     def __init__(self, machine: StateMachine) -> None:
         self.microseconds = self.index = 0
+        self.is_current = False
+        self._store: TimedStore | None = getattr(machine, "coordinated_store", None)
         self.need = need_of(machine.apply)
         self._apply: Callable[..., bytes] = machine.apply
         self.apply: Callable[[bytes], bytes] = self._apply_in_context if self.need else machine.apply
@@ -72,6 +91,26 @@ class AgreedClock:
     def advance(self, microseconds: int) -> None:
         """Move the time forward to a stamp, unless it is there already."""
         self.microseconds = max(self.microseconds, microseconds)
+
+    def set_current(self, is_current: bool) -> None:
+        """Note the first current stamp, or the value in a saved state."""
+        self.is_current = is_current
+        if self._store is not None:
+            self._store.is_current = is_current
+
+    @property
+    def excludes_older_members(self) -> bool:
+        """True if no member of an earlier wire protocol can have this state, which may come from a backup."""
+        return self.is_current or (self._store is not None and self._store.has_timers)
+
+    def due_timers(self, limit: int) -> Ages:
+        """Return the ages that this member should put into the log."""
+        return {} if self._store is None else self._store.due_timers(limit)
+
+    def elapse(self, ages: Ages) -> None:
+        """Apply ages from the log."""
+        if self._store is not None:
+            self._store.elapse(ages, self.microseconds / MICROSECONDS)
 
     def _apply_in_context(self, command: bytes) -> bytes:
         if self.microseconds:
@@ -82,10 +121,11 @@ class AgreedClock:
 
 
 class LocalClock:
-    """One member's estimate of the time. It may issue stamps once `is_ready`."""
+    """One member's estimate of the time. It may issue stamps once `is_ready`, and current ones once `is_current`."""
 
     def __init__(self) -> None:
-        self.is_ready = False
+        self.is_ready = self.is_current = False
+        self._reported_offset = 0
         # The differences between each peer's clock and this process's monotonic clock, and the highest of them.
         self._samples: dict[str, deque[int]] = {}
         self._offsets: list[int] = []
@@ -95,6 +135,14 @@ class LocalClock:
         samples = self._samples.setdefault(peer, deque(maxlen=OFFSET_SAMPLES))
         samples.append(microseconds - _monotonic())
         self._offsets = [max(samples) for name, samples in self._samples.items() if name in voters]
+
+    def has_stepped(self) -> bool:
+        """Return True once after each step of this computer's clock, which the other members must hear of."""
+        offset = wall_clock() - _monotonic()
+        if abs(offset - self._reported_offset) < STEP_MICROSECONDS:
+            return False
+        self._reported_offset = offset
+        return True
 
     def now(self) -> int:
         """Return the median of the members' clocks, in microseconds. Of two middle ones it is the earlier."""

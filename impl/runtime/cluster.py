@@ -8,6 +8,7 @@ import secrets
 from collections.abc import Mapping, Sequence
 from contextlib import suppress
 from dataclasses import asdict, dataclass, field
+from functools import partial
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
@@ -215,8 +216,10 @@ def open_client(
     from .byzantine import make_client
     from .keys import borrow_credentials
 
-    own = borrow_credentials(file.parent / KEYS_FOLDER, cluster.clients, public_keys_of(cluster), parallel)
-    return make_client(cluster.protocol, cluster.nodes, cluster.clients, own, cluster.cluster, tls, timeout)
+    borrow = partial(borrow_credentials, file.parent / KEYS_FOLDER, cluster.clients, public_keys_of(cluster), parallel)
+    return make_client(
+        cluster.protocol, cluster.nodes, cluster.clients, borrow(), cluster.cluster, tls, timeout, borrow
+    )
 
 
 def _byzantine(file: Path, cluster: Cluster, name: str, trace: Path | None) -> Consensus:

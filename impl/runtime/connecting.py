@@ -161,10 +161,11 @@ class Connection:
         value = self._wait(manager.__aenter__)
         try:
             yield value
-        except BaseException:
-            # Leave by GeneratorExit, so that a KeyboardInterrupt does not enter the connection's event loop.
+        except BaseException as error:
+            # Leave by a stand-in, so that a KeyboardInterrupt does not enter the connection's event loop.
+            cause = GeneratorExit() if isinstance(error, KeyboardInterrupt) else ServiceError("the block has failed")
             if not self._is_closed:
-                self._wait(lambda: manager.__aexit__(GeneratorExit, GeneratorExit(), None))
+                self._wait(lambda: manager.__aexit__(type(cause), cause, None))
             raise
         self._wait(lambda: manager.__aexit__(None, None, None))
 
@@ -205,6 +206,10 @@ class Store(Connection):
     grant = _blocking(AsyncStore.grant)
     renew = _blocking(AsyncStore.renew)
     revoke = _blocking(AsyncStore.revoke)
+
+    def holds(self, number: int, seconds: float = 0) -> bool:
+        """Return True if the block with this token or lease still holds; see `AsyncStore.holds`."""
+        return self._inner.holds(number, seconds)
 
     def watch(self, prefix: str = "", *, after: int | None = None, timeout: float | None = None) -> Iterator[Change]:
         """Return the changes to keys that begin with `prefix`, from this call on or `after` a revision."""

@@ -4,7 +4,9 @@ These commands need the agreed time and one order on all replicas, so the store 
 Revisions and the history of changes begin with the first of them: until then, members may have started from snapshots
 of release 2dbf04e, which count nothing.
 
-Time passes only with commands. Clients send `Advance` when they depend on a lease that may have expired.
+Leases end by `timers`. Until every member speaks wire protocol 4, and so in old logs, the rules of release 47da3c2
+hold instead: a lease ends with the first command whose agreed time is late enough, which clients cause with `Advance`,
+and the history is limited by its number of changes.
 """
 
 from __future__ import annotations
@@ -17,9 +19,13 @@ from typing import Annotated, NamedTuple, TypeAlias
 import msgspec  # pyright: ignore[reportMissingImports]
 
 from .clock import MICROSECONDS
+from .table import Table
+from .timers import Ages, SavedTimers, Timers
 
 MIN_TTL_SECONDS, MAX_TTL_SECONDS = 0.5, 10**8
+MAX_WAIT_SECONDS = 2.0
 MAX_HISTORY_CHANGES = 10_000
+"""The changes of one command count as one, so that no single command ends the watches that are up to date."""
 MAX_HISTORY_BYTES = 16 * 2**20
 PAGE_BYTES = 30_000
 """A page ends at this size, and larger values are fetched singly, so that each fits into a signed reply."""
@@ -93,6 +99,25 @@ class Keys(_Request, frozen=True, tag=24):
     after: str | None
 
 
+class AwaitChanges(_Request, frozen=True, tag=25):
+    """A wait for `Changes`. Waits never reach the state machine; see `members.waiters`."""
+
+    prefix: str
+    after: int
+    seconds: Annotated[float, msgspec.Meta(ge=0, le=MAX_WAIT_SECONDS)]
+
+
+class AwaitTurn(_Request, frozen=True, tag=26):
+    """A wait for the token of a lease that is queued for a lock."""
+
+    lock: str
+    lease: int
+    seconds: Annotated[float, msgspec.Meta(ge=0, le=MAX_WAIT_SECONDS)]
+
+
+WAIT_STARTS = b"\x94\x19", b"\x94\x1a"
+"""The first bytes of the two waits."""
+decode_wait = msgspec.msgpack.Decoder(AwaitChanges | AwaitTurn).decode
 Request: TypeAlias = Advance | Grant | Renew | Revoke | Acquire | Transaction | Changes | ValueAt | Keys
 decode_request = msgspec.msgpack.Decoder(Request).decode
 
@@ -111,7 +136,7 @@ class Page(NamedTuple):
     changes: list[tuple[int, str, bytes | bool | None]]
     reached: int
     has_more: bool
-    has_leases: bool
+    needs_advance: bool
 
 
 class KeyPage(NamedTuple):
@@ -146,28 +171,69 @@ class Saved(msgspec.Struct, array_like=True):
     history: list[tuple[str, bytes | None]] = []
 
 
-class Coordination:
-    """The leases, locks and history of a store whose keys are in `values`. `owners` has each leased key's lease."""
+class Timed(NamedTuple):
+    """The state that wire protocol 4 adds. `commands` has the revision before each recent command with changes."""
 
-    def __init__(self, values: dict[str, bytes], saved: Saved) -> None:
-        self._values = values
-        self._revision, self._last_number, self._has_gap = saved.revision, saved.last_number, saved.has_gap
+    timers: SavedTimers
+    commands: list[int]
+
+
+class Coordination:
+    """The leases, locks and history of a store whose keys are in `table`. `owners` has each leased key's lease.
+
+    `ended_leases` counts the leases that this object has ended.
+    """
+
+    def __init__(self, table: Table, saved: Saved) -> None:
+        self.timers: Timers | None = None
+        self.ended_leases = 0
+        self._table, self._values = table, table.values
+        self._commands: deque[int] = deque(maxlen=MAX_HISTORY_CHANGES)
+        self._is_first_change = True
+        self.revision, self._last_number, self._has_gap = saved.revision, saved.last_number, saved.has_gap
         self._leases, self._locks, self._history = saved.leases, saved.locks, deque(saved.history)
         self._history_bytes = sum(map(_size_of, self._history))
         self.owners = {key: number for number, lease in self._leases.items() for key in lease.keys}
         self._now = 0.0
         self._index_deadlines()
 
-    def count_leases(self) -> int:
-        """Return the number of leases that no command has ended yet."""
-        return len(self._leases)
-
     def saved(self) -> Saved:
         """Return the state, to be encoded at once."""
-        return Saved(self._revision, self._last_number, self._has_gap, self._leases, self._locks, list(self._history))
+        return Saved(self.revision, self._last_number, self._has_gap, self._leases, self._locks, list(self._history))
+
+    def timed(self) -> Timed | None:
+        """Return the rest of the state, to be encoded at once."""
+        return None if self.timers is None else Timed(self.timers.saved, list(self._commands))
+
+    def load_timed(self, timed: Timed, earlier: Coordination | None) -> None:
+        """Add the rest of a saved state, which replaces an `earlier` one."""
+        self.timers, self._deadlines = Timers(timed.timers, earlier.timers if earlier else None), []
+        self._commands.extend(timed.commands)
+
+    def start_timers(self) -> None:
+        """Change to the rules of wire protocol 4. Each lease gets its whole time to live again."""
+        self.load_timed(Timed(SavedTimers(), []), None)
+        for number in self._leases:
+            self._renew(number)
+
+    @property
+    def lease_count(self) -> int:
+        return len(self._leases)
+
+    @property
+    def needs_advance(self) -> bool:
+        """True if some key may have outlived its lease, because no command has come since."""
+        return self.timers is None and bool(self.owners)
+
+    def elapse(self, ages: Ages, now: float) -> None:
+        """Apply the ages of timers at the agreed time `now`, and end the leases that have no time left."""
+        if self.timers is not None and (ended := self.timers.deduct(ages)):
+            self.begin(now)
+            for number in ended:
+                self._revoke(number)
 
     def begin(self, now: float | None) -> None:
-        """Prepare for a command at the agreed time `now`, and end the leases that are due.
+        """Prepare for a command at the agreed time `now`.
 
         A restored cluster may apply commands before it has a time, and in different orders. They interrupt the history.
         """
@@ -176,8 +242,8 @@ class Coordination:
             return
         if self._has_gap:
             self._history.clear()
-            self._revision, self._history_bytes, self._has_gap = self._revision + 1, 0, False
-        self._now = now
+            self.revision, self._history_bytes, self._has_gap = self.revision + 1, 0, False
+        self._now, self._is_first_change = now, True
         while self._deadlines and self._deadlines[0][0] <= now:
             ends, number = heapq.heappop(self._deadlines)
             if number in self._leases and self._leases[number].ends == ends:
@@ -189,17 +255,17 @@ class Coordination:
         The lost writes may have released any lock, so all locks end, with the leases that hold or await them. A state
         that has reached `first_revision` is from after the loss, and stays as it is.
         """
-        if self._revision >= first_revision:
+        if self.revision >= first_revision:
             return
         for number in sorted(number for number, lease in self._leases.items() if lease.locks):
             self._revoke(number)
         self._history.clear()
-        self._revision, self._history_bytes = first_revision, 0
+        self.revision, self._history_bytes = first_revision, 0
         self._last_number = max(self._last_number, first_revision)
 
     def skip_ahead(self) -> None:
         """Continue as after a loss of writes, far beyond the revisions and tokens in this state."""
-        self.skip_to(max(self._revision, self._last_number) + REVISION_GAP)
+        self.skip_to(max(self.revision, self._last_number) + REVISION_GAP)
 
     def record(self, key: str, value: bytes | None) -> None:
         """Note that `key` has been set or deleted, which detaches it from its lease."""
@@ -207,17 +273,38 @@ class Coordination:
             del self._leases[self.owners.pop(key)].keys[key]
         if self._has_gap:
             return
-        self._revision += 1
-        self._history.append((key, value))
+        if self._is_first_change and self.timers is not None:
+            self._commands.append(self.revision)
+        self._is_first_change = False
+        self.revision += 1
+        history = self._history
+        history.append((key, value))
         self._history_bytes += _size_of((key, value))
-        while len(self._history) > MAX_HISTORY_CHANGES or self._history_bytes > MAX_HISTORY_BYTES:
-            self._history_bytes -= _size_of(self._history.popleft())
+        kept, overhead = MAX_HISTORY_CHANGES, 0
+        if self._commands:
+            kept, overhead = max(kept, self.revision - self._commands[0]), _CHANGE_BYTES
+        while len(history) > kept or self._history_bytes + overhead * len(history) > MAX_HISTORY_BYTES:
+            self._history_bytes -= _size_of(history.popleft())
+
+    def changes_after(self, revision: int) -> list[tuple[str, bytes | None]] | None:
+        """Return the changes after `revision`, or None if they are not in the history."""
+        count = self.revision - revision
+        if self._has_gap or not 0 <= count <= len(self._history):
+            return None
+        return list(islice(reversed(self._history), count))[::-1]
+
+    def token_of(self, name: str, number: int) -> int | None:
+        """Return the token if the lease `number` holds the lock `name`, 0 if it waits for it, or else None."""
+        if number not in self._leases or name not in self._leases[number].locks:
+            return None
+        lock = self._locks[name]
+        return lock.token if lock.queue[0] == number else 0
 
     def apply(self, request: Request) -> object:
         """Execute a command, and return its result."""
         match request:
             case Advance():
-                return self._revision
+                return self.revision
             case Grant(ttl):
                 number = self._next_number()
                 self._leases[number] = _Lease(ttl, 0.0)
@@ -235,32 +322,32 @@ class Coordination:
 
     def read(self, request: Request) -> object:
         """Return the answer to a query."""
-        first = self._revision - len(self._history)
+        first = self.revision - len(self._history)
         match request:
             case Changes(prefix, after):
-                return self._page(prefix, after) if first <= after <= self._revision and not self._has_gap else None
+                return self._page(prefix, after)
             case ValueAt(revision):
-                return self._history[revision - first - 1][1] if first < revision <= self._revision else None
+                return self._history[revision - first - 1][1] if first < revision <= self.revision else None
             case Keys(prefix, last):
                 return self._key_page(prefix, last)
         raise ValueError("a command that changes the store is no query")
 
     def _key_page(self, prefix: str, after: str | None) -> KeyPage:
-        found = [key for key in self._values if key.startswith(prefix) and (after is None or key > after)]
-        heapq.heapify(found)
         keys: list[str] = []
         size = 0
-        while found:
-            size += len(found[0].encode()) + _KEY_BYTES
+        for key in self._table.keys(prefix, after):
+            size += len(key.encode()) + _KEY_BYTES
             if keys and size > PAGE_BYTES:
-                break
-            keys.append(heapq.heappop(found))
-        return KeyPage(keys, bool(found))
+                return KeyPage(keys, True)
+            keys.append(key)
+        return KeyPage(keys, False)
 
-    def _page(self, prefix: str, after: int) -> Page:
+    def _page(self, prefix: str, after: int) -> Page | None:
+        if (later := self.changes_after(after)) is None:
+            return None
         changes: list[tuple[int, str, bytes | bool | None]] = []
         reached, size = after, 0
-        for key, value in reversed(list(islice(reversed(self._history), self._revision - after))):
+        for key, value in later:
             if key.startswith(prefix):
                 is_large = len(value or b"") > PAGE_BYTES
                 size += len(key.encode()) + _CHANGE_BYTES + (0 if is_large else len(value or b""))
@@ -268,7 +355,7 @@ class Coordination:
                     break
                 changes.append((reached + 1, key, True if is_large else value))
             reached += 1
-        return Page(changes, reached, reached < self._revision, bool(self.owners))
+        return Page(changes, reached, reached < self.revision, self.needs_advance)
 
     def _next_number(self) -> int:
         """Return a new lease number or token. It follows the time, so it also grows across a move to a new cluster."""
@@ -280,6 +367,9 @@ class Coordination:
 
     def _renew(self, number: int) -> bool:
         lease = self._leases[number]
+        if self.timers is not None:
+            self.timers.renew(number, lease.ttl)
+            return True
         lease.ends = max(lease.ends, self._now + lease.ttl)
         heapq.heappush(self._deadlines, (lease.ends, number))
         # Renewals and revocations leave outdated deadlines behind.
@@ -288,6 +378,9 @@ class Coordination:
         return True
 
     def _revoke(self, number: int) -> bool:
+        self.ended_leases += 1
+        if self.timers is not None:
+            self.timers.cancel(number)
         for key in sorted(self._leases[number].keys):
             self._delete(key)
         for name in self._leases.pop(number).locks:
@@ -299,17 +392,17 @@ class Coordination:
                 del self._locks[name]
         return True
 
-    def _acquire(self, name: str, number: int) -> int:
+    def _acquire(self, name: str, number: int) -> int | None:
         if name not in self._locks:
             self._locks[name] = _Lock(self._next_number(), [])
         lock, lease = self._locks[name], self._leases[number]
         if name not in lease.locks:
             lease.locks[name] = None
             lock.queue.append(number)
-        return lock.token if lock.queue[0] == number else 0
+        return self.token_of(name, number)
 
     def _delete(self, key: str) -> None:
-        if self._values.pop(key, None) is not None:
+        if self._table.delete(key):
             self.record(key, None)
 
     def _transact(self, wanted: Transaction) -> Settled:
@@ -322,12 +415,12 @@ class Coordination:
             for key in wanted.delete:
                 self._delete(key)
             for key, value in wanted.put.items():
-                self._values[key] = value
+                self._table.put(key, value)
                 self.record(key, value)
                 if wanted.lease is not None:
                     self.owners[key] = wanted.lease
                     self._leases[wanted.lease].keys[key] = None
-        return Settled(succeeds, values, self._revision)
+        return Settled(succeeds, values, self.revision)
 
 
 def _size_of(change: tuple[str, bytes | None]) -> int:

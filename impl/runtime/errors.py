@@ -25,6 +25,14 @@ def reason_of(error: Exception) -> str:
 class ServiceError(Exception):
     """The base class of this package's errors. The message is meant for people."""
 
+    def __reduce__(self) -> tuple[object, ...]:
+        # The default passes the message to `__init__`, which takes other arguments in some subclasses.
+        return _unpickle, (type(self), self.args), vars(self)
+
+
+def _unpickle(kind: type[ServiceError], args: tuple[object, ...]) -> ServiceError:
+    return kind.__new__(kind, *args)
+
 
 class NotLeader(ServiceError):
     """No leader has answered, and nothing was changed. `leader` is the last known leader."""

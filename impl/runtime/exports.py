@@ -46,6 +46,7 @@ class Exports:
 
         def capture(status: Status, result: bytes) -> None:
             if status is Status.DONE:
+                answer(Status.STARTED, b"")
                 self._capture(connection)
             answer(status, result)
 

@@ -5,15 +5,17 @@ from __future__ import annotations
 from collections.abc import Container, Iterable
 from contextlib import suppress
 from enum import IntEnum
-from itertools import chain
+from itertools import chain, islice
 from typing import Protocol
 
 import msgspec  # pyright: ignore[reportMissingImports]
 
 from .clock import NOT_UPGRADED, Context
-from .coordination import Advance, Coordination, KeyPage, Keys, Saved, decode_request
+from .coordination import Advance, Coordination, KeyPage, Keys, Saved, Timed, decode_request
 from .errors import CommandFailed, ResultTooLarge
 from .snapshots.parts import encode_slices, merge_slices
+from .table import Table
+from .timers import Ages
 
 
 class Operation(IntEnum):
@@ -51,9 +53,8 @@ _PUT = Operation.PUT  # Python 3.11 is slow to look up a member of an enumeratio
 _NOTHING = msgspec.msgpack.encode(None)
 _MAY_BE_EXPIRED = msgspec.msgpack.encode(True)
 _ALL_KEYS = 2**62
-_STATE_FORMAT = 2
-_STATE_START = b"\x93" + bytes([_STATE_FORMAT])
-"""Format 1 is the map of values. Format 2 is an array of this number, the values and the state of `Coordination`."""
+_FORMAT_2, _FORMAT_3 = b"\x93\x02", b"\x94\x03"
+"""Format 1 is the map of values. Format 2 is an array of its number, the values and `Saved`. Format 3 adds `Timed`."""
 _encode = msgspec.msgpack.Encoder().encode
 _decode_lookup = msgspec.msgpack.Decoder(_Lookup).decode
 _decode_command = msgspec.msgpack.Decoder(Command).decode
@@ -67,12 +68,41 @@ class KeyValueStore:
     """The store as a state machine.
 
     Until the first command of `coordination` comes with a context, its results, exceptions and saved state are exactly
-    those of release 2dbf04e.
+    those of release 2dbf04e. Until `is_current` is set by the `AgreedClock`, they are those of release 47da3c2.
     """
 
     def __init__(self) -> None:
-        self._values: dict[str, bytes] = {}
-        self._coordination: Coordination | None = None
+        self.is_current = False
+        self.coordination: Coordination | None = None
+        self._table = Table({})
+
+    @property
+    def coordinated_store(self) -> KeyValueStore:
+        """The store whose leases and watches a member looks after. A machine that contains a store has this too."""
+        return self
+
+    @property
+    def lease_count(self) -> int:
+        return 0 if self.coordination is None else self.coordination.lease_count
+
+    @property
+    def has_timers(self) -> bool:
+        return self.coordination is not None and self.coordination.timers is not None
+
+    def due_timers(self, limit: int) -> Ages:
+        """Return the ages that this member should put into the log; see `timers`."""
+        timers = None if self.coordination is None else self.coordination.timers
+        return {} if timers is None else timers.due(limit)
+
+    def elapse(self, ages: Ages, now: float) -> None:
+        """Apply ages from the log, at the agreed time `now`."""
+        if self.coordination is not None:
+            self.coordination.elapse(ages, now)
+
+    def _begin(self, coordination: Coordination, context: Context | None) -> None:
+        if self.is_current and coordination.timers is None:
+            coordination.start_timers()
+        coordination.begin(None if context is None else context.time)
 
     def apply(self, command: bytes, context: Context | None = None) -> bytes:
         try:
@@ -84,45 +114,47 @@ class KeyValueStore:
                     error.add_note(NOT_UPGRADED)
                 raise
             request = decode_request(command)
-            self._coordination = self._coordination or Coordination(self._values, Saved())
-            self._coordination.begin(context.time)
-            return _encode(self._coordination.apply(request))
-        coordination = self._coordination
+            self.coordination = self.coordination or Coordination(self._table, Saved())
+            self._begin(self.coordination, context)
+            return _encode(self.coordination.apply(request))
+        coordination = self.coordination
         if coordination is not None:
-            coordination.begin(None if context is None else context.time)
+            self._begin(coordination, context)
         if wanted.operation is _PUT:
-            self._values[wanted.key] = wanted.value
+            self._table.put(wanted.key, wanted.value)
             result = _NOTHING
         elif wanted.operation is Operation.DELETE:
-            if self._values.pop(wanted.key, None) is None:
+            if not self._table.delete(wanted.key):
                 return _encode(False)
             result = _encode(True)
         elif wanted.operation is Operation.SWAP:
-            if self._values.get(wanted.key) != wanted.old:
+            if self._table.values.get(wanted.key) != wanted.old:
                 return _encode(False)
-            self._values[wanted.key] = wanted.value
+            self._table.put(wanted.key, wanted.value)
             result = _encode(True)
         else:
             return self.read(command)
         if coordination is not None:
-            coordination.record(wanted.key, self._values.get(wanted.key))
+            coordination.record(wanted.key, self._table.values.get(wanted.key))
         return result
 
     def read(self, query: bytes) -> bytes:
-        if self._coordination is None:
+        if self.coordination is None:
             return self._look_up(_decode_command(query), ())
         try:
             wanted = _decode_lookup(query)
         except msgspec.ValidationError:
-            return _encode(self._coordination.read(decode_request(query)))
-        return self._look_up(wanted, self._coordination.owners if wanted.minds_leases else ())
+            return _encode(self.coordination.read(decode_request(query)))
+        is_doubtful = wanted.minds_leases and self.coordination.needs_advance
+        return self._look_up(wanted, self.coordination.owners if is_doubtful else ())
 
     def _look_up(self, wanted: Command, leased: Container[str]) -> bytes:
         match wanted.operation:
             case Operation.GET:
-                return _MAY_BE_EXPIRED if wanted.key in leased else _encode(self._values.get(wanted.key))
+                return _MAY_BE_EXPIRED if wanted.key in leased else _encode(self._table.values.get(wanted.key))
             case Operation.KEYS:
-                keys = sorted(key for key in self._values if key.startswith(wanted.key))[: wanted.limit]
+                found = self._table.keys(wanted.key)
+                keys = list(islice(found, wanted.limit) if 0 <= wanted.limit < _ALL_KEYS else found)[: wanted.limit]
                 return _MAY_BE_EXPIRED if any(key in leased for key in keys) else _encode(keys)
         raise ValueError("a command that changes the store is no query")
 
@@ -140,44 +172,43 @@ class KeyValueStore:
 
     def skip_to(self, first_revision: int) -> None:
         """Continue a state that has been restored or recovered; see `Coordination.skip_to`."""
-        self._coordination = self._coordination or Coordination(self._values, Saved())
-        self._coordination.skip_to(first_revision)
+        self.coordination = self.coordination or Coordination(self._table, Saved())
+        self.coordination.skip_to(first_revision)
 
     def skip_ahead(self) -> None:
         """Continue a state whose own cluster may have gone on after it was saved."""
-        if self._coordination is not None:
-            self._coordination.skip_ahead()
-
-    @property
-    def coordinated_store(self) -> KeyValueStore:
-        """The store that has this state machine's leases."""
-        return self
-
-    @property
-    def lease_count(self) -> int:
-        """The number of leases, for the metrics."""
-        return 0 if self._coordination is None else self._coordination.count_leases()
+        if self.coordination is not None:
+            self.coordination.skip_ahead()
 
     def save(self) -> bytes:
-        if self._coordination is None:
-            return _encode(self._values)
-        return _encode((_STATE_FORMAT, self._values, self._coordination.saved()))
+        return b"".join(self._around([_encode(self._table.values)]))
 
     def save_in_parts(self) -> Iterable[bytes]:
         # Keys and values are immutable, so a shallow copy is a snapshot.
-        values = merge_slices(
-            encode_slices(self._values.copy(), msgspec.msgpack.encode), len(self._values), is_map=True
-        )
-        if self._coordination is None:
+        values = self._table.values.copy()
+        return self._around(merge_slices(encode_slices(values, msgspec.msgpack.encode), len(values), is_map=True))
+
+    def _around(self, values: Iterable[bytes]) -> Iterable[bytes]:
+        """Return the parts of the state, in the oldest format that can hold it."""
+        if self.coordination is None:
             return values
-        return chain([_STATE_START], values, [_encode(self._coordination.saved())])
+        saved, timed = _encode(self.coordination.saved()), self.coordination.timed()
+        if timed is None:
+            return chain([_FORMAT_2], values, [saved])
+        return chain([_FORMAT_3], values, [saved, _encode(timed)])
 
     def load(self, state: bytes) -> None:
-        if state[: len(_STATE_START)] == _STATE_START:
-            _, self._values, saved = msgspec.msgpack.decode(state, type=tuple[int, dict[str, bytes], Saved])
-            self._coordination = Coordination(self._values, saved)
+        earlier, saved, timed = self.coordination, None, None
+        if state[:2] == _FORMAT_3:
+            _, values, saved, timed = msgspec.msgpack.decode(state, type=tuple[int, dict[str, bytes], Saved, Timed])
+        elif state[:2] == _FORMAT_2:
+            _, values, saved = msgspec.msgpack.decode(state, type=tuple[int, dict[str, bytes], Saved])
         else:
-            self._values, self._coordination = _decode_state(state), None
+            values = _decode_state(state)
+        self._table = Table(values)
+        self.coordination = None if saved is None else Coordination(self._table, saved)
+        if self.coordination is not None and timed is not None:
+            self.coordination.load_timed(timed, earlier)
 
 
 STORE_CLASS = KeyValueStore.__name__

@@ -96,6 +96,7 @@ class CheckedMachine:
         self._limit = limit
         # Optional methods must be real attributes, because `isinstance` does not consult `__getattr__` in Python 3.12.
         self.apply = machine.apply
+        self.coordinated_store = getattr(machine, "coordinated_store", None)
         vars(self).update({name: getattr(machine, name) for name in ("read", "keys_of") if hasattr(machine, name)})
         # A subclass that overrides only `save` has state that the inherited `save_in_parts` would omit.
         saving_class = next((kind for kind in type(machine).__mro__ if "save" in vars(kind)), object)
@@ -125,8 +126,7 @@ class CheckedMachine:
 
     def count_leases(self) -> int | None:
         """Return the number of leases, or None if the machine has no such thing."""
-        store = getattr(self._machine, "coordinated_store", None)
-        return None if store is None else store.lease_count
+        return None if self.coordinated_store is None else self.coordinated_store.lease_count
 
     def remember_blank_state(self) -> None:
         """Save the state of the new machine. Loading it frees the memory of one large state before the next."""

@@ -8,6 +8,7 @@ others show that its folder has lost something, or that it has diverged.
 Members of release 2dbf04e send no reports. So the upgrade from that release is final once a member has a report from
 every other, or hears that another has. From then on it refuses old members, and may issue time stamps and accept the
 commands that depend on them. It reports this before it sends anything else, so no member passes a stamp to an old one.
+The upgrade from release 47da3c2 becomes final in the same way, once every member has reported wire protocol 4.
 
 With a Byzantine protocol reports are signed, and a member believes only what f + 1 others say.
 """
@@ -26,7 +27,7 @@ from .errors import Diverged, ServiceError, StorageFailed, StorageRefused
 from .logs import Log
 from .members.member import Member
 from .members.results import Checksums, Mismatch
-from .network.handshake import WIRE_PROTOCOL
+from .network.handshake import OLD_VERSION, VERSION, WIRE_PROTOCOL
 from .seal import Seal
 from .storage.interface import REPLACED, STOPPED
 from .storage.lineage import Lineage, Sighting
@@ -46,6 +47,7 @@ class _Report(msgspec.Struct, frozen=True):
     microseconds: int = 0
     successors: tuple[str, ...] = ()
     wire_protocol: int = 3
+    is_current: bool = False
 
 
 class _Sealed(NamedTuple):
@@ -92,39 +94,41 @@ class Peers:
         self._members_of: dict[str, frozenset[str]] = {}
         self._reported: Lineage | None = None
         self._has_news = False
-        # The members whose last connection was of this version, and those that report that the upgrade is final.
-        self._upgraded: set[str] = {name}
-        self._finished: set[str] = set()
-        self._has_reported_upgrade = roster.is_upgraded
-        member.local_clock.is_ready = roster.is_upgraded
+        # The wire protocol of each member's last connection, and the one that it reports all members to have run.
+        self._spoken: dict[str, int] = {name: WIRE_PROTOCOL}
+        self._finished: dict[str, int] = {}
+        self._reported_upgrade = _common_protocol(roster)
+        member.local_clock.is_ready, member.local_clock.is_current = roster.is_upgraded, roster.is_current
 
     @property
     def must_report(self) -> bool:
-        """True if the upgrade has become final, and `next_report` has not said so yet."""
-        return self._roster.is_upgraded and not self._has_reported_upgrade
+        """True if an upgrade has become final, and `next_report` has not said so yet."""
+        return _common_protocol(self._roster) != self._reported_upgrade
 
     @property
     def not_upgraded(self) -> list[str]:
         """The members that keep the upgrade from becoming final."""
-        if self._roster.is_upgraded:
-            return []
-        return sorted(self._member.members.union(*self._members_of.values()) - self._upgraded)
+        return [] if self._roster.is_current else self._members_before(WIRE_PROTOCOL)
+
+    def _members_before(self, protocol: int) -> list[str]:
+        members = self._member.members.union(*self._members_of.values())
+        return sorted(name for name in members if self._spoken.get(name, OLD_VERSION) < protocol)
 
     def refusal_of_old(self, name: str) -> str:
         """Note that the member `name` speaks wire protocol 2, and return the reason to refuse it, if any."""
-        self._upgraded.discard(name)
+        self._spoken[name] = OLD_VERSION
         self._member.older_peers |= {name}
-        if self._roster.is_upgraded:
-            return f"all members have been upgraded, so {name} must not run an older version; {MANUAL}"
-        return ""
+        return _too_old(name) if self._roster.is_upgraded else ""
 
     def check_upgrade(self) -> None:
-        """Make the upgrade final if all members are known to run this version. Raises StorageFailed."""
-        if self._roster.is_upgraded:
-            return
-        if len(self._finished) > self._tolerated or (self._member.members and not self.not_upgraded):
-            self._roster.finish_upgrade()
-            self._member.local_clock.is_ready = True
+        """Make an upgrade final if all members are known to have had it. Raises StorageFailed."""
+        roster, clock = self._roster, self._member.local_clock
+        for protocol in range(WIRE_PROTOCOL, _common_protocol(roster), -1):
+            finished = sum(reported >= protocol for reported in self._finished.values())
+            if finished > self._tolerated or (self._member.members and not self._members_before(protocol)):
+                roster.finish_upgrade(is_current=protocol == WIRE_PROTOCOL)
+                clock.is_ready, clock.is_current = True, roster.is_current
+                return
 
     @property
     def awaited(self) -> list[str]:
@@ -154,9 +158,10 @@ class Peers:
         if fresh or self._has_news:
             self._has_news = False
             self._compare()
-        if not fresh and lineage == self._reported and not (self.must_report or self._member.successors):
+        is_urgent = self._member.local_clock.has_stepped() or self.must_report or self._member.successors
+        if not fresh and lineage == self._reported and not is_urgent:
             return None
-        self._reported, self._has_reported_upgrade = lineage, self._roster.is_upgraded
+        self._reported, self._reported_upgrade = lineage, _common_protocol(self._roster)
         return self._report(fresh)
 
     def report_received(self, sender: str, data: bytes) -> None:
@@ -165,6 +170,8 @@ class Peers:
         difference = self._roster.origin.difference(report.origin)
         if difference is not None:
             raise ValueError(f"{sender} is of another cluster: {difference}; {MANUAL}")
+        if report.wire_protocol < _common_protocol(self._roster):
+            raise ValueError(_too_old(sender))
         # The sender's folder comes first: a stranger from a cluster with the same names must not stop this member.
         seen = self._roster.sightings.get(sender)
         if seen is not None and report.lineage is not None and (loss := report.lineage.loss(seen)) is not None:
@@ -176,9 +183,7 @@ class Peers:
                 self._remember(sender, report.lineage)
             if self._faults.trusts_peers:
                 self._members_of[sender] = report.members
-            self._upgraded.add(sender)
-            if report.is_upgraded:
-                self._finished.add(sender)
+            self._spoken[sender], self._finished[sender] = report.wire_protocol, _common_protocol(report)
             self.check_upgrade()
         except StorageFailed as error:
             self._stop(error)
@@ -206,7 +211,8 @@ class Peers:
     def _report(self, results: Checksums) -> bytes:
         roster = self._roster
         known = roster.origin, roster.lineage, roster.sightings, self._member.members, results, roster.is_copy
-        report = _encode(_Report(*known, roster.is_upgraded, wall_clock(), self._member.successors, WIRE_PROTOCOL))
+        later = roster.is_upgraded, wall_clock(), self._member.successors, WIRE_PROTOCOL, roster.is_current
+        report = _encode(_Report(*known, *later))
         return _encode(_Sealed(report, self._faults.sign_report(report)))
 
     def _open(self, sender: str, data: bytes) -> _Report:
@@ -268,3 +274,14 @@ class Peers:
     def _stop_for_good(self, error: ServiceError, note: str = STOPPED) -> None:
         self._stop(error)
         self._roster.forbid_start(str(error), note)
+
+
+def _common_protocol(source: Roster | _Report) -> int:
+    """Return the wire protocol that every member has run, according to `source`."""
+    if source.is_current:
+        return WIRE_PROTOCOL
+    return VERSION if source.is_upgraded else OLD_VERSION
+
+
+def _too_old(name: str) -> str:
+    return f"all members have been upgraded, so {name} must not run an older version; {MANUAL}"

@@ -152,6 +152,10 @@ class Replica(Receiver):
         """Return the state machine's answer to `query`; see `Client.read`."""
         return await self._client.read(query, timeout)
 
+    async def wait_for_news(self, request: bytes, seconds: float) -> bytes:
+        """Wait on behalf of a watch or a lock; see `Client.wait_for_news`."""
+        return await self._client.wait_for_news(request, seconds)
+
     async def transfer(self, successor: str, timeout: float | None = None) -> None:
         """Make the replica `successor` the leader."""
         await self._client.transfer(successor, timeout)

@@ -6,19 +6,20 @@ from collections.abc import Callable, Collection
 
 import msgspec  # pyright: ignore[reportMissingImports]
 
+from .coordination import WAIT_STARTS
 from .errors import ServiceError, StorageFailed
 from .exports import BARRIER, EXPORT_KINDS, Exports
 from .limits import Limit
 from .logs import Log
 from .members.member import Member
 from .metrics import Counters
-from .network.requests import KINDS, MAX_RESULT_BYTES, Answer, Kind, Status, pack_head, unpack
+from .network.requests import KINDS, MAX_RESULT_BYTES, Answer, Kind, Status, pack_head, started_notice, unpack
 from .network.transport import Incoming
 from .seal import Seal
 
 # Python 3.11 is slow to look up enumeration members, and every request needs these.
-_STATUS, _SUBMIT = Kind.STATUS, Kind.SUBMIT
 _TIMED = frozenset({Kind.SUBMIT, Kind.READ, Kind.MESSAGE})
+_STATUS, _SUBMIT, _STARTED = Kind.STATUS, Kind.SUBMIT, Status.STARTED
 _ADMINISTRATIVE = frozenset({Kind.TRANSFER, Kind.CHANGE, Kind.SEAL, *EXPORT_KINDS})
 
 
@@ -55,6 +56,10 @@ class Router:
         number, kind, body = unpack(frame, KINDS)
 
         def answer(status: Status, result: bytes) -> None:
+            if status is _STARTED:
+                connection.send(started_notice(number))
+                connection.flush()
+                return
             if len(result) >= self._result_limit.warning_at and not self._result_limit.admits(len(result)):
                 reason = (
                     f"the request was executed, but a result has at most {MAX_RESULT_BYTES} bytes, not {len(result)}"
@@ -103,7 +108,7 @@ class Router:
         if kind is _STATUS and (status := self._status()) is not None:
             answer(Status.DONE, msgspec.json.encode(status))
         elif self.is_serving and not (self._seal.is_set and self._seal.withholds(client, kind, Status.DONE)):
-            if (latencies := self._counters.latencies) is not None and kind in _TIMED:
+            if (latencies := self._counters.latencies) is not None and kind in _TIMED and body[:2] not in WAIT_STARTS:
                 answer = latencies.timing(answer)
             self.member.request_received(client, kind, body, answer)
             self._has_input()

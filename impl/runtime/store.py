@@ -3,10 +3,11 @@
 from __future__ import annotations
 
 import asyncio
+import math
 import time
 from collections import deque
-from collections.abc import AsyncIterator, Awaitable, Callable, Generator, Iterable, Mapping
-from contextlib import asynccontextmanager
+from collections.abc import AsyncIterator, Generator, Iterable, Mapping
+from contextlib import AbstractAsyncContextManager, asynccontextmanager
 from dataclasses import dataclass
 from typing import Any
 
@@ -31,6 +32,13 @@ EXPIRY_POLL_SECONDS = 0.5
 """The interval at which a watch lets leases expire."""
 UPGRADE_SECONDS = 3.0
 """The time that a call waits for the members of a new cluster to meet."""
+MIN_ANSWER_SECONDS, LAST_ANSWER_SECONDS = 2.0, 0.5
+"""With a `timeout`, the cluster has at least the first time for all its answers, and the second for each."""
+HASTY_RELEASE_SECONDS = 1.0
+"""The wait for a lease to be revoked if the program is interrupted, or has not got its lock."""
+MAX_RENEWAL_SECONDS = 10.0
+ENTRY_SHARE = 1 / 4
+"""A block is entered only while more than this share of its time to live is left."""
 
 _encode = msgspec.msgpack.Encoder().encode
 
@@ -56,9 +64,14 @@ class Outcome:
         return self.succeeded
 
 
+def holder_clock() -> float:
+    """Return the reading of a clock that never steps, and keeps running while the computer is suspended."""
+    return time.clock_gettime(getattr(time, "CLOCK_BOOTTIME", time.CLOCK_MONOTONIC))
+
+
 @dataclass(slots=True)
 class Tenure:
-    """The time of `time.monotonic` `until` which a lease is known to last. `has_ended` is set once it is lost."""
+    """The time of `holder_clock` `until` which a lease is known to last. `has_ended` is set once it is over."""
 
     until: float = 0.0
     has_ended: bool = False
@@ -66,7 +79,7 @@ class Tenure:
     @property
     def seconds_left(self) -> float:
         """The time for which the lease lasts without a further renewal."""
-        return 0.0 if self.has_ended else self.until - time.monotonic()
+        return 0.0 if self.has_ended else self.until - holder_clock()
 
 
 class AsyncStore:
@@ -79,6 +92,8 @@ class AsyncStore:
         self._service = service
         self._plain = KeyValueClient(service)
         self._is_binary = binary
+        # The tenures of the open blocks, by lease and by token. The two never coincide.
+        self._tenures: dict[int, Tenure] = {}
 
     async def get(self, key: str) -> Any:
         """Return the value of `key`, or None if it does not exist."""
@@ -148,81 +163,130 @@ class AsyncStore:
 
     async def revoke(self, lease: int) -> bool:
         """End `lease`, delete its keys and release its locks. Return False if it had ended already."""
+        if lease in self._tenures:
+            self._tenures[lease].has_ended = True
         return await self.send(wire.Revoke(lease), bool)
 
-    @asynccontextmanager
-    async def lease(self, ttl: float = 10, *, tenure: Tenure | None = None) -> AsyncIterator[int]:
+    def holds(self, number: int, seconds: float = 0) -> bool:
+        """Return True if an open `lock` or `lease` block with this token or lease is sure to hold for `seconds` more.
+
+        It sends no request, and so cannot know if another client has revoked the lease.
+        """
+        tenure = self._tenures.get(number)
+        return tenure is not None and tenure.seconds_left > max(0, seconds)
+
+    def lease(self, ttl: float = 10, *, tenure: Tenure | None = None) -> AbstractAsyncContextManager[int]:
         """Hold a lease and renew it during a block. Raises LeaseExpired after the block if it ended too early.
 
         Each renewal updates `tenure`.
         """
-        tenure, sent_at = tenure or Tenure(), time.monotonic()
-        lease = await self.grant(ttl)
-        tenure.until, tenure.has_ended = sent_at + ttl, False
-        renewing = asyncio.create_task(self._keep_alive(lease, ttl, tenure))
-        try:
-            yield lease
-        finally:
-            renewing.cancel()
-            loss = await self._release(lease)
-        if loss:
-            raise LeaseExpired(f"the lease {lease} {loss}")
+        return self._hold(None, ttl, None, tenure)
 
-    @asynccontextmanager
-    async def lock(
+    def lock(
         self, name: str, ttl: float = 10, timeout: float | None = None, *, tenure: Tenure | None = None
-    ) -> AsyncIterator[int]:
+    ) -> AbstractAsyncContextManager[int]:
         """Hold the lock `name` under a `lease` during a block. Its fencing token exceeds those of earlier holders.
 
         Waiting callers get the lock in order of arrival. Raises TimeoutError if it is still taken after `timeout`.
         """
-        pauses = _Pauses(timeout, f"the lock {name!r} is held by another")
-        async with self.lease(ttl, tenure=tenure) as lease:
-            while (token := await self.send(wire.Acquire(name, lease), int | None)) == 0:
-                await pauses.wait()
-            if token is None:
-                raise LeaseExpired(f"the lease ended during the wait for the lock {name!r}")
-            yield token
+        return self._hold(_key(name), ttl, timeout, tenure)
+
+    @asynccontextmanager
+    async def _hold(
+        self, lock: str | None, ttl: float, timeout: float | None, tenure: Tenure | None
+    ) -> AsyncIterator[int]:
+        """Hold a lease, and `lock` if there is one. Yield the lease or the token."""
+        tenure, wait, sent_at = tenure or Tenure(), _Wait(timeout), holder_clock()
+        number = lease = await self.send(wire.Grant(ttl), int, timeout=wait.answer_seconds)
+        tenure.until, tenure.has_ended = sent_at + ttl, False
+        self._tenures[lease] = tenure
+        renewing = asyncio.create_task(self._keep_alive(lease, ttl, tenure))
+        release_seconds = HASTY_RELEASE_SECONDS
+        try:
+            if lock is not None:
+                number = await self._acquire(lock, lease, wait)
+            await self._confirm(lease, ttl, tenure, wait)
+            self._tenures[number], release_seconds = tenure, None
+            yield number
+        except (asyncio.CancelledError, KeyboardInterrupt, GeneratorExit):
+            release_seconds = HASTY_RELEASE_SECONDS
+            raise
+        finally:
+            renewing.cancel()
+            tenure.has_ended = True
+            for key in {lease, number}:
+                self._tenures.pop(key, None)
+            loss = await self._release(lease, release_seconds)
+        if loss:
+            raise LeaseExpired(f"the lease {lease} {loss}")
+
+    async def _acquire(self, name: str, lease: int, wait: _Wait) -> int:
+        while (token := await self.send(wire.Acquire(name, lease), int | None, timeout=wait.answer_seconds)) == 0:
+            wait.require_time(f"the lock {name!r} is held by another")
+            if token := await self.news(wire.AwaitTurn(name, lease, wait.next_seconds), int):
+                break
+            await wait.pause()
+        if token is None:
+            raise LeaseExpired(f"the lease ended during the wait for the lock {name!r}")
+        return token
+
+    async def _confirm(self, lease: int, ttl: float, tenure: Tenure, wait: _Wait) -> None:
+        """Wait for a renewal if a late answer has used up the lease. Raises LeaseExpired."""
+        deadline = time.monotonic() + (wait.answer_seconds or max(ttl, MIN_ANSWER_SECONDS))
+        while tenure.seconds_left <= ENTRY_SHARE * ttl:
+            if tenure.has_ended or time.monotonic() > deadline:
+                raise LeaseExpired(f"the lease {lease} was not renewed in time; try a longer ttl")
+            await asyncio.sleep(FIRST_POLL_SECONDS)
 
     async def _keep_alive(self, lease: int, ttl: float, tenure: Tenure) -> None:
-        while True:
+        while not tenure.has_ended:
             await asyncio.sleep(max(FIRST_POLL_SECONDS, tenure.seconds_left - ttl * 2 / 3))
-            sent_at = time.monotonic()
+            sent_at = holder_clock()
             try:
-                await self.renew(lease)
-                tenure.until = sent_at + ttl
+                # A later answer is worthless, and a short limit makes the client leave a hung member sooner.
+                if await self.send(wire.Renew(lease), bool, timeout=min(ttl, MAX_RENEWAL_SECONDS)):
+                    tenure.until = sent_at + ttl
+                    continue
             except ServiceError as error:
                 if isinstance(error, NotLeader | OutcomeUnknown) and not isinstance(error, ClusterReplaced):
                     continue
-                tenure.has_ended = True
-                LOGGER.warning("a lease has ended while it was in use", extra={"lease": lease})
-                return
+            tenure.has_ended = True
+            LOGGER.warning("a lease has ended while it was in use", extra={"lease": lease})
 
-    async def _release(self, lease: int) -> str:
+    async def _release(self, lease: int, timeout: float | None) -> str:
         """Revoke a lease. Return the reason if it may not have lasted until now."""
         try:
-            return "" if await self.revoke(lease) else "ended before the block did, so its keys and locks were lost"
+            has_lasted = await self.send(wire.Revoke(lease), bool, timeout=timeout)
         except (NotLeader, OutcomeUnknown) as error:
             return f"could not be confirmed and revoked: {error}"
+        return "" if has_lasted else "ended before the block did, so its keys and locks were lost"
 
     # For watches -----------------------------------------------------------------------------------------------------
+
+    async def news(self, request: wire.AwaitChanges | wire.AwaitTurn, result: Any) -> Any:
+        """Wait at a member, and return its news of the type `result`. Return None if the caller must poll."""
+        wait_for_news = getattr(self._service, "wait_for_news", None)
+        news = b"" if wait_for_news is None else await wait_for_news(_encode(request), request.seconds)
+        return msgspec.msgpack.decode(news, type=result) if news else None
 
     def shown(self, value: bytes | None) -> Any:
         """Return a stored value as this store returns it. Bytes that are not UTF-8 survive the way back."""
         return value if value is None or self._is_binary else value.decode(errors="surrogateescape")
 
-    async def send(self, request: wire.Request, result: Any, *, as_query: bool = False) -> Any:
+    async def send(
+        self, request: wire.Request, result: Any, *, as_query: bool = False, timeout: float | None = None
+    ) -> Any:
         """Send a request of `coordination`, and return its result of the type `result`. Raises NotUpgraded."""
         encoded = _encode(request)
         try:
             wire.decode_request(encoded)
         except msgspec.ValidationError as error:
             raise ValueError(f"invalid argument for {type(request).__name__.lower()}: {error}") from None
-        call: Callable[[bytes], Awaitable[bytes]] = self._service.read if as_query else self._service.submit
-        deadline = time.monotonic() + UPGRADE_SECONDS
+        call = self._service.read if as_query else self._service.submit
+        deadline = time.monotonic() + min(UPGRADE_SECONDS, timeout or math.inf)
         while True:
             try:
-                return msgspec.msgpack.decode(await call(encoded), type=result)
+                return msgspec.msgpack.decode(await call(encoded, timeout), type=result)
             except CommandFailed as error:
                 # The request is valid, so the store does not know its kind yet, and has changed nothing.
                 if error.kind != "ValidationError":
@@ -241,7 +305,7 @@ class Watch:
 
     It starts when it is awaited or first iterated. `revision` is that of the last change that it returned. Iteration
     raises HistoryGone if it has fallen too far behind, and TimeoutError if no change comes within `timeout` seconds.
-    It raises ClusterReplaced if it needs a new cluster file.
+    It raises ClusterReplaced if it needs a new cluster file. Tasks may share it: each change goes to one of them.
     """
 
     def __init__(self, store: AsyncStore, prefix: str, after: int | None, timeout: float | None) -> None:
@@ -250,6 +314,7 @@ class Watch:
         self._reached: int | None = None
         self._changes: deque[tuple[int, str, bytes | bool | None]] = deque()
         self._advanced_at = 0.0
+        self._turn = asyncio.Lock()
 
     def __await__(self) -> Generator[Any, None, Watch]:
         return self.start().__await__()
@@ -257,45 +322,57 @@ class Watch:
     async def start(self) -> Watch:
         """Fix the revision at which the watch begins."""
         if self._reached is None:
-            latest = await self._store.revision()
-            self.revision = self._reached = latest if self.revision is None else self.revision
+            latest = await self._store.send(wire.Advance(), int, timeout=_Wait(self._timeout).answer_seconds)
+            if self._reached is None:  # Another task may have started it meanwhile.
+                self.revision = self._reached = latest if self.revision is None else self.revision
         return self
 
     def __aiter__(self) -> Watch:
         return self
 
     async def __anext__(self) -> Change:
+        wait = _Wait(self._timeout)
         await self.start()
-        pauses = _Pauses(self._timeout, f"no key that begins with {self._prefix!r} has changed")
-        while True:
-            try:
-                if self._changes:
-                    return await self._take()
-                if await self._fetch():
-                    continue
-            except ClusterReplaced:
-                raise
-            except (NotLeader, OutcomeUnknown) as error:
-                LOGGER.warning("a watch waits for the cluster", extra={"reason": str(error)})
-            await pauses.wait()
+        async with self._turn:
+            while True:
+                try:
+                    if self._changes:
+                        return await self._take(wait)
+                    if await self._fetch(wait):
+                        continue
+                except ClusterReplaced:
+                    raise
+                except (NotLeader, OutcomeUnknown) as error:
+                    wait.require_time(f"the cluster does not say whether a key has changed: {error}")
+                    LOGGER.warning("a watch waits for the cluster", extra={"reason": str(error)})
+                else:
+                    wait.require_time(f"no key that begins with {self._prefix!r} has changed")
+                await wait.pause()
 
-    async def _fetch(self) -> bool:
-        """Fetch the next page, and return True if there is more to do at once."""
+    async def _fetch(self, wait: _Wait) -> bool:
+        """Wait for the next page, or else ask for it. Return True if there is more to do at once."""
         assert self._reached is not None
-        page = await self._store.send(wire.Changes(self._prefix, self._reached), wire.Page | None, as_query=True)
+        store = self._store
+        page = await store.news(wire.AwaitChanges(self._prefix, self._reached, wait.next_seconds), wire.Page)
+        if page is None or not page.changes:
+            self._reached = reached = self._reached if page is None else page.reached
+            query = wire.Changes(self._prefix, reached)
+            page = await store.send(query, wire.Page | None, as_query=True, timeout=wait.answer_seconds)
         if page is None:
             raise self._gone()
         self._changes.extend(page.changes)
         self._reached = page.reached
-        if page.has_leases and not page.changes and time.monotonic() - self._advanced_at > EXPIRY_POLL_SECONDS:
+        if page.needs_advance and not page.changes and time.monotonic() - self._advanced_at > EXPIRY_POLL_SECONDS:
             self._advanced_at = time.monotonic()
-            await self._store.revision()
+            await store.send(wire.Advance(), int, timeout=wait.answer_seconds)
         return bool(page.changes) or page.has_more
 
-    async def _take(self) -> Change:
+    async def _take(self, wait: _Wait) -> Change:
         revision, key, value = self._changes[0]
         if isinstance(value, bool):
-            value = await self._store.send(wire.ValueAt(revision), bytes | None, as_query=True)
+            value = await self._store.send(
+                wire.ValueAt(revision), bytes | None, as_query=True, timeout=wait.answer_seconds
+            )
             if value is None:
                 raise self._gone()
         self._changes.popleft()
@@ -308,20 +385,35 @@ class Watch:
         )
 
 
-class _Pauses:
-    """Growing pauses between polls, which end in a TimeoutError with `reason` after `timeout` seconds."""
+class _Wait:
+    """The time limits of one wait of up to `timeout` seconds, and the growing intervals between its polls."""
 
-    def __init__(self, timeout: float | None, reason: str) -> None:
-        self._deadline = time.monotonic() + (float("inf") if timeout is None else timeout)
-        self._reason = reason
-        self._seconds = FIRST_POLL_SECONDS
+    def __init__(self, timeout: float | None) -> None:
+        self._began_at = self._polled_at = time.monotonic()
+        self._deadline = self._began_at + (math.inf if timeout is None else timeout)
+        self._interval = FIRST_POLL_SECONDS
 
-    async def wait(self) -> None:
-        left = self._deadline - time.monotonic()
-        if left <= 0:
-            raise TimeoutError(self._reason)
-        await asyncio.sleep(min(self._seconds, left))
-        self._seconds = min(2 * self._seconds, LAST_POLL_SECONDS)
+    @property
+    def answer_seconds(self) -> float | None:
+        """The limit for the next request, or None for the connection's own."""
+        if self._deadline == math.inf:
+            return None
+        return max(LAST_ANSWER_SECONDS, max(self._deadline, self._began_at + MIN_ANSWER_SECONDS) - time.monotonic())
+
+    @property
+    def next_seconds(self) -> float:
+        """The time for which a member may hold the next request."""
+        return max(0.0, min(wire.MAX_WAIT_SECONDS, self._deadline - time.monotonic()))
+
+    def require_time(self, reason: str) -> None:
+        """Raise TimeoutError with `reason` if the time is over."""
+        if time.monotonic() >= self._deadline:
+            raise TimeoutError(reason)
+
+    async def pause(self) -> None:
+        """Sleep until the next poll is due. It is due already if a member has held the request."""
+        await asyncio.sleep(max(0, min(self._polled_at + self._interval, self._deadline) - time.monotonic()))
+        self._polled_at, self._interval = time.monotonic(), min(2 * self._interval, LAST_POLL_SECONDS)
 
 
 def _key(key: str) -> str:

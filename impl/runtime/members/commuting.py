@@ -1,7 +1,7 @@
 """Client sessions for a service whose replicas may apply commuting commands in different orders.
 
 Two envelopes commute if they are of different sessions and the state machine gives their commands no common key.
-Beginning a session interferes with everything, so all replicas agree on which commands come before it.
+Beginning or ending a session interferes with everything, so all replicas agree on which commands come before it.
 
 A query of one key is answered without a log entry. Two queries of several keys could see two concurrent writes in
 opposite orders, so such a query is replicated as a command that interferes with everything.
@@ -24,10 +24,12 @@ from ..clock import Need
 from ..logs import exception_fields
 from ..machine import Keyed, Readable, StateMachine
 from .sessions import (
+    AGES_SESSION,
+    END_SESSION,
     ENVELOPE,
     ENVELOPE_BYTES,
     MAX_SESSIONS,
-    STAMP_SESSION,
+    STAMP_SESSIONS,
     Applied,
     Sessions,
     Verdict,
@@ -65,15 +67,18 @@ class CommutingSessions(Sessions):
     def keys(self, enveloped: bytes) -> Collection[bytes]:
         """Return the keys of an envelope, for the core. The empty key interferes with all others."""
         name = ENVELOPE.unpack_from(enveloped)[0]
-        keys = None if name in (0, QUERY_SESSION, STAMP_SESSION) else self._machine_keys(enveloped[ENVELOPE_BYTES:])
+        keys = self._machine_keys(enveloped[ENVELOPE_BYTES:]) if 0 < name < END_SESSION else None
         if keys is None:
             return _EVERYTHING
         return [b"s%d" % (name % KEY_BUCKETS), *(b"k%d" % bucket for bucket in keys)]
 
     def stamp(self, enveloped: bytes) -> bytes:
         if self.clock.need is Need.OPTIONAL and not self.clock.microseconds:
-            opens_session = ENVELOPE.unpack_from(enveloped)[0] == 0
-            if opens_session or self._machine_keys(enveloped[ENVELOPE_BYTES:]) is not None:
+            # Opening, probing and closing a session must not end the commuting.
+            name, number, _ = ENVELOPE.unpack_from(enveloped)
+            if name != AGES_SESSION and (
+                name in (0, END_SESSION) or not number or self._machine_keys(enveloped[ENVELOPE_BYTES:]) is not None
+            ):
                 return enveloped
         return super().stamp(enveloped)
 
@@ -94,7 +99,7 @@ class CommutingSessions(Sessions):
 
     def apply(self, index: int, enveloped: bytes) -> Applied:
         name = ENVELOPE.unpack_from(enveloped)[0]
-        if name == STAMP_SESSION:
+        if name in STAMP_SESSIONS:
             enveloped = self._take_stamp(enveloped)
             if not enveloped:
                 return Applied(Verdict.EXPIRED)
@@ -112,7 +117,11 @@ class CommutingSessions(Sessions):
 
     def _expire(self) -> None:
         _, name = min((used, name) for name, used in self._last_used.items())
-        del self._sessions[name], self._last_used[name]
+        self._end(name)
+
+    def _end(self, name: int) -> None:
+        super()._end(name)
+        self._last_used.pop(name, None)
 
     def save(self) -> bytes:
         return msgspec.msgpack.encode(_Saved(self._begun, self._last_used, super().save()))

@@ -25,7 +25,7 @@ from ..traces.trace_file import TraceFile
 from .commuting import CommutingSessions
 from .member import MAX_TICKS_AFTER_PAUSE, Round
 from .session_member import MAX_INPUTS_A_ROUND, MAX_WAITING, SessionMember
-from .sessions import STATUS_OF, Sessions, check_envelope, read_machine
+from .sessions import STATUS_OF, Sessions, check_envelope
 
 MAX_STATE_BYTES = 2**31
 """The largest checkpoint, which some protocols send in one frame."""
@@ -171,6 +171,8 @@ class CoreMember(SessionMember):
         return len(self._inputs)
 
     def handle(self, ticks: int) -> Round:
+        if ticks:
+            self._keep_time()
         inputs: list[Input] = []
         compaction, self._compaction = self._compaction, None
         if compaction is not None:
@@ -232,9 +234,9 @@ class CoreMember(SessionMember):
             applied = self.sessions.apply(decided.number, decided.command)
             self._answer(decided.context, STATUS_OF[applied.verdict], applied.result)
         self._has_applied |= bool(effects.apply)
-        for context in effects.reads:
-            applied = read_machine(self.sessions.machine, cast(_Request, context).query or b"")
-            self._answer(context, STATUS_OF[applied.verdict], applied.result)
+        reads = cast("Sequence[_Request]", effects.reads)
+        self._taken.difference_update(reads)
+        self._answer_readers([(one.answer, one.query or b"") for one in reads])
         for context in effects.refused:
             self._answer(context, Status.NOT_LEADER, self._place_of_leader())
         for context in effects.undecided:

@@ -11,6 +11,10 @@ members cannot hold it back either.
 Release 2dbf04e knows no bundles. A correct member signs readings only once every member has been upgraded. Until a
 bundle with f + 1 readings has been executed, all bundles fail exactly as they do in that release.
 
+Wire protocol 4 begins likewise, with f + 1 current readings in one bundle. These also have the ages of the member's due
+timers (see `timers`), and an age counts if f + 1 members have reached it. From then on an operation may follow a random
+name, which its result repeats. So a client never takes the reply to another that has the same key.
+
 The text of an exception may differ between replicas, so it is not part of the result. Clients ask for it separately.
 """
 
@@ -29,32 +33,48 @@ from ..clock import AgreedClock, LocalClock, Need
 from ..limits import Limit
 from ..logs import Log
 from ..machine import CheckedMachine, Readable, StateMachine
+from ..timers import Ages, decode_ages
 from .sessions import Verdict, apply_command, read_machine, split_failure
 
-COMMAND, QUERY, BUNDLE = b"\x00", b"\x01", b"\x02"
+COMMAND, QUERY, BUNDLE, NAMED = b"\x00", b"\x01", b"\x02", b"\x03"
+NAME_BYTES = 16
+"""The length of the name of a request, which begins with NAMED."""
 MARKER = b"\x7f"
 """The kind of an operation that only marks a position in the log, at which members capture their state."""
 APPLIED, FAILED = bytes([Verdict.APPLIED]), bytes([Verdict.FAILED])
 MAX_BUNDLE_OPERATIONS = 256
 READING_MICROSECONDS = 50_000
 """Readings are rounded down to a multiple of this, so that few need to be signed and verified."""
+SIGNATURE_BYTES = 64
+LONG_READINGS = b"long"
+MAX_AGES, MAX_AGES_FOR_OLD_CLIENTS = 128, 3
+"""The ages in one reading. Clients that do not ask for LONG_READINGS refuse a `signature` above 128 bytes."""
+MAX_READING_BYTES = SIGNATURE_BYTES + 3 + 18 * MAX_AGES
 MAX_OPERATION_BYTES = 2**16
 MAX_STATE_BYTES = 2**28
 """The largest state that PBFT transfers, in one frame."""
 TOO_LARGE = b"a result that is too large"
 NO_SUCH_OPERATION = b"no such operation"
 _RESULT_LIMIT = Limit("result bytes", MAX_OPERATION_BYTES - 1, Log())
-_CLOCK_MARK = b"\xc1comitia:clock:1\xc1"
+_CLOCK_MARK, _CURRENT_MARK = _MARKS = b"\xc1comitia:clock:1\xc1", b"\xc1comitia:clock:2\xc1"
 """The beginning of a saved state that includes the agreed time."""
 _CLOCK = struct.Struct(f">{len(_CLOCK_MARK)}sQQ")
 
 
 class Reading(NamedTuple):
-    """The time of a member's clock, with its signature."""
+    """The time of a member's clock, with its signature.
+
+    In a current reading the encoded ages follow the signature, so that clients of release 47da3c2 pass them on.
+    """
 
     microseconds: Annotated[int, msgspec.Meta(gt=0, le=MAX_NUMBER)]
     member: str
     signature: bytes
+
+    @property
+    def ages(self) -> bytes:
+        """The encoded ages; empty unless the reading is current."""
+        return self.signature[SIGNATURE_BYTES:]
 
 
 class ClockAnswer(NamedTuple):
@@ -82,6 +102,7 @@ class Failures(NamedTuple):
 
 
 _encode = msgspec.msgpack.Encoder().encode
+_NO_AGES = _encode({})
 _decode_bundle = msgspec.msgpack.Decoder(Bundle).decode
 
 
@@ -98,11 +119,16 @@ def service_config(nodes: Sequence[str], clients: Sequence[str]) -> Config:
         max_batch=64,
         # Later requests are collected into one batch, because signatures cost more than the wait.
         max_in_flight=2,
-        max_operation_bytes=MAX_OPERATION_BYTES,
+        max_operation_bytes=MAX_OPERATION_BYTES + NAME_BYTES,
         max_state_bytes=MAX_STATE_BYTES,
         # The last result in a bundle may begin just below the limit.
-        max_result_bytes=2 * MAX_OPERATION_BYTES + 4 * MAX_BUNDLE_OPERATIONS,
+        max_result_bytes=2 * MAX_OPERATION_BYTES + 4 * MAX_BUNDLE_OPERATIONS + NAME_BYTES,
     )
+
+
+def name_in(content: bytes) -> bytes:
+    """Return the name at the start of an operation or a result, or b"" if it has none."""
+    return content[:NAME_BYTES] if content.startswith(NAMED) else b""
 
 
 def signed_failures(cluster: str, client: str, timestamp: int, texts: dict[int, bytes]) -> bytes:
@@ -110,9 +136,9 @@ def signed_failures(cluster: str, client: str, timestamp: int, texts: dict[int, 
     return b"failures:" + _encode((cluster, client, timestamp, texts))
 
 
-def signed_reading(cluster: str, microseconds: int) -> bytes:
+def signed_reading(cluster: str, microseconds: int, ages: bytes = b"") -> bytes:
     """Return the bytes that the signature in a `Reading` covers. No message of a protocol has their prefix."""
-    return b"clock:" + _encode((cluster, microseconds))
+    return b"clock:" + _encode((cluster, microseconds)) + ages
 
 
 class Executor:
@@ -133,9 +159,19 @@ class Executor:
         """Return the result of a request, even of a malformed one."""
         texts: dict[int, bytes] = {}
         self._failures[request.client] = request.timestamp, texts
-        bundle = self._open(request.operation) if request.operation.startswith(BUNDLE) else None
-        if bundle is None:
-            return self._execute(request.operation, 0, texts)
+        name = name_in(request.operation)
+        operation = request.operation[len(name) :]
+        bundle = self._open(operation)
+        if name and not self.clock.is_current:
+            return FAILED + NO_SUCH_OPERATION
+        if bundle is not None:
+            self._take_time(bundle.readings)
+            self._take_ages(bundle.readings)
+        if bundle is None or not self.clock.microseconds:
+            return name + self._execute(operation, 0, texts)
+        return name + self._execute_bundle(bundle, texts)
+
+    def _execute_bundle(self, bundle: Bundle, texts: dict[int, bytes]) -> bytes:
         results: list[bytes] = []
         size = 0
         for position, operation in enumerate(bundle.operations):
@@ -161,36 +197,66 @@ class Executor:
         return APPLIED + applied.result if _RESULT_LIMIT.admits(len(applied.result)) else FAILED + TOO_LARGE
 
     def _open(self, operation: bytes) -> Bundle | None:
-        """Return a bundle, and take the time from it. Return None if it is malformed or bundles are not valid yet."""
+        """Return a bundle, and begin wire protocol 4 if its readings say so. Return None for any other operation."""
+        if not operation.startswith(BUNDLE):
+            return None
         try:
             bundle = _decode_bundle(operation[1:])
         except (ValueError, RecursionError):
             return None
         if len(bundle.readings) > len(self._config.replicas):
             return None
-        later = [reading for reading in bundle.readings if reading.microseconds > self.clock.microseconds]
+        if not self.clock.is_current:
+            current = {reading.member for reading in bundle.readings if reading.ages and self._is_signed(reading)}
+            if len(current) < self._config.witness:
+                # Older members take a current reading for a forged one.
+                return bundle._replace(readings=[reading for reading in bundle.readings if not reading.ages])
+            self.clock.set_current(True)
+        return bundle
+
+    def _take_time(self, readings: Sequence[Reading]) -> None:
+        later = [reading for reading in readings if reading.microseconds > self.clock.microseconds]
         witnesses: set[str] = set()
         for reading in sorted(later, reverse=True) if len(later) >= self._config.witness else ():
-            if reading.member in self._config.replicas and self._is_signed(reading):
+            if self._is_signed(reading):
                 witnesses.add(reading.member)
             if len(witnesses) == self._config.witness:
                 self.clock.advance(reading.microseconds)
                 break
-        return bundle if self.clock.microseconds else None
+
+    def _take_ages(self, readings: Sequence[Reading]) -> None:
+        votes: dict[int, dict[str, int]] = {}
+        for reading in readings:
+            for timer, age in self._signed_ages(reading).items():
+                votes.setdefault(timer, {})[reading.member] = age
+        witness = self._config.witness
+        if ages := {timer: sorted(by.values())[-witness] for timer, by in votes.items() if len(by) >= witness}:
+            self.clock.elapse(ages)
+
+    def _signed_ages(self, reading: Reading) -> Ages:
+        try:
+            return decode_ages(reading.ages) if reading.ages not in (b"", _NO_AGES) and self._is_signed(reading) else {}
+        except ValueError:  # A faulty member may sign anything.
+            return {}
 
     def _is_signed(self, reading: Reading) -> bool:
-        content = signed_reading(self._signer.cluster, reading.microseconds)
-        return self._signer.keyring.verifies(reading.member, content, reading.signature)
+        content = signed_reading(self._signer.cluster, reading.microseconds, reading.ages)
+        member, signature = reading.member, reading.signature[:SIGNATURE_BYTES]
+        return member in self._config.replicas and self._signer.keyring.verifies(member, content, signature)
 
     # Answers that are not replicated ---------------------------------------------------------------------------------
 
-    def clock_answer(self) -> bytes:
+    def clock_answer(self, wanted: bytes = b"") -> bytes:
         """Return an encoded `ClockAnswer`."""
         if self.local_clock.is_ready or self.clock.microseconds:
             now = self.local_clock.now() // READING_MICROSECONDS * READING_MICROSECONDS
-            if self._reading is None or self._reading.microseconds != now:
+            limit = MAX_AGES if wanted == LONG_READINGS else MAX_AGES_FOR_OLD_CLIENTS
+            is_current = self.local_clock.is_current or self.clock.excludes_older_members
+            ages = _encode(self.clock.due_timers(limit)) if is_current else b""
+            if self._reading is None or (self._reading.microseconds, self._reading.ages) != (now, ages):
                 keyring = self._signer.keyring
-                self._reading = Reading(now, keyring.member, keyring.sign(signed_reading(self._signer.cluster, now)))
+                signature = keyring.sign(signed_reading(self._signer.cluster, now, ages))
+                self._reading = Reading(now, keyring.member, signature + ages)
         return _encode(ClockAnswer(self._reading, self.clock.need))
 
     def failures_of(self, client: str) -> bytes:
@@ -204,14 +270,16 @@ class Executor:
     def save(self) -> bytes:
         """Return the state. Before the first bundle it is just the machine's, as old members must have the same."""
         state = self._machine.save()
-        if not self.clock.microseconds and not state.startswith(_CLOCK_MARK):
+        if not self.clock.microseconds and not state.startswith(_MARKS):
             return state
-        return _CLOCK.pack(_CLOCK_MARK, self.clock.microseconds, self.clock.index) + state
+        mark = _CURRENT_MARK if self.clock.is_current else _CLOCK_MARK
+        return _CLOCK.pack(mark, self.clock.microseconds, self.clock.index) + state
 
     def load(self, state: bytes) -> None:
         """Replace the state by one that `save` returned."""
         self.clock.microseconds = self.clock.index = 0
-        if state.startswith(_CLOCK_MARK):
+        self.clock.set_current(state.startswith(_CURRENT_MARK))
+        if state.startswith(_MARKS):
             _, self.clock.microseconds, self.clock.index = _CLOCK.unpack_from(state)
             state = state[_CLOCK.size :]
         self._machine.load(state)

@@ -40,7 +40,7 @@ from .batches import MAX_BATCH_COMMANDS, pack_batch, split_batches, unpack_batch
 from .changes import Changes, addresses_in
 from .member import MAX_TICKS_AFTER_PAUSE, Letter, Round
 from .session_member import MAX_INPUTS_A_ROUND, MAX_WAITING, SessionMember
-from .sessions import STATUS_OF, Sessions, read_machine
+from .sessions import STATUS_OF, Sessions
 
 
 class _Record(NamedTuple):
@@ -221,6 +221,8 @@ class RaftMember(SessionMember):
         return len(self._inputs) + len(self._commands)
 
     def handle(self, ticks: int) -> Round:
+        if ticks:
+            self._keep_time()
         # The compaction comes first, so that no snapshot from a leader can supersede it within the round.
         first: list[Input] = [] if self._compaction is None else [self._compaction]
         self._compaction = None
@@ -315,10 +317,7 @@ class RaftMember(SessionMember):
         if effects.restore is not None:
             self._saver.load(effects.restore.data)
         self._apply_entries(*effects.committed)
-        for context in effects.reads:
-            answer, query = cast(_Reading, context)
-            applied = read_machine(self.sessions.machine, query)
-            answer(STATUS_OF[applied.verdict], applied.result)
+        self._answer_readers(cast("Sequence[_Reading]", effects.reads))
         for context in effects.failed_reads:
             answer, _ = cast(_Reading, context)
             answer(Status.NOT_LEADER, self._place_of_leader())

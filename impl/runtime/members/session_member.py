@@ -2,19 +2,25 @@
 
 from __future__ import annotations
 
+import math
+import time
 from abc import abstractmethod
+from collections.abc import Sequence
 
 import msgspec  # pyright: ignore[reportMissingImports]
 
 from ..clock import NOT_UPGRADED
+from ..coordination import WAIT_STARTS, decode_wait
 from ..machine import Readable, files_of
 from ..network.requests import Answer, Kind, Status
 from .member import Member
 from .saver import Saver
-from .sessions import Sessions, check_envelope
+from .sessions import ENVELOPE_BYTES, STATUS_OF, Sessions, ages_envelope, check_envelope, read_machine
+from .waiters import Waiters
 
 MAX_WAITING = 20_000
 MAX_INPUTS_A_ROUND = 4096
+MAX_AGES_AN_ENTRY = 1024
 _SUBMIT = Kind.SUBMIT  # Python 3.11 is slow to look up a member of an enumeration.
 
 
@@ -26,6 +32,11 @@ class SessionMember(Member):
         self.results, self.local_clock = sessions.results, sessions.local_clock
         self.states = files_of(sessions.machine)
         self._saver = Saver(sessions, self.states)
+        store = getattr(sessions.machine, "coordinated_store", None)
+        self._waiters = None if store is None else Waiters(store)
+        # The store's own queries are quick, so they need no notice.
+        self._has_quick_queries = store is not None and getattr(sessions.machine, "read", None) == store.read
+        self._is_proposing_ages = False
 
     def request_received(self, client: str, kind: Kind, body: bytes, answer: Answer) -> None:
         if not self._takes_requests():
@@ -47,12 +58,43 @@ class SessionMember(Member):
         elif kind is not _SUBMIT:
             if not isinstance(self.sessions.machine, Readable):
                 raise ValueError("this service answers no queries")
-            self._queue_query(body, answer)
+            if self._waiters is None or not body.startswith(WAIT_STARTS):
+                self._queue_query(body, answer)
+            elif len(self._waiters.deadlines) < MAX_WAITING:
+                self._waiters.add(decode_wait(body), answer)
+            else:
+                answer(Status.BUSY, b"")
         elif not self.local_clock.is_ready and self.sessions.must_wait(body):
             answer(Status.BUSY, NOT_UPGRADED.encode())
         else:
             check_envelope(body)
-            self._queue_command(body, answer)
+            self._queue_command(body if len(body) > ENVELOPE_BYTES else self.sessions.translate(body), answer)
+
+    def _keep_time(self) -> None:
+        """End the waits that are over, and propose the ages of the timers that are due. Called once a tick."""
+        if self._waiters is None:
+            return
+        if not self._takes_requests():
+            self._waiters.dismiss(math.inf)
+            return
+        self._waiters.dismiss(time.monotonic())
+        if not self._is_proposing_ages and (ages := self.sessions.clock.due_timers(MAX_AGES_AN_ENTRY)):
+            self._is_proposing_ages = True
+            self._queue_command(ages_envelope(ages), self._ages_answered)
+
+    def _ages_answered(self, status: Status, result: bytes) -> None:
+        self._is_proposing_ages = False
+
+    def _answer_readers(self, queries: Sequence[tuple[Answer, bytes]]) -> None:
+        """Answer the waits that have news and these queries, after the commands of a round."""
+        if self._waiters is not None and self._waiters.deadlines:
+            self._waiters.wake()
+        if not self._has_quick_queries:
+            for answer, _ in queries:
+                answer(Status.STARTED, b"")
+        for answer, query in queries:
+            applied = read_machine(self.sessions.machine, query)
+            answer(STATUS_OF[applied.verdict], applied.result)
 
     # Hooks for protocols ---------------------------------------------------------------------------------------------
 

@@ -5,7 +5,8 @@ results. Replicas keep each result until the client has it, and repeat it for a 
 opens a session, whose name is the index of that entry. Above MAX_SESSIONS the least recently used one ends. That
 depends only on the log, so it happens at the same entry on all replicas.
 
-The member that accepts an envelope may put a time stamp before it, for the agreed time (see `clock`).
+The member that accepts an envelope may put a time stamp before it, for the agreed time (see `clock`). Members also
+write envelopes of their own, under reserved names. specs/service/Sessions.tla is the specification.
 """
 
 from __future__ import annotations
@@ -26,6 +27,7 @@ from ..errors import MachineFailed
 from ..logs import LOGGER, exception_fields
 from ..machine import Readable, StateMachine
 from ..network.requests import Status
+from ..timers import Ages, decode_ages
 from .results import Results
 
 MAX_COMMAND_BYTES = 2**20
@@ -35,10 +37,15 @@ MAX_UNANSWERED = 1024
 ENVELOPE = struct.Struct(">QQQ")
 ENVELOPE_BYTES = ENVELOPE.size
 NEW_SESSION = ENVELOPE.pack(0, 0, 0)
-STAMP_SESSION = 2**64 - 2
-"""A time stamp begins with this in place of a session's name."""
+STAMP_SESSION, CURRENT_STAMP_SESSION = STAMP_SESSIONS = 2**64 - 2, 2**64 - 3
+"""A time stamp begins with one of these in place of a session's name."""
+AGES_SESSION = 2**64 - 4
+"""The name in a member's envelope with the ages of timers."""
+END_SESSION = 2**64 - 5
+"""The name in a member's envelope that ends the session whose name is its number."""
 _STAMP = struct.Struct(">QQ")
 _STAMP_MARK = STAMP_SESSION.to_bytes(8)
+_RESERVED_MARKS = tuple(name.to_bytes(8) for name in range(END_SESSION, STAMP_SESSION + 1))
 MAX_FAILURE_CHARACTERS = 1000
 
 
@@ -79,11 +86,21 @@ def envelope(session: int, number: int, answered: int, command: bytes) -> bytes:
     return ENVELOPE.pack(session, number, answered) + command
 
 
+def farewell(session: int) -> bytes:
+    """Return the envelope with which a client ends its session. Older members just drop the session's results."""
+    return ENVELOPE.pack(session, 0, 2**64 - 1)
+
+
+def ages_envelope(ages: Ages) -> bytes:
+    """Return the envelope with which a member puts the ages of timers into the log."""
+    return envelope(AGES_SESSION, 0, 0, _encode(ages))
+
+
 def check_envelope(body: bytes) -> None:
     """Raise ValueError if `body` is too short for an envelope, or its command is too long."""
     if not ENVELOPE_BYTES <= len(body) <= MAX_COMMAND_BYTES + ENVELOPE_BYTES:
         raise ValueError(f"a command has at most {MAX_COMMAND_BYTES} bytes")
-    if body.startswith(_STAMP_MARK):
+    if body.startswith(_RESERVED_MARKS):
         raise ValueError("only members stamp commands")
 
 
@@ -114,6 +131,8 @@ class _Saved(NamedTuple):
     """Bytes. An earlier release stored a string if `save` returned one."""
     clock: tuple[int, int] = (0, 0)
     """The agreed time and index. It is omitted before the first stamp, because release 2dbf04e must read the state."""
+    is_current: bool = False
+    """It is omitted unless it is set, because release 47da3c2 must read the state."""
 
 
 _encode = msgspec.msgpack.Encoder().encode
@@ -144,6 +163,16 @@ class Sessions:
         """True if this member may stamp commands."""
         return self.local_clock.is_ready or self.clock.microseconds > 0
 
+    @property
+    def is_current(self) -> bool:
+        """True if this member may write the entries of wire protocol 4."""
+        return self.local_clock.is_current or self.clock.excludes_older_members
+
+    def translate(self, enveloped: bytes) -> bytes:
+        """Return the envelope to replicate for a client's, which differs only for a `farewell`."""
+        name = ENVELOPE.unpack_from(enveloped)[0]
+        return envelope(END_SESSION, name, 0, b"") if enveloped == farewell(name) and self.is_current else enveloped
+
     def must_wait(self, enveloped: bytes) -> bool:
         """Return True if a command cannot be accepted yet, because the state machine requires the agreed time."""
         return self.clock.need is _REQUIRED and not self.has_time and enveloped != NEW_SESSION
@@ -152,7 +181,8 @@ class Sessions:
         """Return an accepted envelope, with a time stamp if the state machine takes a context."""
         if not (self.clock.need and self.has_time):
             return enveloped
-        return _STAMP.pack(STAMP_SESSION, self.local_clock.now()) + enveloped
+        name = CURRENT_STAMP_SESSION if self.is_current else STAMP_SESSION
+        return _STAMP.pack(name, self.local_clock.now()) + enveloped
 
     def apply(self, index: int, enveloped: bytes) -> Applied:
         """Apply the entry at `index` of the log, which is one envelope."""
@@ -166,13 +196,13 @@ class Sessions:
         session = session_name = None
         for enveloped in envelopes:
             name, number, answered = ENVELOPE.unpack_from(enveloped)
-            if name == STAMP_SESSION and (inner := self._take_stamp(enveloped)):
+            if name in STAMP_SESSIONS and (inner := self._take_stamp(enveloped)):
                 enveloped = inner
                 name, number, answered = ENVELOPE.unpack_from(enveloped)
             if session is None or name != session_name:
                 session, session_name = self._sessions.get(name), name
                 if session is None:
-                    outcomes.append(self._begin(index) if name == 0 else _EXPIRED)
+                    outcomes.append(self._apply_without_session(index, enveloped))
                     continue
                 self._sessions.move_to_end(name)
             if answered == session.answered + 1:
@@ -202,12 +232,25 @@ class Sessions:
             checksums[index] = checksum
         return outcomes
 
+    def _apply_without_session(self, index: int, enveloped: bytes) -> Applied:
+        name, number, _ = ENVELOPE.unpack_from(enveloped)
+        if name == 0:
+            return self._begin(index)
+        if name == END_SESSION:
+            self._end(number)
+        elif name == AGES_SESSION and self.clock.is_current:
+            self.clock.elapse(decode_ages(enveloped[ENVELOPE_BYTES:]))
+        return _EXPIRED
+
     def _take_stamp(self, stamped: bytes) -> bytes:
         """Advance the agreed time by a stamp, and return the envelope after it. Return b"" if there is none."""
         inner = stamped[_STAMP.size :]
         if len(inner) < ENVELOPE_BYTES or inner.startswith(_STAMP_MARK):
             return b""
-        self.clock.advance(_STAMP.unpack_from(stamped)[1])
+        name, microseconds = _STAMP.unpack_from(stamped)
+        self.clock.advance(microseconds)
+        if name == CURRENT_STAMP_SESSION and not self.clock.is_current:
+            self.clock.set_current(True)
         return inner
 
     def save(self) -> bytes:
@@ -216,13 +259,16 @@ class Sessions:
             _SavedSession(name, one.answered, [(n, past.verdict, past.result) for n, past in one.results.items()])
             for name, one in self._sessions.items()
         ]
-        saved = _Saved(sessions, self.machine.save(), (self.clock.microseconds, self.clock.index))
-        return _encode(saved if self.clock.microseconds else saved[:-1])
+        saved = _Saved(
+            sessions, self.machine.save(), (self.clock.microseconds, self.clock.index), self.clock.is_current
+        )
+        return _encode(saved if saved.is_current else saved[: 3 if self.clock.microseconds else 2])
 
     def load(self, state: bytes) -> None:
         """Replace the state by one that `save` returned."""
         saved = _decode(state)
         self.clock.microseconds, self.clock.index = saved.clock
+        self.clock.set_current(saved.is_current)
         self._sessions.clear()
         for one in saved.sessions:
             results = {number: Applied(Verdict(verdict), result) for number, verdict, result in one.results}
@@ -237,7 +283,10 @@ class Sessions:
 
     def _expire(self) -> None:
         """End the least recently used session."""
-        self._sessions.popitem(last=False)
+        self._end(next(iter(self._sessions)))
+
+    def _end(self, name: int) -> None:
+        self._sessions.pop(name, None)
 
 
 def apply_command(apply: Callable[[bytes], bytes], command: bytes) -> Applied:

@@ -45,7 +45,7 @@ class Kind(IntEnum):
     LAST_REPLY = 8
     """The name of a signing client. The answer is the last signed reply to it, or empty. Since version 3."""
     CLOCK = 9
-    """No body. A Byzantine member answers with an `operations.ClockAnswer`. Since version 3."""
+    """No body, or LONG_READINGS. A Byzantine member answers with an `operations.ClockAnswer`. Since version 3."""
     FAILURES = 10
     """The name of a signing client. The answer has the exceptions' texts from its last request. Since version 3."""
     CAPTURE = 16
@@ -75,6 +75,8 @@ class Status(IntEnum):
     """The session has ended."""
     REFUSED = 7
     """The request is refused; the body has the reason."""
+    STARTED = 8
+    """No answer yet: the member begins work that may keep it silent. It travels as a `started_notice`."""
 
 
 Answer: TypeAlias = Callable[[Status, bytes], None]
@@ -88,6 +90,11 @@ STATUSES = {status.value: status for status in Status}
 
 pack_head: Callable[[int, Kind | Status], bytes] = _HEAD.pack
 """Packs the head of a request or an answer from its number and its code."""
+
+
+def started_notice(number: int) -> bytes:
+    """Return the frame that says that work on the request `number` has begun. Older clients ignore it."""
+    return pack_head(0, Status.BUSY) + number.to_bytes(8)
 
 
 def unpack(frame: bytes, codes: Mapping[int, Code]) -> tuple[int, Code, bytes]:

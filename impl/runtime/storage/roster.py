@@ -2,7 +2,7 @@
 
     member.json   the cluster's founders and initial state, the folder's history, and the sightings of other members
     location      identifies the folder's files, so that a copy is noticed; after a clean stop, also member.json
-    upgraded      exists once every member has run a version that has these notes
+    upgraded      exists once every member has run a version that has these notes; it names their wire protocol
     machine       the class of the state machine, so that no command replays the log on another
     bodies        digests of the bodies of a service class's commands; see `versions`
     stopped       the reason why the member must not start again
@@ -23,6 +23,7 @@ from .interface import LOCATION, MACHINE, MEMBER, REPLACED, STOPPED, UPGRADED, N
 from .lineage import Lineage, Sighting
 
 FORMAT = 1
+_UPGRADED_TO = b"every member has run wire protocol %d\n"
 MANUAL = "see docs/operations.md"
 _STOPPED_WITH = b"\nstopped with "
 
@@ -73,8 +74,10 @@ class Roster:
         self.origin = origin
         self.sightings: dict[str, Sighting] = {}
         self.is_copy = False
+        upgraded = None if notebook is None else notebook.read_note(UPGRADED)
+        self.is_current = upgraded == _UPGRADED_TO % 4
         # No earlier release can be a member of a cluster that has an initial state.
-        self.is_upgraded = bool(origin.state) or (notebook is not None and notebook.read_note(UPGRADED) is not None)
+        self.is_upgraded = bool(origin.state) or upgraded is not None
         self._notebook = notebook
         self._lineage: Lineage | None = None
         self._is_changed = self._is_open = False
@@ -164,11 +167,11 @@ class Roster:
             self._lineage = msgspec.structs.replace(self._lineage, generation=seen.generation_of(self._lineage.mark))
             self._write()
 
-    def finish_upgrade(self) -> None:
-        """Record that every member has run this version, so that the log may get entries that 2dbf04e misreads."""
+    def finish_upgrade(self, *, is_current: bool) -> None:
+        """Record that every member has run wire protocol 3, or 4 if `is_current`. Older ones misread later entries."""
         if self._notebook is not None:
-            self._notebook.write_note(UPGRADED, b"every member has run wire protocol 3\n")
-        self.is_upgraded = True
+            self._notebook.write_note(UPGRADED, _UPGRADED_TO % (4 if is_current else 3))
+        self.is_upgraded, self.is_current = True, is_current
 
     def forbid_start(self, reason: str, note: str = STOPPED) -> None:
         """Refuse every later start with `reason`, so that a supervisor's restart does not hide it."""

@@ -11,7 +11,6 @@ from contextlib import asynccontextmanager, closing, suppress
 import pytest
 import trustme
 from comitia.impl.runtime import Client, NotLeader, Replica, ServiceError, open_client, routing
-from comitia.impl.runtime import client as client_module
 from comitia.impl.runtime.errors import reason_of
 from comitia.impl.runtime.limits import Limit
 from comitia.impl.runtime.network import handshake
@@ -73,7 +72,6 @@ def test_silent_connections_are_replaced(monkeypatch):
 
 def test_a_large_command_and_its_result_cross_a_slow_link_once(monkeypatch):
     monkeypatch.setattr(handshake, "KEEPALIVE_SECONDS", 0.1)
-    monkeypatch.setattr(client_module, "ATTEMPT_SECONDS", 1)
 
     async def main():
         async with service(names=("n1",)) as cluster, proxied(cluster.nodes["n1"]) as proxy:

@@ -203,12 +203,12 @@ def test_a_watch_that_starts_among_commuting_writes_has_one_order(tmp_path):
         async with deployed(tmp_path, "epaxos", machine=KeyValueStore) as cluster:
             writing = asyncio.gather(*(write(cluster.file, f"w{number}") for number in range(6)))
             stores = [replica.machine for replica in cluster.replicas.values()]
-            await until(lambda: len(stores[0]._values) == 6)
+            await until(lambda: len(stores[0]._table.values) == 6)
             async with connect_async(cluster.file, timeout=50) as store:
                 await store.revision()
                 await writing
                 await store.put("last", "")
-            await until(lambda: all("last" in one._values for one in stores))
+            await until(lambda: all("last" in one._table.values for one in stores))
             (page,) = {one.read(encode(coordination.Changes("", 0))) for one in stores}
             assert msgspec.msgpack.decode(page, type=coordination.Page).changes[-1][1] == "last"
 

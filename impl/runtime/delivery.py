@@ -1,0 +1,254 @@
+"""Gets one request of a client to the leader, past members that are down, hung or slow.
+
+A silent member may be hung or just slow. So the client keeps listening to it, never sends it the request again on the
+same connection, and asks the others meanwhile. It asks nobody else once a member has said that it has started on the
+request. specs/service/Queries.tla is the specification.
+"""
+
+from __future__ import annotations
+
+import asyncio
+import random
+import time
+from collections import Counter, defaultdict
+from functools import partial
+from typing import TypeAlias
+
+from .errors import ClusterReplaced, CommandFailed, NotLeader, OutcomeUnknown, ServiceError, reason_of
+from .logs import Log
+from .network.caller import Caller, Local, LocalCaller, Reply
+from .network.handshake import HANDSHAKE_CLOSED, Identity, Superseded, dial, parse_address
+from .network.requests import Kind, Status
+
+PATIENCE_SECONDS, DIAL_PATIENCE_SECONDS = 1.0, 0.25
+"""The waits for an answer and for a connection, after which another member is asked too."""
+PATIENCE_SHARE = 0.25
+"""No such wait takes more than this share of the remaining time."""
+PAUSE_SECONDS, MAX_PAUSE_SECONDS = 0.02, 0.5
+
+Sent: TypeAlias = tuple[Caller | LocalCaller, asyncio.Future[Reply]]
+
+
+class SessionOver(Exception):
+    """The replicas have forgotten the session. With `may_be_taken`, another copy of the command may be in the log."""
+
+    def __init__(self, may_be_taken: bool) -> None:
+        super().__init__()
+        self.may_be_taken = may_be_taken
+
+
+def patience_before(deadline: float, seconds: float = PATIENCE_SECONDS) -> float:
+    """Return the time at which to ask another member, if the one that is asked now stays silent."""
+    now = time.monotonic()
+    return now + min(seconds, (deadline - now) * PATIENCE_SHARE)
+
+
+class Routes:
+    """A client's connections to `nodes`. `leader` is the member to ask first, and the `silent` ones come last."""
+
+    def __init__(self, nodes: dict[str, tuple[str, int]], identity: Identity, local: Local | None) -> None:
+        self.nodes, self.identity = nodes, identity
+        self.leader: str | None = None
+        self.silent: set[str] = set()
+        self.log = Log(client=identity.name)
+        self._context = identity.tls.connecting() if identity.tls else None
+        self._local = local
+        self.forget_connections()
+
+    def forget_connections(self) -> None:
+        """Drop all that belongs to an earlier event loop."""
+        self._here: LocalCaller | None = None
+        self._callers: dict[str | None, Caller] = {}
+        self._dialling: dict[str, asyncio.Lock] = defaultdict(asyncio.Lock)
+
+    def connected(self, name: str | None) -> Caller | LocalCaller | None:
+        """Return the caller of the member `name`, or None if there is no connection."""
+        if self._local is not None and name == self._local[0]:
+            self._here = self._here or LocalCaller(self.identity.name, self._local)
+            return self._here
+        caller = self._callers.get(name)
+        return caller if caller is not None and caller.is_open else None
+
+    async def dial(self, name: str, deadline: float) -> Caller:
+        """Return a connection to `name`, dialling if necessary. Raises OSError, ServiceError or ValueError."""
+        async with asyncio.timeout(deadline - time.monotonic()), self._dialling[name]:
+            caller = self._callers.get(name)
+            if caller is None or not caller.is_open:
+                caller = await dial(partial(Caller, self.identity, name), self.nodes[name], self._context)
+                self._callers[name] = caller
+            return caller
+
+    def avoid(self, name: str) -> None:
+        """Ask the other members first, until `name` answers again."""
+        self.silent.add(name)
+        if self.leader == name:
+            self.leader = None
+
+    def follow(self, place: bytes) -> None:
+        """Take the leader from a redirect, with its address, because it may have joined recently."""
+        name, _, address = place.decode().partition(" ")
+        self.leader = name if address else None
+        if address:
+            self.nodes[name] = parse_address(address)
+
+    def close(self) -> None:
+        """End all connections."""
+        for caller in self._callers.values():
+            caller.close()
+
+
+class Delivery:
+    """One request, which `changes` the service or not. Unless it `is_persistent`, each member is asked once."""
+
+    def __init__(
+        self,
+        routes: Routes,
+        kind: Kind,
+        body: bytes,
+        deadline: float,
+        *,
+        changes: bool = True,
+        is_persistent: bool = True,
+    ) -> None:
+        self._routes, self._kind, self._body, self._deadline = routes, kind, body, deadline
+        self._changes, self._is_persistent = changes, is_persistent
+        # The members that are being dialled, and those that have the request and have not answered.
+        self._dialling: dict[str, asyncio.Future[Caller]] = {}
+        self._sent: dict[str, Sent] = {}
+        self._attempts: Counter[str] = Counter()
+        self._reasons: dict[str, str] = {}
+        self._is_undecided = self._was_redirected = False
+        self._next_at, self._pause = 0.0, PAUSE_SECONDS if is_persistent else 0.0
+
+    async def run(self, first: Sent | None = None) -> bytes:
+        """Return the leader's answer. `first` is an attempt that has failed or is overdue.
+
+        Raises SessionOver, and the errors of `Client`.
+        """
+        if first is not None:
+            self._sent[first[0].dest], self._attempts[first[0].dest] = first, 1
+        try:
+            while (answer := self._take_answers()) is None:
+                if (now := time.monotonic()) >= self._deadline:
+                    raise self._failure()
+                self._take_connections()
+                if now >= self._next_at:
+                    self._ask_another()
+                seconds = min(self._next_at, self._deadline) - now
+                if pending := self._pending:
+                    await asyncio.wait(pending, timeout=seconds, return_when=asyncio.FIRST_COMPLETED)
+                else:
+                    await asyncio.sleep(seconds)
+            return answer
+        finally:
+            for future in self._pending:
+                if not future.cancel() and not future.cancelled():
+                    future.exception()  # Another member has settled the request, so this outcome does not matter.
+
+    @property
+    def _pending(self) -> list[asyncio.Future[Caller] | asyncio.Future[Reply]]:
+        return [*self._dialling.values(), *[reply for _, reply in self._sent.values()]]
+
+    @property
+    def _may_be_taken(self) -> bool:
+        return self._changes and (self._is_undecided or bool(self._sent))
+
+    @property
+    def _is_in_progress(self) -> bool:
+        return any(caller.is_working_on(reply) for caller, reply in self._sent.values())
+
+    def _ask_another(self) -> None:
+        routes, busy = self._routes, self._dialling.keys() | self._sent.keys()
+        self._next_at = time.monotonic() + PATIENCE_SECONDS
+        if self._is_in_progress:
+            return
+        for name in busy:
+            routes.avoid(name)
+        free = [name for name in routes.nodes if name not in busy and (self._is_persistent or not self._attempts[name])]
+        if not free:
+            if not busy:
+                raise self._failure()
+            return
+        name = min(
+            free, key=lambda one: (one != routes.leader, self._attempts[one], one in routes.silent, random.random())
+        )
+        self._attempts[name] += 1
+        if (caller := routes.connected(name)) is not None:
+            self._send(caller)
+        else:
+            self._dialling[name] = asyncio.ensure_future(routes.dial(name, self._deadline))
+            self._next_at = patience_before(self._deadline, DIAL_PATIENCE_SECONDS)
+
+    def _send(self, caller: Caller | LocalCaller) -> None:
+        self._sent[caller.dest] = caller, caller.call(self._kind, self._body, self._deadline, self._deadline)
+        self._next_at = patience_before(self._deadline)
+
+    def _take_connections(self) -> None:
+        for name in [name for name, dialling in self._dialling.items() if dialling.done()]:
+            try:
+                caller = self._dialling.pop(name).result()
+            except Superseded as error:
+                raise (OutcomeUnknown if self._may_be_taken else ClusterReplaced)(str(error)) from None
+            except (OSError, ServiceError, ValueError) as error:
+                self._note_failure(name, reason_of(error))
+            else:
+                # If a member has got the request meanwhile, it has its time to answer.
+                if all(other in self._routes.silent for other in self._sent) and not self._is_in_progress:
+                    self._send(caller)
+
+    def _take_answers(self) -> bytes | None:
+        """Handle the answers that have arrived, and return the result if it is among them."""
+        routes = self._routes
+        for name in [name for name, (_, reply) in self._sent.items() if reply.done()]:
+            try:
+                status, answer = self._sent.pop(name)[1].result()
+            except OSError as error:
+                self._is_undecided = True
+                self._note_failure(name, reason_of(error))
+                continue
+            routes.silent.discard(name)
+            if status in (Status.NOT_LEADER, Status.UNDECIDED):
+                routes.follow(answer)
+            else:
+                routes.leader = name
+            if status is Status.DONE:
+                return answer
+            self._note_refusal(name, status, answer)
+        return None
+
+    def _note_refusal(self, name: str, status: Status, answer: bytes) -> None:
+        """Plan the next attempt, or raise the exception for an answer that a retry cannot change."""
+        if status is Status.EXPIRED:
+            raise SessionOver(self._may_be_taken)
+        if status is Status.FAILED:
+            raise CommandFailed.described(answer)
+        if status is Status.REFUSED:
+            raise ServiceError(answer.decode())
+        self._is_undecided |= status is Status.UNDECIDED
+        self._reasons[name] = (status is Status.BUSY and answer.decode()) or status.name.lower().replace("_", " ")
+        if self._routes.leader in (None, name, *self._sent, *self._dialling) or self._was_redirected:
+            self._back_off()
+        else:
+            self._next_at, self._was_redirected = 0.0, True
+
+    def _note_failure(self, name: str, reason: str) -> None:
+        # A restarting member behind a proxy looks the same as a mistake with TLS, so keep trying.
+        if HANDSHAKE_CLOSED in reason and reason != self._reasons.get(name):
+            self._routes.log.warning("cannot reach a member", extra={"peer": name, "reason": reason})
+        self._reasons[name] = reason
+        self._routes.avoid(name)
+        self._back_off()
+
+    def _back_off(self) -> None:
+        self._next_at, self._was_redirected = time.monotonic() + self._pause * random.uniform(0.5, 1), False
+        self._pause = min(2 * self._pause, MAX_PAUSE_SECONDS)
+        # An attempt just before the deadline would turn a sure failure into an unknown outcome.
+        if self._next_at + PAUSE_SECONDS > self._deadline:
+            self._next_at = self._deadline
+
+    def _failure(self) -> ServiceError:
+        reasons = dict.fromkeys(self._dialling, "timed out") | self._reasons | dict.fromkeys(self._sent, "timed out")
+        answers = ", ".join(f"{name}: {reason}" for name, reason in sorted(reasons.items()))
+        if self._may_be_taken:
+            return OutcomeUnknown(f"no answer in time ({answers})")
+        return NotLeader(self._routes.leader, answers)

@@ -1,0 +1,101 @@
+"""Holds the requests of watches and waiting locks, and answers each once the store has news for it.
+
+The answers come from this member's own state, which has only decided commands but may lag. So a wait is short, and a
+client that gets no news makes an ordinary request before it waits again.
+"""
+
+from __future__ import annotations
+
+import time
+from dataclasses import dataclass
+
+import msgspec  # pyright: ignore[reportMissingImports]
+
+from ..coordination import AwaitChanges, AwaitTurn, Changes, Coordination, Page
+from ..keyvalue import KeyValueStore
+from ..network.requests import Answer, Status
+
+_encode = msgspec.msgpack.Encoder().encode
+_NO_NEWS = b""
+
+
+@dataclass(frozen=True, slots=True, eq=False)
+class _Waiter:
+    wanted: AwaitChanges | AwaitTurn
+    answer: Answer
+
+
+class Waiters:
+    """The clients that wait for `store`."""
+
+    def __init__(self, store: KeyValueStore) -> None:
+        self.deadlines: dict[_Waiter, float] = {}
+        self._store = store
+        # The watches by the length of their prefix and by the prefix, so that a write costs no more for many of them.
+        self._watches: dict[int, dict[str, dict[_Waiter, None]]] = {}
+        self._turns: dict[_Waiter, AwaitTurn] = {}
+        # No waiter has news up to this revision, and up to this number of ended leases.
+        self._revision = self._ended = 0
+
+    def add(self, wanted: AwaitChanges | AwaitTurn, answer: Answer) -> None:
+        """Answer a request now if there is news, or else later."""
+        self.wake()
+        state, waiter = self._store.coordination, _Waiter(wanted, answer)
+        # Without timers, leases end only while clients poll.
+        if state is None or state.timers is None:
+            return answer(Status.DONE, _NO_NEWS)
+        if isinstance(wanted, AwaitTurn):
+            if (token := state.token_of(wanted.lock, wanted.lease)) != 0:
+                return answer(Status.DONE, _news(token))
+            self._turns[waiter] = wanted
+        else:
+            page = state.read(Changes(wanted.prefix, wanted.after))
+            if not isinstance(page, Page) or page.changes:
+                return answer(Status.DONE, _news(page))
+            self._watches.setdefault(len(wanted.prefix), {}).setdefault(wanted.prefix, {})[waiter] = None
+        self.deadlines[waiter] = time.monotonic() + wanted.seconds
+        return None
+
+    def wake(self) -> None:
+        """Answer the waiters that the commands since the last call have news for."""
+        if (state := self._store.coordination) is None:
+            return
+        if self._watches and state.revision != self._revision:
+            self._wake_watches(state)
+        if state.ended_leases != self._ended:
+            for waiter, wanted in list(self._turns.items()):
+                if (token := state.token_of(wanted.lock, wanted.lease)) != 0:
+                    self._answer(waiter, token)
+        self._revision, self._ended = state.revision, state.ended_leases
+
+    def dismiss(self, now: float) -> None:
+        """Answer the waiters whose time is over at `now`. A watch learns how far it has no changes."""
+        for waiter in [one for one, deadline in self.deadlines.items() if deadline <= now]:
+            self._answer(waiter, None if waiter in self._turns else Page([], self._revision, False, False))
+
+    def _wake_watches(self, state: Coordination) -> None:
+        changes = state.changes_after(self._revision)
+        for length, watches in list(self._watches.items()):
+            for prefix in list(watches) if changes is None else dict.fromkeys(key[:length] for key, _ in changes):
+                if prefix in watches:
+                    page = state.read(Changes(prefix, self._revision))
+                    for waiter in list(watches[prefix]):
+                        self._answer(waiter, page)
+
+    def _answer(self, waiter: _Waiter, news: object) -> None:
+        del self.deadlines[waiter]
+        if isinstance(waiter.wanted, AwaitTurn):
+            del self._turns[waiter]
+        else:
+            prefix = waiter.wanted.prefix
+            watches = self._watches[len(prefix)]
+            del watches[prefix][waiter]
+            if not watches[prefix]:
+                del watches[prefix]
+            if not watches:
+                del self._watches[len(prefix)]
+        waiter.answer(Status.DONE, _news(news))
+
+
+def _news(news: object) -> bytes:
+    return _NO_NEWS if news is None else _encode(news)

@@ -1,0 +1,189 @@
+"""A client's calls to one member, over a connection or within the member's own process."""
+
+from __future__ import annotations
+
+import asyncio
+import math
+import time
+from collections.abc import Callable, Generator
+from contextlib import contextmanager
+from functools import partial
+from typing import TypeAlias
+
+from ..errors import ServiceError, reason_of
+from .handshake import OLD_VERSION, Dialled, Identity
+from .requests import STATUSES, Answer, Kind, Status, pack_head, unpack
+
+MAX_ANSWER_BYTES = 2**28
+LARGE_FRAME_SECONDS = 2.0
+"""A large frame counts as crossing the connection for this long after it was last seen to advance."""
+
+Reply: TypeAlias = tuple[Status, bytes]
+Local: TypeAlias = tuple[str, Callable[[str, Kind, bytes, Answer], None]]
+_NOBODY = None, 0.0, 0.0
+
+
+class Overdue(TimeoutError):
+    """A call has passed its limit, but not its deadline. Its answer may still arrive in `late`."""
+
+    def __init__(self, late: asyncio.Future[Reply]) -> None:
+        super().__init__()
+        self.late = late
+
+
+class _Calls:
+    """The unanswered calls to one member. They share one timer, because one for each would cost more than the call."""
+
+    def __init__(self) -> None:
+        self._loop = asyncio.get_running_loop()
+        self._number = 0
+        # The reply, the limit and the deadline of each call.
+        self._waiting: dict[int, tuple[asyncio.Future[Reply], float, float]] = {}
+        self._started: set[int] = set()
+        self._timer: asyncio.TimerHandle | None = None
+        self._next_limit = math.inf
+
+    def add(self, limit: float, deadline: float) -> tuple[int, asyncio.Future[Reply]]:
+        """Return the number and the reply of a new call."""
+        self._number += 1
+        reply = self._loop.create_future()
+        self._waiting[self._number] = reply, limit, deadline
+        if limit < self._next_limit:
+            self._wake_at(limit)
+        return self._number, reply
+
+    def answer(self, number: int, status: Status, body: bytes) -> None:
+        """Complete a call, unless its caller has given up."""
+        reply, _, _ = self._waiting.pop(number, _NOBODY)
+        self._started.discard(number)
+        if reply is not None and not reply.done():
+            reply.set_result((status, body))
+
+    def start(self, number: int) -> None:
+        """Note that the member has begun to work on a call."""
+        if number in self._waiting:
+            self._started.add(number)
+
+    @property
+    def started(self) -> list[asyncio.Future[Reply]]:
+        """The replies that the member works on."""
+        return [self._waiting[number][0] for number in self._started]
+
+    def fail(self, reason: str) -> None:
+        """End all calls with a ConnectionError."""
+        if self._timer is not None:
+            self._timer.cancel()
+        for reply, _, _ in self._waiting.values():
+            if not reply.done():
+                reply.set_exception(ConnectionError(reason))
+        self._waiting.clear()
+        self._started.clear()
+
+    def _expire(self) -> None:
+        now = time.monotonic()
+        for number, (reply, limit, deadline) in list(self._waiting.items()):
+            if deadline <= now or reply.done():
+                del self._waiting[number]
+                self._started.discard(number)
+                if not reply.done():
+                    reply.set_exception(TimeoutError())
+            elif limit <= now:
+                late = self._loop.create_future()
+                self._waiting[number] = late, deadline, deadline
+                reply.set_exception(Overdue(late))
+        self._wake_at(min((limit for _, limit, _ in self._waiting.values()), default=math.inf))
+
+    def _wake_at(self, limit: float) -> None:
+        if self._timer is not None:
+            self._timer.cancel()
+        self._next_limit = limit
+        self._timer = None if limit == math.inf else self._loop.call_later(limit - time.monotonic(), self._expire)
+
+
+class Caller(Dialled):
+    """A connection to one member. Answers may arrive in any order. `takes_waits` is False if the member is too old."""
+
+    def __init__(self, identity: Identity, dest: str) -> None:
+        super().__init__(identity, dest, MAX_ANSWER_BYTES)
+        self.takes_waits = True
+        self._calls = _Calls()
+        self._tolerant_callers = 0
+
+    def call(self, kind: Kind, body: bytes, limit: float, deadline: float) -> asyncio.Future[Reply]:
+        """Send a request, and return a future for its answer.
+
+        The future raises ConnectionError if the connection ends, Overdue at `limit`, and TimeoutError at `deadline`.
+        Both are times of `time.monotonic`.
+        """
+        number, reply = self._calls.add(limit, deadline)
+        self.send(pack_head(number, kind), body)
+        if not self.is_open:
+            self._calls.fail(reason_of(self.failure))
+        return reply
+
+    async def request(self, kind: Kind, body: bytes, deadline: float) -> Reply:
+        """Send a request, and return its answer. Raises OSError, or ServiceError if the member is too old for it."""
+        if self.version == OLD_VERSION and kind > Kind.MESSAGE:
+            raise ServiceError(f"{self.dest} runs an earlier version of Comitia; upgrade it first")
+        return await self.call(kind, body, deadline, deadline)
+
+    def is_working_on(self, reply: asyncio.Future[Reply]) -> bool:
+        """Return True if the member has started on a call, or a large frame is crossing the connection."""
+        return reply in self._calls.started or time.monotonic() < self.large_frame_at + LARGE_FRAME_SECONDS
+
+    @contextmanager
+    def tolerating_silence(self) -> Generator[None]:
+        """Keep the connection during a block, however long the member is silent."""
+        self._tolerant_callers += 1
+        try:
+            yield
+        finally:
+            self._tolerant_callers -= 1
+
+    def _give_up(self) -> None:
+        if not self._tolerant_callers and all(reply.done() for reply in self._calls.started):
+            super()._give_up()
+
+    def tell(self, kind: Kind, body: bytes) -> None:
+        """Send a request that has no answer of its own."""
+        self.send(pack_head(0, kind), body)
+
+    def told(self, status: Status, body: bytes) -> None:
+        """Handle a frame that answers no call."""
+
+    def message_received(self, frame: bytes) -> None:
+        number, status, body = unpack(frame, STATUSES)
+        if number:
+            self._calls.answer(number, status, body)
+        elif status is Status.BUSY:
+            self._calls.start(int.from_bytes(body))
+        else:
+            self.told(status, body)
+
+    def closed(self, error: Exception | None) -> None:
+        super().closed(error)
+        self._calls.fail(reason_of(self.failure))
+
+
+class LocalCaller:
+    """Stands in for a `Caller` from `client` to the replica of its own program."""
+
+    def __init__(self, client: str, local: Local) -> None:
+        self.dest, self._request = local
+        self.takes_waits = True
+        self._client = client
+        self._calls = _Calls()
+
+    def call(self, kind: Kind, body: bytes, limit: float, deadline: float) -> asyncio.Future[Reply]:
+        number, reply = self._calls.add(limit, deadline)
+        self._request(self._client, kind, body, partial(self._answer, number))
+        return reply
+
+    def is_working_on(self, reply: asyncio.Future[Reply]) -> bool:
+        return reply in self._calls.started
+
+    def _answer(self, number: int, status: Status, body: bytes) -> None:
+        if status is Status.STARTED:
+            self._calls.start(number)
+        else:
+            self._calls.answer(number, status, body)
