@@ -22,7 +22,7 @@ from ..model.files import is_folder
 from ..model.problem import Problem
 from ..model.structs import Struct, replace
 from ..model.values.order import ORDER_LOCK, StringOrder
-from .engine.interface import Engine, Limits, Observer, Options, Simulation
+from .engine.interface import SYMBOLIC, Limits, Observer, Options, Simulation
 from .engine.workers import AUTO, processors
 from .results.api_result import InferredProof, Proof, Result, Sweep, Validation, plain_result, plain_step
 from .results.check_result import CheckResult
@@ -56,6 +56,7 @@ if TYPE_CHECKING:
     from .histories.checking import HistoryResult
     from .interactive.model import Model
     from .mutation.results import MutationResult
+    from .runs.run import Engine
     from .scenarios.source import Scenarios
     from .symbolic.finite import Bounds
     from .symbolic.inference.infer import Inference
@@ -64,7 +65,6 @@ if TYPE_CHECKING:
 
 ENGINES = ("auto", "interpreted", "compiled")
 """The engines that enumerate states."""
-SYMBOLIC = "symbolic"
 DEFAULT_BEHAVIOURS, DEFAULT_DEPTH = 1_000, 100
 DEFAULT_SAMPLE = 100
 MAX_RANDOM_SEED = 1 << 31

@@ -111,6 +111,8 @@ class Problem(Struct, frozen=False):
     warnings: list[str] = field(default_factory=list)
     sources: list[Source] = field(default_factory=list)
     """The source texts of the modules (root first) and of the configuration."""
+    is_retranslated: bool = False
+    """True if the translations of PlusCal algorithms in `sources` are ignored."""
     bundled: tuple[str, int | None] | None = None
     """The name and the recorded number of generated states, if this is an unchanged model of the catalog."""
     data_files: dict[str, str | None] = field(default_factory=dict)

@@ -11,9 +11,9 @@ import hypothesis
 import pytest
 from comitia.checker.compiled.toolchain import translation
 from comitia.checker.compiled.toolchain.build import FLAGS_VARIABLE, Compiler, CompilerMissing, find_compiler
-from comitia.checker.engine.interface import Engine
 from comitia.checker.runs.compiled import CompiledEngine
 from comitia.checker.runs.interpreted import InterpretedEngine
+from comitia.checker.runs.run import Engine
 from comitia.model.caching import CACHE_VARIABLE
 from comitia.model.verifying import VERIFY_VARIABLE
 

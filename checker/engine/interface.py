@@ -1,4 +1,4 @@
-"""The interface of the engines, and the parameters of a check."""
+"""The parameters of a check, its observers, and the ways in which it can end early."""
 
 from __future__ import annotations
 
@@ -7,10 +7,17 @@ from contextlib import contextmanager
 from pathlib import Path
 from typing import Protocol, runtime_checkable
 
-from ...model.diagnostics import InputError
-from ...model.problem import Problem
+from ...model.diagnostics import InputError, SpecError
 from ...model.structs import Struct, field
 from ..results.check_result import CheckResult, Counterexample, Stats
+
+AUTO, INTERPRETED, COMPILED, SYMBOLIC = "auto", "interpreted", "compiled", "symbolic"
+
+
+class SearchFailed(SpecError):
+    """The engine ended without an answer, so there is no verdict. The specification is not at fault."""
+
+    kind = "engine"
 
 
 class Limits(Struct, eq=True):
@@ -131,18 +138,3 @@ class CompilerObserver(Protocol):
     """An Observer that is also told how many files are being compiled, while the search waits for them."""
 
     def compiling(self, files: int) -> None: ...
-
-
-class Engine(Protocol):
-    """Checks the assumptions of a model, and then all its behaviours (`check`) or random ones (`simulate`).
-
-    Errors in the specification are returned in the result, not raised. A keyboard interrupt raises Interrupted.
-    """
-
-    name: str
-
-    def check(
-        self, problem: Problem, limits: Limits = ..., observer: Observer | None = None, options: Options = ...
-    ) -> CheckResult: ...
-
-    def simulate(self, problem: Problem, simulation: Simulation, observer: Observer | None = None) -> CheckResult: ...

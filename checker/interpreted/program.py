@@ -41,6 +41,7 @@ from ..codegen.optimisations import Optimisations
 from ..codegen.tree import Name, Role, call, printed
 from ..operators import row_of
 from . import library
+from .deadline import allows_handover
 from .generate import builtins
 from .generate.actions import PythonWalk, finish_state
 from .generate.emitter import PythonEmitter
@@ -50,7 +51,7 @@ from .generate.nesting import compiled
 from .generate.operands import FALSE, FOUND, NEXT, TRUE, Py
 from .generate.printer import Place, lines_of, source_of
 from .runtime import FAILURES
-from .speculation import GENERATED_FILE, MAX_INNER_STEPS, MAX_STEPS, TooCostly, speculate
+from .speculation import MAX_INNER_STEPS, MAX_STEPS, TooCostly, speculate
 
 __all__ = ["FAILURES", "Found", "Function", "Label", "Program", "State"]
 
@@ -84,6 +85,7 @@ class _Deferred(NamedTuple):
     value: Callable[[], Value]
 
 
+@allows_handover(False)
 class Program(Namespace):
     """Compiles expressions on demand, and maps failures of the generated code back to the specification."""
 
@@ -329,7 +331,7 @@ class Program(Namespace):
         """Execute the Python source that `emitter` has generated, and return the function `name` that it defines."""
         if is_verifying():
             scopes.verify(emitter.writer.statements)
-        file = f"{GENERATED_FILE} {printed(name)} {id(self):x}>"
+        file = f"<comitia {printed(name)} {id(self):x}>"
         lines = lines_of(emitter.writer.statements)
         # Free the statements now: the emitter may be part of a reference cycle, and so may live on.
         emitter.writer.statements.clear()

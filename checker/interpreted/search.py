@@ -22,6 +22,7 @@ from ...model.structs import Struct, field
 from ..engine.interface import InitialObserver, Limits, Observer
 from ..operators import Effect
 from ..results.check_result import Counterexample, Stats, Step, Verdict, Violation
+from .deadline import allows_handover
 from .predicates import Predicates, compile_predicates
 from .program import Program, State
 from .reduction import Exact, Identity
@@ -248,6 +249,7 @@ class Search(Struct, frozen=False):
             and self.stats.depth + 1 >= limits.max_depth
         )
 
+    @allows_handover(True)
     def _initial_states(self, enumerate_init: Callable[..., None]) -> None:
         """Enumerate and check the initial states in batches.
 
@@ -345,6 +347,7 @@ class Search(Struct, frozen=False):
         self.labels.append(label)
         self.stats.distinct = len(self.states)
 
+    @allows_handover(True)
     def _expand(self, index: int, successors: Callable[..., None]) -> None:
         state = self.states[index]
         self.current, self.pending = index, None
@@ -375,6 +378,7 @@ class Search(Struct, frozen=False):
         if self.stats.generated == generated and self.problem.check_deadlock:
             raise Stop(Finding(Verdict.DEADLOCK, None, state, self.parents[index], self.labels[index]))
 
+    @allows_handover(False)
     def _tick_initially(self) -> None:
         """Report progress between batches of initial states. Raise Cut if the user has interrupted the search."""
         self._report_progress(time.monotonic())

@@ -20,11 +20,12 @@ from ..engine.interface import Limits, Options, Simulation
 from ..interpreted.failures import prepared_interpreter
 from ..report.summary import Summary, summary_of
 from ..results.check_result import CheckResult, Verdict
-from ..runs.auto import PATIENCE_SECONDS, AutoSearch
+from ..runs.attempts import Attempts
+from ..runs.auto import AutoEngine
 from ..runs.compilation import Built, Compilation
-from ..runs.compiled_search import CompiledSearch
 from ..runs.interpreted import InterpretedSearch
-from ..runs.run import EngineSearch, MakeSearch, Run, check_with, simulate_with
+from ..runs.plan import Plan
+from ..runs.run import Engine, EngineSearch, Run
 from .forks import Finished, run_each, run_one
 from .probe import Flag, Probe
 from .results import EXCLUDED, ONLY_REMOVES, Outcome
@@ -54,19 +55,19 @@ class Resources(NamedTuple):
 def generated_states(problem: Problem, engine: str) -> int | None:
     """Check a model without mutants, and count its generated states."""
     with TemporaryDirectory(prefix="comitia-") as scratch:
-        search = _private_search(Path(scratch), may_compile=engine != "interpreted")
-        found = run_one(lambda: summary_of(check_with(search, problem, Limits(), None, Options()))).summary
+        private = _private_engine(Path(scratch), may_compile=engine != "interpreted")
+        found = run_one(lambda: summary_of(private.check(problem))).summary
     return None if found is None else found.stats.generated
 
 
-def _private_search(scratch: Path, *, may_compile: bool) -> MakeSearch:
+def _private_engine(scratch: Path, *, may_compile: bool) -> Engine:
     """Choose the engine for an ordinary model, and make it write files only below `scratch`."""
 
     def make(run: Run) -> EngineSearch:
         run.program.registers.files = ScratchFiles(run.program.registers.files, scratch)
-        return AutoSearch(run, 1, PATIENCE_SECONDS) if may_compile else InterpretedSearch(run)
+        return AutoEngine().make_search(run) if may_compile else InterpretedSearch(run)
 
-    return make
+    return Engine(make)
 
 
 class Trial:
@@ -114,7 +115,7 @@ class Trial:
             if found.summary and self._has_passed(found.summary) and found.summary.stats.generated <= most:
                 return found
         try:
-            self._built = Compilation(self._run).compile()
+            self._built = Compilation(self._run, Plan(packs=False)).compile()  # mutants break the inferred types
             if (found := run_one(self._check)).summary is None:
                 raise SearchFailed("the compiled search ended without a verdict")
         except SpecError as error:
@@ -170,10 +171,10 @@ class Trial:
 
     def _check_separately(self, number: int, max_states: int, scratch: Path) -> Summary | None:
         """Check one mutant in a model of its own. Call this only in a forked process."""
-        problem, search = self._schema.problem_of(number), _private_search(scratch, may_compile=self._built is not None)
+        problem, engine = self._schema.problem_of(number), _private_engine(scratch, may_compile=self._built is not None)
         if self._simulation is not None:
-            return self._summary(partial(simulate_with, search, problem, self._simulation, None))
-        return self._summary(partial(check_with, search, problem, Limits(max_states), None, self._run.options))
+            return self._summary(partial(engine.simulate, problem, self._simulation, None))
+        return self._summary(partial(engine.check, problem, Limits(max_states), None, self._run.options))
 
     def _check(self, number: int = 0, max_states: int | None = None) -> Summary | None:
         """Check one mutant. Call this only in a forked process."""
@@ -183,8 +184,7 @@ class Trial:
         def check() -> CheckResult:
             if built is None:
                 return run.simulate(simulation) if simulation else run.check(limits)
-            search = CompiledSearch(run)
-            return search.simulate(simulation, built) if simulation else search.take_over(built, [], limits)
+            return Attempts(run, built.plan, built=built).explore(simulation or limits)
 
         return self._summary(check)
 

@@ -1,26 +1,25 @@
-"""Translates a model to C++ and builds it.
-
-The C++ is first generated under two assumptions: every value fits the bits reserved for its variable, and the search
-creates no strings. If the search finds one to be false, the model is compiled again without that assumption.
-"""
+"""Translates a model to C++ and builds it."""
 
 from __future__ import annotations
 
+from functools import cached_property
 from pathlib import Path
 from typing import TYPE_CHECKING
 
 from ...model.diagnostics import InputError, UnsupportedModelError
 from ...model.structs import Struct
 from ..analysis.reachable import searched
-from ..compiled.driver.process import HINT, EncodingOverflow, SearchFailed, UnorderedString
+from ..compiled.driver.process import HINT, SearchFailed
 from ..compiled.generate.unit import NotCompilable, Unit
 from ..compiled.optimise import layouts
 from ..compiled.optimise.effects import Dependence, callback_uses, dependence_of_search
 from ..compiled.toolchain import build
 from ..compiled.toolchain.translation import Translation
+from ..engine.interface import COMPILED
 from ..interpreted.predicates import compile_predicates
 from ..interpreted.runtime import EVALUATION_FAILURES
 from ..operators import ROWS, Effect
+from .plan import Plan
 from .run import Run
 
 if TYPE_CHECKING:
@@ -33,58 +32,32 @@ LOG_BYTES = 50_000
 class Built(Struct):
     """A model compiled to C++: the code generator that translated it, the generated source, and the executable."""
 
+    plan: Plan
     unit: Unit
     translation: Translation
     executable: Path
 
 
 class Compilation:
-    """Compiles the model of one check. It recompiles the model if an optimisation turns out not to apply."""
+    """Compiles the model of one check as a plan says."""
 
-    def __init__(self, run: Run) -> None:
-        self._run = run
-        self.packs = run.problem.schema is None  # mutants do not keep to the inferred types
-        """True if variables of finite type are packed into bits. Set to False once a value does not fit its bits."""
-        self.creates_strings = False
-        """True once the search has been found to create new strings.
+    def __init__(self, run: Run, plan: Plan) -> None:
+        self._run, self.plan = run, plan
 
-        Strings are ordered by the time of their creation, so the C++ must then evaluate in the interpreter's order.
-        """
-        self.checkpoints: Checkpoints | None = None
-
-    def open_checkpoints(self, *, records_graph: bool) -> None:
-        """Prepare to write checkpoints. If one is resumed, adopt its settings for packing states and creating strings.
-
-        Raise InputError if that checkpoint does not fit the model.
-        """
+    @cached_property
+    def checkpoints(self) -> Checkpoints | None:
+        """The checkpoints of a compiled attempt. Raises InputError if the one to resume does not fit the model."""
         run = self._run
-        if run.checkpointing is None:
-            return
+        if run.checkpointing is None or self.plan.engine != COMPILED:
+            return None
         from .checkpoints.compiled import Checkpoints
 
-        self.checkpoints = Checkpoints(run.checkpointing, run.problem, run.options, records_graph=records_graph)
-        packs = self.checkpoints.restore()
-        self.packs = self.packs if packs is None else packs
-        self.creates_strings = self.creates_strings or self.checkpoints.creates_strings
+        return Checkpoints(run.checkpointing, run.problem, run.options, records_graph=run.records_graph)
 
     def compile(self) -> Built:
         """Translate and build the model. Raise SpecError if either step fails."""
         unit, translation = self.translate()
-        return Built(unit, translation, self.build(translation))
-
-    def recompile(self, reason: EncodingOverflow | UnorderedString) -> Built:
-        """Compile the model again without the optimisation that stopped the search, as given by `reason`.
-
-        If a value did not fit the bits reserved for it, the new code stores states unpacked. If the search had to
-        create a string, the new code supports creating strings.
-        """
-        if isinstance(reason, EncodingOverflow):
-            assert self.packs, "a value overflowed its encoding although nothing is packed"
-            self.packs = False
-        else:
-            assert not self.creates_strings, "an ordered search refused to create a string"
-            self.creates_strings = True
-        return self.compile()
+        return Built(self.plan, unit, translation, self.build(translation))
 
     def translate(self) -> tuple[Unit, Translation]:
         """Generate the C++. Raise UnsupportedModelError if the generator does not support the model."""
@@ -143,7 +116,7 @@ class Compilation:
             labels_fairness=run.checkpointing is None,
             layouts=packed,
             dependence=dependence,
-            creates_strings=self.creates_strings,
+            creates_strings=self.plan.creates_strings,
         )
 
     def _evaluate_constants_in_order(self) -> None:
@@ -183,8 +156,8 @@ class Compilation:
         program = self._run.program
         coverage = program.coverage
         counts_all = dependence is Dependence.ORDER or (coverage is not None and coverage.everything)
-        packs = self.packs and program.optimisations.packed_states
-        if not packs or is_symmetric or counts_all or self.creates_strings or self._follows_a_log():
+        packs = self.plan.packs and program.optimisations.packed_states
+        if not packs or is_symmetric or counts_all or self.plan.creates_strings or self._follows_a_log():
             return None
         inferred = layouts.model_layouts(program, program.optimisations.bit_sets)
         if self.checkpoints is not None:

@@ -3,13 +3,12 @@
 from __future__ import annotations
 
 import time
-from collections.abc import Callable, Sequence
-from contextlib import ExitStack, nullcontext, suppress
+from collections.abc import Sequence
+from contextlib import ExitStack, nullcontext
 from functools import cache, partial
 from pathlib import Path
 from typing import TYPE_CHECKING
 
-from ...model.semantics import ir
 from ...model.structs import Struct, replace
 from ..compiled.driver import process
 from ..compiled.driver.answer import OUTGROWN, Answer, Known, contradiction
@@ -27,8 +26,7 @@ from ..interpreted.runtime import EVALUATION_FAILURES
 from ..interpreted.search import UNNAMED_ACTION, Search
 from ..interpreted.temporal import GraphQueries
 from ..results.check_result import CheckResult, Fingerprints, StateGraph, Stats, Usage, Verdict, Violation
-from .compilation import Built, Compilation
-from .constants import Offloading
+from .plan import Plan
 from .run import Run
 from .spilling import Spilling, require_distributable
 from .temporal import TemporalCheck
@@ -38,6 +36,7 @@ if TYPE_CHECKING:
     from ..interpreted.behaviours import Behaviours
     from ..liveness.branches import Branch
     from ..liveness.formula import Atom
+    from .checkpoints.compiled import Checkpoints
 
 MAX_WORKERS = 256
 """The most worker threads that the C++ runtime supports (`runtime/search/search.hpp`)."""
@@ -78,98 +77,26 @@ class Finished(Struct, frozen=False):
 
 
 class CompiledSearch:
-    """Checks or simulates a model in a child process (see `run.EngineSearch`)."""
+    """One attempt to check or simulate a model in a child process.
 
-    name = "compiled"
+    `least_distinct` is the number of distinct states that an earlier attempt has found.
+    """
 
-    def __init__(self, run: Run, workers: int = 1, offloading: Offloading | None = None) -> None:
-        self._run = run
-        self._workers = workers
-        self._offloading = offloading or Offloading(run.program)
-        self._compilation = Compilation(run)
-        self._initial_hits: list[int] = []
-        """The coverage counts from before the C++ process started. That process's counts are added to them."""
-        self._least_distinct = 0
-        """The number of distinct states that the interpreter had found before the compiled search replaced it."""
-
-    def prepare(self) -> None:
-        checkpointing = self._run.checkpointing
-        if checkpointing is not None and checkpointing.resume is not None:
-            from .checkpoints.compiled import adopt_string_order
-
-            adopt_string_order(self._run.program, checkpointing.resume)
-
-    def false_assumption(self) -> ir.Assumption | None:
-        return self._offloading.false_assumption()
+    def __init__(
+        self, run: Run, plan: Plan, checkpoints: Checkpoints | None, workers: int, least_distinct: int
+    ) -> None:
+        self._run, self._plan, self._checkpoints = run, plan, checkpoints
+        self._workers, self._least_distinct = workers, least_distinct
 
     # --- exhaustive search --------------------------------------------------------------------------------------------
 
-    def check(self, limits: Limits) -> CheckResult:
-        self._compilation.open_checkpoints(records_graph=self._records_graph)
-        built = self._compilation.compile()
-        self._remember_hits()
-        return self._check(built, limits)
-
-    def take_over(self, built: Built, initial_hits: list[int], limits: Limits) -> CheckResult:
-        """Search from the initial states, in place of an interpreted search that was abandoned.
-
-        The warnings of the abandoned search are dropped.
-        """
-        run = self._run
-        self._initial_hits = initial_hits
-        if run.traversal is not None and built.unit.dependence is not Dependence.ORDER:  # the clock may bound a search
-            self._least_distinct = run.traversal.stats.distinct
-        run.warnings.clear()
-        run.warn_about_configuration()
-        self._forget_checkpoint()
-        return self._check(built, limits)
-
-    @property
-    def _records_graph(self) -> bool:
-        return bool(self._run.obligations()) or self._needs_all_states
-
-    @property
-    def _needs_all_states(self) -> bool:
-        """True if every state must be copied into this process, as `--dump` and `--why` require."""
-        return self._run.options.record_graph or self._run.options.why is not None
-
-    def _forget_checkpoint(self) -> None:
-        self._run.stop_resuming()
-        self._compilation.open_checkpoints(records_graph=self._records_graph)
-
-    def _check(self, built: Built, limits: Limits) -> CheckResult:
-        """Run the compiled search.
-
-        Start it again if the checkpoint turns out not to fit, or if the model must be recompiled without an
-        optimisation.
-        """
-        checkpoints = self._compilation.checkpoints
-
-        def search(executable: Path) -> CheckResult:
-            try:
-                return self._search(built.unit, executable, limits)
-            except process.Renumbered:
-                if checkpoints is None or checkpoints.checkpointing.resume is None:
-                    raise
-                checkpoints.restart()
-                return self._search(built.unit, executable, limits)
-
-        try:
-            return self._launch(search, built)
-        except (process.EncodingOverflow, process.UnorderedString) as reason:
-            if checkpoints is not None and checkpoints.is_of_older_format:
-                checkpoints.restart()
-                self._run.warnings.extend(checkpoints.warnings)
-            self._forget_checkpoint()
-            return self._check(self._compilation.recompile(reason), limits)
-
-    def _search(self, unit: Unit, executable: Path, limits: Limits) -> CheckResult:
-        run, checkpoints = self._run, self._compilation.checkpoints
+    def check(self, unit: Unit, executable: Path, limits: Limits) -> CheckResult:
+        run, checkpoints = self._run, self._checkpoints
         search, registers = self._start_traversal(limits), run.program.registers
         temporal, callbacks = TemporalCheck(run, search), HostCallbacks(run.program, unit, self._labels(unit))
         registers.begin_attempt()
-        saving = None if checkpoints is None else checkpoints.saving(unit, packs=self._compilation.packs)
-        spilling = Spilling(run, unit, saving, records_graph=self._records_graph, packs=self._compilation.packs)
+        saving = None if checkpoints is None else checkpoints.saving(unit, packs=self._plan.packs)
+        spilling = Spilling(run, unit, saving, self._plan)
         with spilling.explaining(), ExitStack() as stack:
             child, answer = None, None
             polled = nullcontext() if run.checkpointing is None else run.checkpointing.interruption.polled()
@@ -195,7 +122,7 @@ class CompiledSearch:
                 violations += temporal.check_at_end(queries(search, unit, child))
                 self._add_hits(unit, child.hits())
                 search.stats.usage = Usage(child.peak_bytes() + resident_bytes(), answer.disk_bytes)
-            graph = self._copy_graph(search, unit, child) if child and self._needs_all_states else None
+            graph = self._copy_graph(search, unit, child) if child and run.needs_all_states else None
         if checkpoints is not None:
             run.warnings.extend(checkpoints.warnings)
         verdict = violations[0].verdict if violations else VERDICTS[answer.verdict]
@@ -205,8 +132,8 @@ class CompiledSearch:
 
     def _in_memory(
         self, child: process.SearchProcess, search: Search, unit: Unit, temporal: TemporalCheck, spilling: Spilling
-    ) -> Answer | None:
-        """Wait for the answer of a search in memory. Return None if the search must start again on disk."""
+    ) -> Answer:
+        """Wait for the answer of a search in memory. Raise Outgrown if the search must start again on disk."""
 
         def progress(generated: int, distinct: int, depth: int, queue: int) -> None:
             seconds = time.monotonic() - search.started + child.seconds_before
@@ -225,8 +152,7 @@ class CompiledSearch:
             answer = None
         search.started -= child.seconds_before
         if answer is None or (answer.verdict == OUTGROWN and answer.distinct == 0):
-            child.close()
-            return None
+            raise process.Outgrown("the search does not fit in memory")
         return replace(answer, memory_bytes=answer.memory_bytes + resident_bytes())
 
     def _start_process(
@@ -245,8 +171,8 @@ class CompiledSearch:
             self._worker_count(unit),
             limits,
             run.problem.check_deadlock,
-            records_graph=self._records_graph,
-            keeps_all_steps=self._needs_all_states or not is_pure,
+            records_graph=run.records_graph,
+            keeps_all_steps=run.needs_all_states or not is_pure,
             keeps_going=options.keep_going,
             is_exiting=run.program.registers.is_exiting,
             fingerprint=options.fingerprint,
@@ -275,7 +201,7 @@ class CompiledSearch:
         `is_last` is True if the search was stopped early, so that the user needs its final checkpoint to resume it. If
         writing that final checkpoint failed, raise InputError instead of warning.
         """
-        checkpoints = self._compilation.checkpoints
+        checkpoints = self._checkpoints
         if checkpoints is None:
             return
         failures = [checkpoints.failure(reason) for reason in not_saved if reason]
@@ -361,21 +287,8 @@ class CompiledSearch:
 
     # --- simulation ---------------------------------------------------------------------------------------------------
 
-    def simulate(self, simulation: Simulation, built: Built | None = None) -> CheckResult:
-        """Check random behaviours. For a given seed they are the same behaviours as in the interpreter.
-
-        `built` is the executable, if the default engine has compiled the model already.
-        """
-        built = built or self._compilation.compile()
-        try:
-            return self._launch(lambda executable: self._simulate(built.unit, executable, simulation), built)
-        except (process.EncodingOverflow, process.UnorderedString) as reason:
-            return self.simulate(simulation, self._compilation.recompile(reason))
-
-    def _simulate(self, unit: Unit, executable: Path, simulation: Simulation) -> CheckResult:
-        """Run the simulation in a child process, and continue in a new one whenever the child has used up its
-        memory.
-        """
+    def simulate(self, unit: Unit, executable: Path, simulation: Simulation) -> CheckResult:
+        """Check the same random behaviours as the interpreter. Replace the child whenever it has used up its memory."""
         from ..compiled.external.simulation import SpreadSimulation
         from ..interpreted.simulation import nothing_to_simulate
 
@@ -392,9 +305,9 @@ class CompiledSearch:
         def progress(generated: int, started: int, longest: int, _queue: int) -> None:
             self._report(search, _added(total, generated, started, longest, time.monotonic() - search.started))
 
+        run.reset_hits()
         while True:
             search.stats = total
-            self._remember_hits()
             with registers.searching(callbacks):
                 share = (_started(total), simulation, run.problem.check_deadlock)
                 if spread is None:
@@ -406,7 +319,8 @@ class CompiledSearch:
                     progress(answer.generated, answer.behaviours, answer.depth, 0)
             seconds = time.monotonic() - search.started
             total = search.stats = _added(total, answer.generated, answer.behaviours, answer.depth, seconds)
-            self._add_hits(unit, answer.hits)
+            if run.program.coverage is not None:
+                unit.add_hits(run.program.coverage.hits, answer.hits)
             if answer.verdict != "incomplete" or _started(total) >= simulation.behaviours or registers.is_exiting:
                 break
         if answer.verdict == "nothing":
@@ -416,18 +330,6 @@ class CompiledSearch:
         return run.result(Verdict.INCOMPLETE, total, violations)
 
     # --- shared by both -----------------------------------------------------------------------------------------------
-
-    def _launch(self, execute: Callable[[Path], CheckResult], built: Built) -> CheckResult:
-        """Call `execute` with the path of the executable.
-
-        If the executable does not start, rebuild it and try once more: the cached file may come from another machine.
-        """
-        try:
-            return execute(built.executable)
-        except process.NotStarted:
-            with suppress(OSError):
-                built.executable.unlink()
-            return execute(self._compilation.build(built.translation))
 
     def _start_traversal(self, limits: Limits) -> Search:
         """Create an interpreter `Search` object without states, to hold the statistics of the compiled search.
@@ -466,18 +368,12 @@ class CompiledSearch:
             raise run.locate(failure) from failure
         return search.violations()
 
-    def _remember_hits(self) -> None:
-        coverage = self._run.program.coverage
-        if coverage is not None:
-            self._initial_hits = list(coverage.hits)
-
     def _add_hits(self, unit: Unit, hits: Sequence[int]) -> None:
         """Set the coverage counts to the sum of the C++ process's counts, `hits`, and those from before it started."""
         coverage = self._run.program.coverage
         if coverage is not None:
-            known, before = coverage.hits, self._initial_hits
-            known[:] = [*before, *[0] * (len(known) - len(before))]
-            unit.add_hits(known, hits)
+            self._run.reset_hits()
+            unit.add_hits(coverage.hits, hits)
 
 
 def _fingerprints(answer: Answer, kind: str) -> Fingerprints:

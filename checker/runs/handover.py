@@ -12,13 +12,16 @@ from contextlib import AbstractContextManager, nullcontext
 from math import inf
 from pathlib import Path
 from threading import Thread
+from types import FrameType
 from typing import TYPE_CHECKING
 
 from ..compiled.driver.budget import resident_bytes
+from ..interpreted.deadline import may_hand_over
+from ..interpreted.sampling import sampling
 from ..interpreted.search import Search
 from .forecast import compile_seconds, interpreter_seconds
+from .plan import HandedOver, Plan
 from .run import Run
-from .stalls import interrupting
 
 if TYPE_CHECKING:
     from ..compiled.generate.unit import Unit
@@ -34,6 +37,7 @@ It pauses because searching at the same time would double the compile time.
 PAUSE_STEP_SECONDS = 0.05
 FORECAST_SECONDS = 0.005
 """The time between two forecasts."""
+SAMPLE_SECONDS = 0.01
 STALL_SECONDS = 0.1
 """If the search does not poll for this long, a timer polls in its place."""
 MEMORY_SHARE = 0.25
@@ -46,29 +50,16 @@ well end before the compiler does.
 """
 
 
-class HandedOver(BaseException):
-    """Raised to abandon the interpreted search once the compiled search is ready to replace it.
-
-    `initial_hits` holds the coverage counts from before the search began, when assumptions and constants were
-    evaluated. It is not an `Exception`, because the handlers of failed evaluations must not run.
-    """
-
-    def __init__(self, built: Built, initial_hits: list[int]) -> None:
-        super().__init__()
-        self.built = built
-        self.initial_hits = initial_hits
-
-
 class CompilerHandover:
     """Compiles a model in the background while the interpreter searches it (see `interpreted.search.Handover`).
 
     If the model cannot be compiled, the run gets a warning and the interpreter continues.
     """
 
-    def __init__(self, run: Run, patience_seconds: float) -> None:
-        self._run = run
+    def __init__(self, run: Run, plan: Plan, patience_seconds: float) -> None:
+        self._run, self._plan = run, plan
         self._is_early = run.program.optimisations.early_handover
-        self._initial_hits: list[int] = []
+        self.built: Built | None = None
         self._compile_seconds = patience_seconds
         self._created = time.thread_time()
         self._started: float | None = None
@@ -87,9 +78,7 @@ class CompilerHandover:
         return self._builder is not None or self._forecast_at < inf
 
     def search_starts(self) -> None:
-        """Save the coverage counts as they are before the search begins, for the compiled search to start from."""
-        coverage = self._run.program.coverage
-        self._initial_hits = [] if coverage is None else list(coverage.hits)
+        self._run.search_starts()
         self._polled_at = time.monotonic()
         self._spent_seconds()
 
@@ -100,10 +89,10 @@ class CompilerHandover:
 
     def watching(self) -> AbstractContextManager[None]:
         """Return a context in which the handover also happens during a long evaluation."""
-        return interrupting(self._poll_if_stalled) if self._is_early else nullcontext()
+        return sampling(SAMPLE_SECONDS, self._poll_if_stalled) if self._is_early else nullcontext()
 
-    def _poll_if_stalled(self) -> None:
-        if (now := time.monotonic()) >= self._polled_at + STALL_SECONDS:
+    def _poll_if_stalled(self, frame: FrameType) -> None:
+        if (now := time.monotonic()) >= self._polled_at + STALL_SECONDS and may_hand_over(frame):
             self._advance(now)
 
     def _advance(self, now: float) -> None:
@@ -171,7 +160,7 @@ class CompilerHandover:
         from ..compiled.toolchain import build
         from .compilation import Compilation
 
-        compilation = Compilation(self._run)
+        compilation = Compilation(self._run, self._plan)
         try:
             compilation.require_restartable()
             compiler = build.find_compiler()
@@ -202,13 +191,16 @@ class CompilerHandover:
 
     def _finish(self) -> None:
         """Handle the end of the C++ compilation: raise HandedOver if it succeeded, or add a warning if it failed."""
+        from ..compiled.optimise.effects import Dependence
         from ..compiled.toolchain import build
         from .compilation import Built
 
         self._builder = None
         if self._failure is None:
             assert self._translated is not None and self._executable is not None
-            raise HandedOver(Built(*self._translated, self._executable), self._initial_hits)
+            self.built, search = Built(self._plan, *self._translated, self._executable), self._run.traversal
+            is_repeatable = self.built.unit.dependence is not Dependence.ORDER  # the clock may bound a search
+            raise HandedOver(search.stats.distinct if search is not None and is_repeatable else 0)
         if not isinstance(self._failure, build.CompilationFailed | OSError):
             raise self._failure
         cause = "" if isinstance(self._failure, OSError) else "the C++ compiler failed: "

@@ -6,12 +6,9 @@ from collections.abc import Callable
 from contextlib import nullcontext
 from typing import TYPE_CHECKING
 
-from ...model.problem import Problem
-from ...model.semantics import ir
 from ...model.structs import replace
 from ..compiled.driver.budget import budget_of
-from ..engine.interface import Limits, Observer, Options, Simulation
-from ..interpreted.failures import false_assumption
+from ..engine.interface import INTERPRETED, Limits, Simulation
 from ..interpreted.predicates import compile_predicates
 from ..interpreted.recording import Recording, state_graph
 from ..interpreted.reduction import Exact
@@ -19,49 +16,37 @@ from ..interpreted.runtime import EVALUATION_FAILURES
 from ..interpreted.search import Checkpoints, Handover, Search
 from ..interpreted.temporal import BehavioursFor, GraphQueries
 from ..results.check_result import CheckResult, Verdict
-from .run import Run, check_with, simulate_with
+from .run import Engine, EngineSearch, Run
 from .temporal import TemporalCheck
 
 if TYPE_CHECKING:
     from ..interpreted.behaviours import Behaviours
 
 
-class InterpretedEngine:
-    """The engine that needs no compiler and starts at once. It implements `engine.Engine`."""
+class InterpretedEngine(Engine):
+    """The engine that needs no compiler and starts at once. It never starts a search again."""
 
-    name = "interpreted"
+    name = INTERPRETED
 
-    def check(
-        self,
-        problem: Problem,
-        limits: Limits = Limits(),  # noqa: B008
-        observer: Observer | None = None,
-        options: Options = Options(),  # noqa: B008
-    ) -> CheckResult:
-        return check_with(InterpretedSearch, problem, limits, observer, options)
-
-    def simulate(self, problem: Problem, simulation: Simulation, observer: Observer | None = None) -> CheckResult:
-        return simulate_with(InterpretedSearch, problem, simulation, observer)
+    def __init__(self) -> None:
+        super().__init__(InterpretedSearch)
 
 
-class InterpretedSearch:
-    """Checks or simulates a model in the interpreter. It implements `run.EngineSearch`.
+class InterpretedSearch(EngineSearch):
+    """Checks or simulates a model in the interpreter.
 
     If `handover` is given, the search polls it regularly, so that the compiled engine can take over.
     """
 
-    name = InterpretedEngine.name
+    name = INTERPRETED
 
     def __init__(self, run: Run, handover: Handover | None = None) -> None:
-        self._run = run
+        super().__init__(run)
         self._handover = handover
         self._poll: Callable[[], None] = (lambda: None) if handover is None else handover.poll
 
-    def prepare(self) -> None:
-        """Do nothing: the search reads its checkpoint when it starts."""
-
-    def false_assumption(self) -> ir.Assumption | None:
-        return false_assumption(self._run.program)
+    def explore(self, task: Limits | Simulation) -> CheckResult:
+        return self.simulate(task) if isinstance(task, Simulation) else self.check(task)
 
     def check(self, limits: Limits) -> CheckResult:
         run = self._run

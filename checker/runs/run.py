@@ -8,7 +8,7 @@ and the warnings.
 from __future__ import annotations
 
 from collections.abc import Callable, Iterable, Iterator
-from typing import TYPE_CHECKING, Protocol
+from typing import TYPE_CHECKING
 
 from ...model.diagnostics import ConfigError, EvaluationError, InputError, MemoryExhausted, SpecError, did_you_mean
 from ...model.problem import Possible, Problem
@@ -20,7 +20,7 @@ from ..analysis.repeatable import unrepeatable_uses
 from ..codegen.coverage import Coverage
 from ..engine.interface import Interrupted, Limits, Observer, Options, Simulation
 from ..interpreted.canonical import Canonical
-from ..interpreted.failures import prepared_interpreter
+from ..interpreted.failures import false_assumption, prepared_interpreter
 from ..interpreted.library import Registers
 from ..interpreted.program import Program
 from ..interpreted.quantifiers import constant_truth, instances
@@ -33,55 +33,61 @@ from ..liveness.plan import Obligation, atoms, make_plan, soundness_warnings
 from ..results.check_result import CheckResult, Stats, Verdict, Violation
 from .errors import locate_failure, verdict_of
 from .growth import GrowthWatch
+from .plan import Plan
 from .results import ASSUMPTION_EXIT_CODE, action_report, with_display_states, with_possible, with_postconditions
 
 if TYPE_CHECKING:
     from ..interpreted.simulation import RandomBehaviours
 
 
-class EngineSearch(Protocol):
-    """The interface that each engine implements for `Run`.
-
-    Its methods raise SpecError for an error in the specification.
-    """
+class EngineSearch:
+    """The part of a `Run` that depends on the engine. Its methods raise SpecError for an error in the specification."""
 
     name: str
     """The name of the engine, as it is reported in the result."""
 
+    def __init__(self, run: Run) -> None:
+        self._run = run
+
     def prepare(self) -> None:
         """Do any setup that must come before the first evaluation, such as adopting a checkpoint's order of strings."""
-        ...
 
     def false_assumption(self) -> ir.Assumption | None:
         """Return the first ASSUME that is FALSE, if any."""
-        ...
+        return false_assumption(self._run.program)
 
-    def check(self, limits: Limits) -> CheckResult:
-        """Explore all states, and check the temporal properties."""
-        ...
-
-    def simulate(self, simulation: Simulation) -> CheckResult:
-        """Check random behaviours."""
-        ...
+    def explore(self, task: Limits | Simulation) -> CheckResult:
+        """Check all states within the limits, or random behaviours."""
+        raise NotImplementedError
 
 
 MakeSearch = Callable[["Run"], EngineSearch]
 
 
-def check_with(
-    make_search: MakeSearch, problem: Problem, limits: Limits, observer: Observer | None, options: Options
-) -> CheckResult:
-    """Run an exhaustive check. Errors in the specification are returned in the result; Ctrl-C raises Interrupted."""
-    run = Run(problem, observer, options, make_search)
-    return _conclude(run, lambda: run.check(limits))
+class Engine:
+    """Checks the assumptions of a model, and then all its behaviours (`check`) or random ones (`simulate`).
 
+    Errors in the specification are returned in the result, not raised. A keyboard interrupt raises Interrupted.
+    """
 
-def simulate_with(
-    make_search: MakeSearch, problem: Problem, simulation: Simulation, observer: Observer | None
-) -> CheckResult:
-    """Run a simulation. Errors in the specification are returned in the result; Ctrl-C raises Interrupted."""
-    run = Run(problem, observer, Options(vacuity=False), make_search)
-    return replace(_conclude(run, lambda: run.simulate(simulation)), seed=simulation.seed)
+    name: str
+
+    def __init__(self, make_search: MakeSearch) -> None:
+        self.make_search = make_search
+
+    def check(
+        self,
+        problem: Problem,
+        limits: Limits = Limits(),  # noqa: B008
+        observer: Observer | None = None,
+        options: Options = Options(),  # noqa: B008
+    ) -> CheckResult:
+        run = Run(problem, observer, options, self.make_search)
+        return _conclude(run, lambda: run.check(limits))
+
+    def simulate(self, problem: Problem, simulation: Simulation, observer: Observer | None = None) -> CheckResult:
+        run = Run(problem, observer, Options(vacuity=False), self.make_search)
+        return replace(_conclude(run, lambda: run.simulate(simulation)), seed=simulation.seed)
 
 
 def _conclude(run: Run, work: Callable[[], CheckResult]) -> CheckResult:
@@ -106,7 +112,9 @@ class Run:
     first_early_check, early_growth = 20_000, 10
     """Temporal properties are checked during the search: first at 20,000 states, then at each tenfold increase."""
 
-    def __init__(self, problem: Problem, observer: Observer | None, options: Options, make_search: MakeSearch) -> None:
+    def __init__(
+        self, problem: Problem, observer: Observer | None, options: Options, make_search: MakeSearch = EngineSearch
+    ) -> None:
         self.problem = problem
         self.options = options
         self.checkpointing = options.checkpointing
@@ -126,6 +134,8 @@ class Run:
         self._group: Group | None = None
         self._ignores_symmetry = False
         self._assumptions_hold = False
+        self._initial_warnings: list[str] | None = None
+        self._initial_hits: list[int] | None = None
         self.search = make_search(self)
 
     def _make_coverage(self) -> Coverage | None:
@@ -149,7 +159,7 @@ class Run:
         self.warn_about_configuration()
         if self.problem.init is None or self.problem.next is None:
             return with_postconditions(self.program, CheckResult(Verdict.PASS, Stats(), self.search.name))
-        return self.search.check(limits)
+        return self.search.explore(limits)
 
     def simulate(self, simulation: Simulation) -> CheckResult:
         """Check the assumptions, then random behaviours. Raise SpecError for an error in the specification."""
@@ -161,7 +171,7 @@ class Run:
         if self.problem.init is None or self.problem.next is None:
             raise InputError("there is nothing to simulate: the configuration names no initial predicate and no action")
         self._choose_sampled_properties(is_compiled)
-        result = self.search.simulate(simulation)
+        result = self.search.explore(simulation)
         if simulation.shows_behaviour and result.verdict is Verdict.INCOMPLETE:
             from ..interpreted.predicates import compile_predicates
             from ..interpreted.simulation import RandomBehaviours
@@ -214,7 +224,7 @@ class Run:
 
     def check_assumptions(self) -> CheckResult | None:
         """Run the checks that come before any state is computed. Return a result only if an assumption is FALSE."""
-        if self._assumptions_hold:  # the search starts again in another engine
+        if self._assumptions_hold:  # each mutant has a search of its own
             return None
         self.search.prepare()
         self.warnings += stand_in_warnings(self.program)
@@ -268,10 +278,37 @@ class Run:
             if not one.violations
         )
 
-    def stop_resuming(self) -> None:
-        """Make the next search start from the initial states. It still writes checkpoints."""
+    def begin_attempt(self, plan: Plan) -> None:
+        """Discard all that earlier attempts at the search have left. The journal deals with their effects."""
+        if self._initial_warnings is None:
+            self._initial_warnings = list(self.warnings)
+        else:
+            self.program.registers.composed, self.program.registers.in_step = 0, False
+        skipped = [one for one in self._unchecked if one not in self._initial_warnings]
+        self.warnings, self.traversal = [*plan.warnings, *self._initial_warnings, *skipped], None
         if self.checkpointing is not None:
-            self.checkpointing = replace(self.checkpointing, resume=None)
+            self.checkpointing = replace(self.checkpointing, resume=plan.resume)
+        self.reset_hits()
+
+    def search_starts(self) -> None:
+        """Save the coverage counts of the assumptions and constants, which later attempts do not evaluate again."""
+        if self._initial_hits is None and self.program.coverage is not None:
+            self._initial_hits = list(self.program.coverage.hits)
+
+    def reset_hits(self) -> None:
+        """Return to the coverage counts that `search_starts` has saved."""
+        if self._initial_hits is not None and self.program.coverage is not None:
+            hits = self.program.coverage.hits
+            hits[:] = self._initial_hits + [0] * (len(hits) - len(self._initial_hits))
+
+    @property
+    def needs_all_states(self) -> bool:
+        """True if every state must be in this process, as `--dump` and `--why` require."""
+        return self.options.record_graph or self.options.why is not None
+
+    @property
+    def records_graph(self) -> bool:
+        return bool(self.obligations()) or self.needs_all_states
 
     @property
     def is_interrupted(self) -> bool:

@@ -20,6 +20,7 @@ from ..compiled.generate.unit import Unit
 from ..engine.interface import Checkpointing, Limits
 from ..interpreted.search import Search
 from ..results.check_result import Stats
+from .plan import Plan
 from .run import Run
 
 if TYPE_CHECKING:
@@ -32,15 +33,13 @@ BLOCK_STATES = 256
 
 
 class Spilling:
-    """The memory budget of one compiled search. `packs` is True if its states are packed into bits."""
+    """The memory budget of one compiled search."""
 
-    def __init__(
-        self, run: Run, unit: Unit, saving: process.CheckpointArguments | None, *, records_graph: bool, packs: bool
-    ) -> None:
-        self._run, self._unit, self._saving, self._packs = run, unit, saving, packs
+    def __init__(self, run: Run, unit: Unit, saving: process.CheckpointArguments | None, plan: Plan) -> None:
+        self._run, self._unit, self._saving, self._packs = run, unit, saving, plan.packs
         self._ranks = JOINED.get() or Ranks()
         self._budget = budget_of(run.options.memory_bytes, run.options.spill, self._ranks.neighbours)
-        self._obstacle, self._records_graph = _obstacle(run, unit, records_graph), records_graph
+        self._obstacle = _obstacle(run, unit, run.records_graph)
         self._resumes = saving is not None and saving.resume is not None
         self._resumes_on_disk = False
         if saving is not None and saving.resume is not None:
@@ -49,7 +48,7 @@ class Spilling:
             self._resumes_on_disk = "stores" in read_header(saving.resume)
         if self._resumes_on_disk and self._obstacle is not None:
             raise process.Renumbered(self._obstacle)
-        self.starts_on_disk = self._resumes_on_disk or JOINED.get() is not None
+        self.starts_on_disk = plan.on_disk or self._resumes_on_disk or JOINED.get() is not None
         if JOINED.get() is not None:
             require_distributable(run, unit, self._obstacle)
             if self._resumes and not self._resumes_on_disk:
@@ -80,7 +79,7 @@ class Spilling:
                 raise
             reason = self._obstacle or "its checkpoint must be loaded into memory"
             message = f"the search needs more than {self._budget.memory_bytes >> 20}M of memory, since {reason}"
-            raise process.OverBudget(message, hint=_demand(*error.extent, self._records_graph)) from error
+            raise process.OverBudget(message, hint=_demand(*error.extent, self._run.records_graph)) from error
 
     def spare_bytes(self, child: process.SearchProcess) -> int:
         """Return the memory that neither this process nor its child has used."""

@@ -8,6 +8,7 @@ from contextlib import nullcontext
 
 from ...model.diagnostics import EvaluationError, SpecError
 from ..analysis.repeatable import unrepeatable_uses
+from ..engine.interface import SearchFailed
 from ..interpreted.search import Search
 from ..interpreted.temporal import BehavioursFor, GraphQueries, temporal_violations
 from ..liveness.plan import atoms, untried_premises
@@ -45,6 +46,8 @@ class TemporalCheck:
         position = search.current, search.pending
         try:
             self._early_violations = self._violations(behaviours_for)
+        except SearchFailed:
+            raise  # the engine cannot finish this attempt
         except SpecError as error:
             self._early_error = error, search.current
         finally:

@@ -260,7 +260,7 @@ def _unit_without_folding(compilation: Compilation) -> Unit:
     """Create a C++ generator that does not fold constants, so that the compiled search has to evaluate them."""
     program = compilation._run.program
     optimisations = program.optimisations.without("constant_folding")
-    return Unit(program, optimisations=optimisations, creates_strings=compilation.creates_strings)
+    return Unit(program, optimisations=optimisations, creates_strings=compilation.plan.creates_strings)
 
 
 @pytest.mark.slow

@@ -19,7 +19,7 @@ from typing import Any
 
 from ....model.diagnostics import InputError, SpecError
 from ....model.structs import Struct
-from ...engine.interface import FINGERPRINTS, Interruption, Limits, Simulation, damaged_checkpoint
+from ...engine.interface import FINGERPRINTS, Interruption, Limits, SearchFailed, Simulation, damaged_checkpoint
 from ...results.check_result import Usage
 from ..notation import Reader
 from ..toolchain.build import describe_exit
@@ -47,12 +47,6 @@ Progress = Callable[[int, int, int, int], None]
 """A function that receives the numbers of generated and distinct states, the depth, and the queue length."""
 
 
-class SearchFailed(SpecError):
-    """The child process ended without an answer, so there is no verdict."""
-
-    kind = "engine"
-
-
 class DiskFailed(SearchFailed):
     """A file that holds part of the search could not be written or read. The exit code is TLC's ERROR_SYSTEM."""
 
@@ -77,6 +71,10 @@ class OverBudget(SearchFailed):
     kind = "memory"
     extent: tuple[int, int, int] = (0, 0, 0)
     """The bytes that the process needed, and the numbers of states that it had found and expanded."""
+
+
+class Outgrown(SearchFailed):
+    """The search has exceeded its memory before it could move to disk, so it must start again there."""
 
 
 class NotStarted(SearchFailed):

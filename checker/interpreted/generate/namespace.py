@@ -21,6 +21,7 @@ from ...codegen.tree import Const, Name, Role, call
 from .. import library, runtime
 from ..choices import choice_of, subset_choice, tentatively
 from ..closures import detached
+from ..deadline import GENERATED
 from ..interning import InternTable
 from .operands import FALSE_VALUE, TRUE_VALUE, Py, literal
 
@@ -100,6 +101,7 @@ class Namespace(AnalysedProblem):
             **{name: getattr(runtime, name) for name in dir(runtime) if not name.startswith("_")},
             **{name: getattr(sets, name) for name in dir(sets) if not name.startswith("_")},
             **{name: getattr(set_operators, name) for name in dir(set_operators) if not name.startswith("_")},
+            GENERATED: True,
             "TRUE": core.TRUE,
             "FALSE": core.FALSE,
             "BOOLEANS": core.BOOLEANS,

@@ -8,6 +8,7 @@ from operator import attrgetter
 
 from ....model.values.core import Value
 from ...operators import Row
+from ..deadline import LIBRARY_OPERATORS
 from .registers import Registers
 from .tlc import AssertionViolated, check_assert, fails
 
@@ -18,7 +19,9 @@ def function_of(row: Row, registers: Registers) -> Callable[..., Value]:
     Its module is imported on first use, which keeps start-up fast.
     """
     name = row.python.partition(".")[2]
-    return attrgetter(name)(registers if row.home == "registers" else import_module(f"{__name__}.{row.home}"))
+    function = attrgetter(name)(registers if row.home == "registers" else import_module(f"{__name__}.{row.home}"))
+    LIBRARY_OPERATORS.add(getattr(function, "__code__", None))
+    return function
 
 
 __all__ = ["AssertionViolated", "Registers", "check_assert", "fails", "function_of"]

@@ -15,6 +15,7 @@ from collections.abc import Callable, Hashable, Iterator, Sequence
 from contextlib import contextmanager
 
 from ....model.values.core import Value
+from ..deadline import allows_handover
 
 CATCH_UP_SECONDS = 10.0
 """The longest time for which the clock stands still while an attempt passes earlier output."""
@@ -35,6 +36,7 @@ class _Record:
         """The answers that the current attempt has not asked for yet, latest first."""
 
 
+@allows_handover(False)
 class Journal:
     """The passage for all input and output of a specification. Outside an attempt, it records nothing."""
 

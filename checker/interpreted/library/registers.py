@@ -36,6 +36,7 @@ from ....model.values.order import ordered
 from ....model.values.sets import FunctionSet, Interval, LazySet, Product, RecordSet, cardinality, is_finite, is_set
 from ....model.values.text import brief, show
 from ...results.check_result import Counterexample, Stats, Step
+from ..deadline import allows_handover
 from ..runtime import as_function, pairs_of, truth
 from .journal import Journal
 
@@ -78,6 +79,7 @@ class Run(Protocol):
         ...
 
 
+@allows_handover(False)
 class Registers:
     """The mutable state behind TLCGet, TLCSet and the random operators during one check.
 

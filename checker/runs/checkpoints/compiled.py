@@ -24,13 +24,12 @@ from ....model.diagnostics import InputError
 from ....model.problem import Problem
 from ....model.values.order import set_string_order
 from ...codegen.optimisations import DISABLE_VARIABLE
-from ...compiled.driver.process import CheckpointArguments
+from ...compiled.driver.process import CheckpointArguments, Renumbered
 from ...compiled.generate.unit import Unit
 from ...compiled.optimise.layouts import Layouts
-from ...engine.interface import Checkpointing, Options
+from ...engine.interface import COMPILED, Checkpointing, Options
 from ...interpreted.program import Program
 from .header import (
-    COMPILED,
     FILE,
     check_header,
     computed_strings,
@@ -44,7 +43,6 @@ from .header import (
     options_of,
     read_header,
     renumbering,
-    restart_warning,
     warnings_about,
 )
 from .interpreted import literal_strings
@@ -89,7 +87,10 @@ def adopt_string_order(program: Program, folder: Path) -> None:
 
 
 class Checkpoints:
-    """The checkpoint settings of one compiled search. `records_graph` is True if it keeps the behaviour graph."""
+    """The checkpoint settings of one compiled search. `records_graph` is True if it keeps the behaviour graph.
+
+    Creating them raises InputError if the checkpoint to resume does not fit the model and the options.
+    """
 
     def __init__(
         self, checkpointing: Checkpointing, problem: Problem, options: Options, *, records_graph: bool
@@ -108,34 +109,10 @@ class Checkpoints:
         self.warnings: list[str] = []
         self.lacks_hits = False
         """True if the resumed checkpoint has no usable coverage counts. The check then gives no vacuity warnings."""
-        self.creates_strings = False
-        """True if the checkpoint's search was compiled with support for creating strings at run time.
-
-        Such a search evaluates expressions in the same order as the interpreter.
-        """
         self._header: dict[str, Any] | None = None
-
-    def restore(self) -> bool | None:
-        """Read the header of the checkpoint to resume, and return whether its search packed variables into bits.
-
-        Return None if there is nothing to resume. Raise InputError if the checkpoint does not fit this model and
-        options.
-        """
-        if self.checkpointing.resume is None:
-            return None
-        path = self.checkpointing.resume / FILE
-        header = self._header = read_header(path)
-        check_header(header, path, COMPILED, self.problem, self.required, b"")
-        self.creates_strings = header.get("ordered", False)
-        return header["layouts"]
-
-    @property
-    def is_of_older_format(self) -> bool:
-        """True if the resumed checkpoint has format 2 or 3.
-
-        Those formats record neither the names of the actions nor how variables are packed into bits.
-        """
-        return self._header is not None and not has_names(self._header)
+        if checkpointing.resume is not None:
+            self._header = read_header(checkpointing.resume / FILE)
+            check_header(self._header, checkpointing.resume / FILE, COMPILED, problem, self.required, b"")
 
     @property
     def allows_canonical_states(self) -> bool:
@@ -154,12 +131,11 @@ class Checkpoints:
         if self._header is not None and checkpointing.resume is not None:
             path = checkpointing.resume / FILE
             if _byte_order(self._header) != sys.byteorder or self.records_graph > self._header["options"]["--dump"]:
-                self.restart()
-            else:
-                resume, numbers = path, self._renumbering(self._header, path, unit, labels, points)
-                self.warnings = warnings_about(self._header, path)
-                if any(site.key in READING_OPERATORS for site in unit.sites):
-                    self.warnings.append(UNRECORDED_FILES)
+                raise Renumbered("the checkpoint has another byte order, or lacks the state graph")
+            resume, numbers = path, self._renumbering(self._header, path, unit, labels, points)
+            self.warnings = warnings_about(self._header, path)
+            if any(site.key in READING_OPERATORS for site in unit.sites):
+                self.warnings.append(UNRECORDED_FILES)
         header = make_header(
             COMPILED,
             self.problem,
@@ -205,13 +181,6 @@ class Checkpoints:
         self.lacks_hits = point_numbers is None and not recomputes
         numbers = [*(label_numbers or range(len(labels))), *(point_numbers or range(len(points)))]
         return array("I", [recomputes, point_numbers is not None, *numbers]).tobytes()
-
-    def restart(self) -> None:
-        """Give up resuming the checkpoint, so that the search starts from the initial states, and warn about it."""
-        assert self.checkpointing.resume is not None
-        self.warnings = [restart_warning(self.checkpointing.resume / FILE)]
-        self.lacks_hits = False
-        self._header = None
 
     def failure(self, reason: str) -> InputError:
         return not_written(self.checkpointing.folder, reason)

@@ -26,14 +26,12 @@ from ....model.problem import Problem
 from ....model.source import Source, Span
 from ...engine.interface import Checkpointing, Options, damaged_checkpoint
 from .bundled import is_of_released_model
-from .inputs import check_inputs, input_fields, unrecorded_file_warnings
+from .inputs import check_inputs, input_fields, may_differ_from_translation, unrecorded_file_warnings
 
 FORMAT, VERSION = "comitia checkpoint", 4
 FIRST_WITH_NAMES = 4
 EXTERNAL_VERSION = 5
 OLDEST_VERSION = 2
-INTERPRETED, COMPILED = "interpreted", "compiled"
-"""The names of the engines in a header."""
 FILE = "search.checkpoint"
 STATES = "search.states"
 """The subfolder for the files of a search on disk."""
@@ -130,11 +128,6 @@ def watch_data_files(folder: Path, problem: Problem) -> Iterator[str]:
     return unrecorded_file_warnings(read_header(folder / FILE), problem)
 
 
-def writer_of(folder: Path) -> str:
-    """Return the name of the engine that wrote the checkpoint in a folder. Raise InputError if it is unreadable."""
-    return str(read_header(folder / FILE).get("engine"))
-
-
 def _format_of(header: Mapping[str, Any]) -> int:
     """Return the format number of a header, or 0 if it has none."""
     found = re.search(r"format (\d+)$", str(header.get("version")))
@@ -198,12 +191,15 @@ def needs_full_audit(header: Mapping[str, Any], problem: Problem, *, has_graph: 
     """Return whether all states of a checkpoint must be checked again before the search resumes.
 
     That is needed if the saved search may have checked other predicates, or may have treated other states as equal.
+    Earlier versions did not record whether they checked a PlusCal algorithm or its translation.
     From format 4 on, the header lists the predicates. The versions that wrote formats 2 and 3 differed in three ways:
 
     - They checked some action properties as temporal ones. Such a checkpoint holds the state graph (`has_graph`).
     - They chose other representative states under SYMMETRY with a VIEW.
     - They did not count how often _POSSIBLE predicates were TRUE.
     """
+    if "retranslated" not in header and may_differ_from_translation(problem):
+        return True
     if has_names(header):
         return header["predicates"] != _predicate_names(problem)
     has_symmetric_view = problem.symmetry is not None and problem.view is not None

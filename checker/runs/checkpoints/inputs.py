@@ -1,7 +1,7 @@
 """Records a search's inputs besides its modules and configuration, so that it never resumes with different ones.
 
-These are the expressions of `--invariant` and `--property`, the seed, the data files that the specification has read,
-and the environment variables that it names. Checkpoint formats 2 and 3 do not record them.
+These are the expressions of `--invariant` and `--property`, `--retranslate`, the seed, the data files that the
+specification has read, and the environment variables that it names. Checkpoint formats 2 and 3 do not record them.
 """
 
 from __future__ import annotations
@@ -22,7 +22,12 @@ EXPRESSION_OPTIONS = ("--invariant", "--property")
 
 def input_fields(problem: Problem) -> dict[str, object]:
     """Return the header fields that describe these inputs."""
-    return {"settings": _settings(problem), "files": dict(problem.data_files)}
+    return {"settings": _settings(problem), "files": dict(problem.data_files), "retranslated": problem.is_retranslated}
+
+
+def may_differ_from_translation(problem: Problem) -> bool:
+    """Test whether `--retranslate` is given, or is advised because it would change the model."""
+    return problem.is_retranslated or any("`--retranslate`" in warning for warning in problem.warnings)
 
 
 def check_inputs(header: Mapping[str, Any], folder: Path, problem: Problem) -> None:
@@ -31,6 +36,8 @@ def check_inputs(header: Mapping[str, Any], folder: Path, problem: Problem) -> N
     stored = header.get("settings", {name: value for name, value in current.items() if name != "--seed"})
     changed = [name for name in sorted({*stored, *current}) if stored.get(name) != current.get(name)]
     changed += [name for name, digest in header.get("files", {}).items() if file_hash(files.input(name)) != digest]
+    if header.get("retranslated", problem.is_retranslated) != problem.is_retranslated:
+        changed.append("--retranslate")
     if changed:
         raise InputError(
             f"the checkpoint in {folder} was written by a search with other input",

@@ -24,7 +24,7 @@ from ....model.values.core import Value
 from ....model.values.order import rank_of, string_order
 from ....model.writing import open_output
 from ...analysis.reachable import nodes_of, searched
-from ...engine.interface import Checkpointing, Options
+from ...engine.interface import INTERPRETED, Checkpointing, Options
 from ...interpreted.pickling import NotStorable, pickled, restore_registers, stored_registers, unpickled
 from ...interpreted.predicates import compile_predicates
 from ...interpreted.program import Program, State
@@ -35,7 +35,6 @@ from ...interpreted.search import Finding, Search, all_found
 from ...results.check_result import Verdict
 from .header import (
     FILE,
-    INTERPRETED,
     check_header,
     computed_strings,
     has_names,

@@ -20,12 +20,11 @@ from ...engine.interface import Interrupted, Limits, Observer, Options, Simulati
 from ...explain.evaluator import MAX_SECONDS, Scope
 from ...explain.temporal import Behaviour
 from ...interpreted.deadline import DeadlineExceeded, deadline
-from ...interpreted.failures import false_assumption
 from ...interpreted.program import NO_VALUES, Program, Values
 from ...liveness.formula import Atom, Formula
 from ...results.check_result import CheckResult, Counterexample, Stats, Step, Verdict, Violation
 from ...runs.errors import PROPERTY_EXIT_CODE, verdict_of
-from ...runs.run import Run, check_with
+from ...runs.run import Engine, EngineSearch, Run
 from ...runs.temporal import TEMPORAL_EXIT_CODE
 from ..circuit import YES, Assignment, Circuit, Lit
 from ..finite import Bounds, Encoder, Fault, State, Transition
@@ -60,9 +59,8 @@ def check_bounded(
     )
     stats = Stats(queries=0)
     try:
-        result = check_with(
-            lambda run: _Search(run, stats, bounds, observer, options), supported, limits, None, Options(vacuity=False)
-        )
+        engine = Engine(lambda run: _Search(run, stats, bounds, observer, options))
+        result = engine.check(supported, limits, None, Options(vacuity=False))
     except Interrupted as interrupt:
         warnings = (*interrupt.result.warnings, f"the check was stopped before depth {limits.max_depth}")
         raise Interrupted(
@@ -94,14 +92,15 @@ class _Ended(Exception):
         self.result = result
 
 
-class _Search:
-    """Implements `run.EngineSearch`. It keeps `stats` up to date, and adds to `bounds`."""
+class _Search(EngineSearch):
+    """Unrolls the behaviours of a model. It keeps `stats` up to date, and adds to `bounds`."""
 
     name = NAME
 
     def __init__(
         self, run: Run, stats: Stats, bounds: list[str], observer: Observer | None, options: SolverOptions | None
     ) -> None:
+        super().__init__(run)
         self._program, self._problem = run.program, run.problem
         self._warnings = run.warnings
         self._stats, self._bounds, self._observer = stats, bounds, observer
@@ -120,17 +119,11 @@ class _Search:
     def prepare(self) -> None:
         self._bounds += expand_generators(self._program)
 
-    def false_assumption(self) -> ir.Assumption | None:
-        return false_assumption(self._program)
-
-    def simulate(self, simulation: Simulation) -> CheckResult:
-        raise AssertionError("the symbolic engine does not simulate")
-
-    def check(self, limits: Limits) -> CheckResult:
-        assert limits.max_depth is not None
+    def explore(self, task: Limits | Simulation) -> CheckResult:
+        assert isinstance(task, Limits) and task.max_depth is not None
         self._violations = violations_of(self._program)
         try:
-            while len(self._path) < limits.max_depth:
+            while len(self._path) < task.max_depth:
                 if not (self._extend() and self._examine()):
                     return self._exhausted()
             return self._result(Verdict.INCOMPLETE)

@@ -104,9 +104,9 @@ def test_no_compiler_is_needed(tmp_path, monkeypatch):
 
 
 @pytest.mark.slow
-def test_assumptions_are_interpreted_outside_the_main_thread(tmp_path):
+def test_assumptions_are_compiled_outside_the_main_thread_too(tmp_path):
     with ThreadPoolExecutor(1) as pool:
-        assert pool.submit(outcome, posed(tmp_path)).result() == (Verdict.PASS, "interpreted")
+        assert pool.submit(outcome, posed(tmp_path)).result() == (Verdict.PASS, "compiled")
 
 
 @pytest.mark.slow

@@ -3,6 +3,8 @@
 from __future__ import annotations
 
 import signal
+from concurrent.futures import ThreadPoolExecutor
+from functools import partial
 from pathlib import Path
 from types import SimpleNamespace
 
@@ -241,20 +243,23 @@ def test_compiling_starts_early_for_a_growing_queue_and_late_for_a_long_specific
 
 @pytest.mark.parametrize(("more", "engine"), [("", "compiled"), ("INVARIANT Small", "interpreted")])
 @pytest.mark.parametrize("last", ["1500", "RandomElement({1500})"])
-def test_the_compiler_starts_during_a_long_evaluation(last, more, engine, tmp_path, monkeypatch):
+@pytest.mark.parametrize("in_thread", [False, True])
+def test_the_compiler_starts_during_a_long_evaluation(in_thread, last, more, engine, tmp_path, monkeypatch):
     monkeypatch.setattr(handover, "STALL_SECONDS", 0)
     monkeypatch.setattr(handover.CompilerHandover, "poll", lambda _: None)
     init = rf"x \in 1..{last} /\ \A y \in 1..1500 : x * y # x * 1500 \/ x < 4"
     model = problem(tmp_path, CONFIG + more, CLOCK.replace("x = 0", init, 1))
-    result = AutoEngine(1, 0.0).check(model, options=Options(vacuity=False))
+    run = partial(AutoEngine(1, 0.0).check, model, options=Options(vacuity=False))
+    with ThreadPoolExecutor() as pool:
+        result = pool.submit(run).result() if in_thread else run()
     assert (result.engine, result.stats.generated, len(result.warnings)) == (engine, 1003, bool(more))
-    assert (signal.getsignal(signal.SIGPROF), signal.getitimer(signal.ITIMER_PROF)) == (signal.SIG_DFL, (0, 0))
+    assert (signal.getsignal(signal.SIGVTALRM), signal.getitimer(signal.ITIMER_VIRTUAL)) == (signal.SIG_DFL, (0, 0))
 
 
 def test_a_timer_of_the_caller_keeps_running(tmp_path):
-    signal.setitimer(signal.ITIMER_PROF, 3600)
+    signal.setitimer(signal.ITIMER_VIRTUAL, 3600)
     try:
         check(tmp_path, patience_seconds=3600)
     finally:
-        left, _ = signal.setitimer(signal.ITIMER_PROF, 0)
+        left, _ = signal.setitimer(signal.ITIMER_VIRTUAL, 0)
     assert left > 0

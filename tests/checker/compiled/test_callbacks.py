@@ -16,8 +16,8 @@ from comitia.checker.results.check_result import CheckResult, Verdict
 from comitia.checker.runs.auto import AutoEngine
 from comitia.checker.runs.compilation import Compilation
 from comitia.checker.runs.compiled import CompiledEngine, translation
-from comitia.checker.runs.compiled_search import CompiledSearch
 from comitia.checker.runs.interpreted import InterpretedEngine
+from comitia.checker.runs.plan import Plan
 from comitia.checker.runs.run import Run
 from comitia.model.problem import Problem
 from comitia.model.structs import replace
@@ -276,7 +276,7 @@ def test_a_simulation_provides_its_statistics(tmp_path: Path, both: Both) -> Non
 def test_a_search_ends_if_its_callback_gets_no_reply(tmp_path: Path) -> None:
     posed = problem(tmp_path, "INIT Init\nNEXT Step\nINVARIANT Late", LEVELS)
     with prepared_interpreter():
-        _, text = Compilation(Run(posed, None, Options(vacuity=False), CompiledSearch)).translate()
+        _, text = Compilation(Run(posed, None, Options(vacuity=False)), Plan()).translate()
     executable = build.build(text)
 
     def failing(_question: Mapping[str, Any]) -> bytes:

@@ -17,7 +17,7 @@ from comitia.checker.engine.interface import FINGERPRINTS, Checkpointing, Interr
 from comitia.checker.results.check_result import CheckResult, Stats, Verdict
 from comitia.checker.runs import handover
 from comitia.checker.runs.auto import AutoEngine
-from comitia.checker.runs.checkpoints.header import FILE, writer_of
+from comitia.checker.runs.checkpoints.header import FILE, read_header
 from comitia.checker.runs.compiled import CompiledEngine
 from comitia.checker.runs.interpreted import InterpretedEngine
 from comitia.model.problem import Problem
@@ -455,7 +455,11 @@ def test_auto_resumes_a_compiled_checkpoint(tmp_path: Path, options: Options) ->
     stopping = replace(options, checkpointing=Checkpointing(folder))
     resuming = replace(options, checkpointing=Checkpointing(folder, resume=folder))
     stopped = AutoEngine(1, 0.0).check(posed, Limits(max_states=500), None, stopping)
-    assert (stopped.engine, stopped.verdict, writer_of(folder)) == ("compiled", Verdict.INCOMPLETE, "compiled")
+    assert (stopped.engine, stopped.verdict, read_header(folder / FILE)["engine"]) == (
+        "compiled",
+        Verdict.INCOMPLETE,
+        "compiled",
+    )
     for found in (AutoEngine(1, 3600).check(posed, Limits(), None, resuming), check(posed, resuming)):
         assert (found.engine, essence(found)) == ("compiled", essence(expected))
 
@@ -465,7 +469,11 @@ def test_auto_resumes_an_interpreted_checkpoint_and_hands_over_later(tmp_path: P
     posed, folder = walk(tmp_path), tmp_path / "checkpoint"
     stopping = replace(PLAIN, checkpointing=Checkpointing(folder, interruption=Interruption(True)))
     stopped = AutoEngine(1, 3600).check(posed, Limits(), None, stopping)
-    assert (stopped.engine, stopped.verdict, writer_of(folder)) == ("interpreted", Verdict.INCOMPLETE, "interpreted")
+    assert (stopped.engine, stopped.verdict, read_header(folder / FILE)["engine"]) == (
+        "interpreted",
+        Verdict.INCOMPLETE,
+        "interpreted",
+    )
     resuming = replace(PLAIN, checkpointing=Checkpointing(folder, resume=folder))
     for patience, name in ((3600, "interpreted"), (0.0, "compiled")):
         found = AutoEngine(1, patience).check(posed, Limits(), None, resuming)
@@ -487,7 +495,7 @@ def test_auto_resumes_a_checkpoint_written_during_compilation(
     stopped = AutoEngine(1, 0.0).check(
         posed, Limits(max_states=70), None, replace(options, checkpointing=Checkpointing(folder))
     )
-    assert (stopped.verdict, writer_of(folder)) == (Verdict.INCOMPLETE, "interpreted")
+    assert (stopped.verdict, read_header(folder / FILE)["engine"]) == (Verdict.INCOMPLETE, "interpreted")
     assert any("ends late" in warning for warning in stopped.warnings)
     resuming = replace(options, checkpointing=Checkpointing(folder, resume=folder))
     found = AutoEngine(1, 3600).check(posed, Limits(), None, resuming)
@@ -500,7 +508,7 @@ def test_auto_restarts_if_only_the_interpreter_can_continue(tmp_path: Path) -> N
     posed, folder = problem(tmp_path, "INIT Init NEXT Next CHECK_DEADLOCK FALSE", module), tmp_path / "checkpoint"
     options = Options(coverage=True, checkpointing=Checkpointing(folder))
     stopped = AutoEngine(1, 0.0).check(posed, Limits(max_depth=20), None, options)
-    assert (stopped.engine, writer_of(folder)) == ("compiled", "compiled")
+    assert (stopped.engine, read_header(folder / FILE)["engine"]) == ("compiled", "compiled")
     resuming = replace(options, checkpointing=Checkpointing(folder, resume=folder))
     found = AutoEngine(1, 0.0).check(posed, Limits(), None, resuming)
     assert (found.engine, found.verdict, found.stats.distinct) == ("interpreted", Verdict.PASS, 65)

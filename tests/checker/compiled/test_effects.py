@@ -10,8 +10,9 @@ from itertools import count
 import pytest
 from comitia.checker.compiled.driver.callbacks import HostCallbacks
 from comitia.checker.engine.interface import Options, Simulation
+from comitia.checker.interpreted.deadline import may_hand_over
 from comitia.checker.results.check_result import Verdict
-from comitia.checker.runs import constants, stalls
+from comitia.checker.runs import constants
 from comitia.checker.runs.auto import AutoEngine
 from comitia.checker.runs.compiled import CompiledEngine, translation
 from comitia.checker.runs.handover import CompilerHandover
@@ -57,7 +58,7 @@ def hand_over_within_an_evaluation(monkeypatch, lines):
     @contextmanager
     def watching(handover):
         def trace(frame, _event, _argument):
-            if not stalls._is_safe(frame):
+            if not may_hand_over(frame):
                 return None
             if next(counter) == lines:
                 handover.compile_now()

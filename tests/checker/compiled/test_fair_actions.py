@@ -13,8 +13,8 @@ from comitia.checker.interpreted.failures import prepared_interpreter
 from comitia.checker.results.check_result import Verdict
 from comitia.checker.runs.compilation import Compilation
 from comitia.checker.runs.compiled import CompiledEngine
-from comitia.checker.runs.compiled_search import CompiledSearch
 from comitia.checker.runs.interpreted import InterpretedEngine
+from comitia.checker.runs.plan import Plan
 from comitia.checker.runs.run import Run
 from comitia.model.structs import replace
 
@@ -77,7 +77,7 @@ def test_which_fairness_atoms_are_decided_by_labels(following, fairness, decided
     text = FORMS.format(next=following, fairness=fairness).replace("TLC", "TLC, Json")
     posed = problem(tmp_path, "SPECIFICATION Spec PROPERTY Live", text)
     with prepared_interpreter():
-        unit, _ = Compilation(Run(posed, None, Options(), CompiledSearch)).translate()
+        unit, _ = Compilation(Run(posed, None, Options()), Plan()).translate()
     assert {atom.kind.value for atom in unit.labelled} == decided
 
 

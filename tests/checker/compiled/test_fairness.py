@@ -10,10 +10,11 @@ from typing import Any
 import pytest
 from comitia.checker.compiled.driver import behaviours
 from comitia.checker.compiled.driver.process import SearchProcess
-from comitia.checker.engine.interface import Engine, Options
+from comitia.checker.engine.interface import Options
 from comitia.checker.results.check_result import CheckResult, Verdict
 from comitia.checker.runs.compiled import CompiledEngine
 from comitia.checker.runs.interpreted import InterpretedEngine
+from comitia.checker.runs.run import Engine
 from comitia.model.problem import Problem
 
 from ...differential.generator.systems import (

@@ -9,12 +9,13 @@ import pytest
 from click.testing import CliRunner
 from comitia.checker.commands.cli import main
 from comitia.checker.compiled.toolchain import build
-from comitia.checker.engine.interface import Checkpointing, Engine, Limits, Options
+from comitia.checker.engine.interface import Checkpointing, Limits, Options
 from comitia.checker.interpreted.pickling import pickled, unpickled
 from comitia.checker.interpreted.vacuity import NO_TYPES
 from comitia.checker.runs.checkpoints.header import FILE, line_of
 from comitia.checker.runs.compiled import CompiledEngine
 from comitia.checker.runs.interpreted import InterpretedEngine
+from comitia.checker.runs.run import Engine
 from comitia.checker.targets.catalog import find_target
 from comitia.checker.targets.loading import load_problem
 

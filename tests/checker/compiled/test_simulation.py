@@ -6,10 +6,11 @@ from pathlib import Path
 
 import pytest
 from comitia.checker.compiled.driver import process
-from comitia.checker.engine.interface import Engine, Simulation
+from comitia.checker.engine.interface import Simulation
 from comitia.checker.results.check_result import CheckResult, Verdict
 from comitia.checker.runs.compiled import CompiledEngine
 from comitia.checker.runs.interpreted import InterpretedEngine
+from comitia.checker.runs.run import Engine
 from comitia.model.problem import Problem
 
 from ..interpreted.models import behaviour, problem

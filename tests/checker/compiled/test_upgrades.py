@@ -12,11 +12,12 @@ from pathlib import Path
 import pytest
 from comitia.checker.compiled.generate.unit import Unit
 from comitia.checker.compiled.optimise import layouts
-from comitia.checker.engine.interface import Checkpointing, Engine, Limits, Options
+from comitia.checker.engine.interface import Checkpointing, Limits, Options
 from comitia.checker.results.check_result import CheckResult, Verdict
 from comitia.checker.runs.checkpoints.header import FILE, renumbering
 from comitia.checker.runs.compiled import CompiledEngine
 from comitia.checker.runs.interpreted import InterpretedEngine
+from comitia.checker.runs.run import Engine
 from comitia.checker.targets.catalog import Target
 from comitia.checker.targets.loading import load_problem
 from comitia.model.problem import Problem

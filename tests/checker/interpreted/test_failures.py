@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from pathlib import Path
 
-from comitia.checker.engine.interface import Engine
+from comitia.checker.runs.run import Engine
 
 from .harness import problem_of
 

@@ -6,11 +6,12 @@ import re
 from pathlib import Path
 
 import pytest
-from comitia.checker.engine.interface import Engine, Limits, Options
+from comitia.checker.engine.interface import Limits, Options
 from comitia.checker.interpreted.vacuity import NO_TYPES
 from comitia.checker.results.check_result import Verdict
 from comitia.checker.runs.compiled import CompiledEngine
 from comitia.checker.runs.interpreted import InterpretedEngine
+from comitia.checker.runs.run import Engine
 from comitia.checker.targets.catalog import find_target
 from comitia.checker.targets.loading import load_problem
 

@@ -5,9 +5,10 @@ from __future__ import annotations
 from collections.abc import Sequence
 from pathlib import Path
 
-from comitia.checker.engine.interface import Engine, Options
+from comitia.checker.engine.interface import Options
 from comitia.checker.results.check_result import CheckResult, Counterexample
 from comitia.checker.runs.interpreted import InterpretedEngine
+from comitia.checker.runs.run import Engine
 from comitia.model.build import build_problem
 from comitia.model.config import read_config
 from comitia.model.modules.loader import load_module

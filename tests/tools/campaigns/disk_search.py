@@ -16,7 +16,7 @@ from pathlib import Path
 from random import Random
 from unittest import mock
 
-from comitia.checker.compiled.driver.process import EncodingOverflow, UnorderedString
+from comitia.checker.compiled.driver.process import EncodingOverflow, Outgrown, UnorderedString
 from comitia.checker.compiled.external import files, mpi, seen, slices
 from comitia.checker.compiled.external.mpi import World
 from comitia.checker.compiled.external.ranks import JOINED, Resources, Task
@@ -26,6 +26,7 @@ from comitia.checker.results.check_result import CheckResult
 from comitia.checker.runs import spilling
 from comitia.checker.runs.compiled import CompiledEngine
 from comitia.checker.runs.compiled_search import CompiledSearch
+from comitia.checker.runs.plan import next_plan
 from comitia.checker.targets.catalog import catalog, find_target
 from comitia.checker.targets.loading import load_problem
 from comitia.model.diagnostics import SpecError
@@ -35,7 +36,7 @@ from ...checker.interpreted.models import behaviour, essence
 from ...differential.generator.specs import generate
 from ..runner import log_of, parser_of, seeds_of
 
-SEARCH = CompiledSearch._search
+SEARCH = CompiledSearch.check
 OPTIMISED_STATES = 50_000
 """A model that generates fewer states is compiled without optimisation, which is quicker."""
 
@@ -76,6 +77,10 @@ def attempt(search: CompiledSearch, group: World | None, *arguments) -> CheckRes
     JOINED.set(group)
     try:
         return SEARCH(search, *arguments)
+    except Outgrown as failure:
+        again = copy(search)
+        again._plan = next_plan(search._plan, failure)
+        return attempt(again, group, *arguments)
     except (EncodingOverflow, UnorderedString):
         raise  # the engine compiles the model again
     except SpecError as error:
@@ -103,7 +108,7 @@ def compare(problem: Problem, max_states: int, options: Options, random: Random)
             assert found.error or found.stats.usage.disk_bytes or not found.stats.generated
         return expected
 
-    with mock.patch.object(CompiledSearch, "_search", search_all):
+    with mock.patch.object(CompiledSearch, "check", search_all):
         CompiledEngine(random.randint(1, 2)).check(problem, Limits(max_states), None, options)
     return outcomes[-1]
 

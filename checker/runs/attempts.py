@@ -1,0 +1,104 @@
+"""The loop that starts a search again, until an attempt has a result. `plan.next_plan` decides how.
+
+The modules that generate and run C++ are imported only when needed, because most checks end in the interpreter.
+"""
+
+from __future__ import annotations
+
+from contextlib import suppress
+from typing import TYPE_CHECKING
+
+from ...model.diagnostics import SpecError
+from ...model.semantics import ir
+from ..compiled.optimise.folding import Folding
+from ..engine.interface import AUTO, COMPILED, INTERPRETED, Limits, Simulation
+from ..results.check_result import CheckResult
+from .constants import Offloading
+from .handover import CompilerHandover
+from .interpreted import InterpretedSearch
+from .plan import HandedOver, Plan, next_plan, resuming
+from .run import EngineSearch, Run
+
+if TYPE_CHECKING:
+    from .compilation import Built
+
+
+class Attempts(EngineSearch):
+    """The attempts at one search or simulation. `built` is the executable for `plan`, if there is one already."""
+
+    def __init__(
+        self, run: Run, plan: Plan, workers: int = 1, patience_seconds: float = 0.0, built: Built | None = None
+    ) -> None:
+        super().__init__(run)
+        self.name = _engine_name(plan)
+        self._first, self._workers, self._patience_seconds, self._built = plan, workers, patience_seconds, built
+        self._offloading = Offloading(run.program)
+
+    def prepare(self) -> None:
+        checkpointing = self._run.checkpointing
+        if checkpointing is not None and checkpointing.resume is not None:
+            self._first = resuming(self._first, checkpointing.resume)
+            if self._first.engine == COMPILED:
+                from .checkpoints.compiled import adopt_string_order
+
+                self.name = COMPILED
+                adopt_string_order(self._run.program, checkpointing.resume)
+
+    def false_assumption(self) -> ir.Assumption | None:
+        violated = self._offloading.false_assumption()
+        if self._offloading.has_compiled and self._run.problem.next is None:
+            self.name = COMPILED
+        return violated
+
+    def explore(self, task: Limits | Simulation) -> CheckResult:
+        plan, least_distinct = self._first, 0
+        while True:
+            self.name = _engine_name(plan)
+            self._run.begin_attempt(plan)
+            try:
+                if plan.engine == COMPILED:
+                    return self._compiled(plan, task, least_distinct)
+                return self._interpreted(plan, task)
+            except (HandedOver, SpecError) as failure:
+                if isinstance(failure, HandedOver):
+                    least_distinct = failure.least_distinct
+                if (plan := next_plan(plan, failure)) is None:
+                    raise
+
+    def _interpreted(self, plan: Plan, task: Limits | Simulation) -> CheckResult:
+        run = self._run
+        if plan.engine != AUTO or run.samples_temporal or run.options.counterexamples > 1:
+            return InterpretedSearch(run).explore(task)
+        handover = CompilerHandover(run, plan, self._patience_seconds)
+        try:
+            if isinstance(task, Simulation):
+                return InterpretedSearch(run, handover).simulate(task)
+            if not run.options.coverage and Folding(run.program).has_large_constant():
+                handover.compile_now()
+            with handover.watching():
+                return InterpretedSearch(run, handover).check(task)
+        finally:
+            handover.stop_compiler()
+            self._built = handover.built
+
+    def _compiled(self, plan: Plan, task: Limits | Simulation, least_distinct: int) -> CheckResult:
+        from .compilation import Built, Compilation
+        from .compiled_search import CompiledSearch
+
+        compilation, built = Compilation(self._run, plan), self._built
+        if built is None or (built.plan.packs, built.plan.creates_strings) != (plan.packs, plan.creates_strings):
+            built = compilation.compile()
+        elif plan.is_rebuilt and not built.plan.is_rebuilt:
+            with suppress(OSError):
+                built.executable.unlink()
+            built = Built(plan, built.unit, built.translation, compilation.build(built.translation))
+        self._built = built
+        self._run.search_starts()
+        search = CompiledSearch(self._run, plan, compilation.checkpoints, self._workers, least_distinct)
+        if isinstance(task, Simulation):
+            return search.simulate(built.unit, built.executable, task)
+        return search.check(built.unit, built.executable, task)
+
+
+def _engine_name(plan: Plan) -> str:
+    return COMPILED if plan.engine == COMPILED else INTERPRETED

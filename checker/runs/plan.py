@@ -1,0 +1,80 @@
+"""Says how one attempt at a search runs, and decides how the search starts again if the attempt fails."""
+
+from __future__ import annotations
+
+from pathlib import Path
+
+from ...model.structs import Struct, replace
+from ..engine.interface import COMPILED, INTERPRETED
+
+
+class Plan(Struct, eq=True):
+    """The choices for one attempt. The engine AUTO is the interpreter, with a hand-over to compiled code."""
+
+    engine: str = COMPILED
+    may_interpret: bool = False
+    """True if the interpreter takes over when compiled code meets one of its limits."""
+    packs: bool = True
+    """True if variables of finite type are packed into bits."""
+    creates_strings: bool = False
+    """True if compiled code may create strings. It must then evaluate in the interpreter's order."""
+    on_disk: bool = False
+    is_rebuilt: bool = False
+    """True if the cached executable is replaced, because it may come from another machine."""
+    resume: Path | None = None
+    is_old_checkpoint: bool = False
+    """True if `resume` has format 2 or 3, which do not record how variables are packed."""
+    warnings: tuple[str, ...] = ()
+
+
+class HandedOver(BaseException):
+    """Abandons the interpreted search for the compiled one, which must find at least `least_distinct` states.
+
+    It is not an `Exception`, because the handlers of failed evaluations must not run.
+    """
+
+    def __init__(self, least_distinct: int) -> None:
+        super().__init__()
+        self.least_distinct = least_distinct
+
+
+def resuming(plan: Plan, folder: Path) -> Plan:
+    """Adopt the choices of the search that wrote a checkpoint. Raise InputError if that is unreadable."""
+    from .checkpoints.header import FILE, has_names, read_header
+
+    header, plan = read_header(folder / FILE), replace(plan, resume=folder)
+    if header.get("engine") != COMPILED:
+        return plan
+    packs, creates_strings, is_old = bool(header.get("layouts")), bool(header.get("ordered")), not has_names(header)
+    return replace(plan, engine=COMPILED, packs=packs, creates_strings=creates_strings, is_old_checkpoint=is_old)
+
+
+def next_plan(plan: Plan, failure: BaseException) -> Plan | None:
+    """Return the plan for the attempt after one that raised `failure`, or None if the failure ends the check.
+
+    Each answer gives up a choice, so the attempts come to an end.
+    """
+    if plan.engine != COMPILED:
+        return replace(plan, engine=COMPILED, resume=None) if isinstance(failure, HandedOver) else None
+    from ..compiled.driver import process, replay
+    from .checkpoints.header import FILE, restart_warning
+
+    fresh = warned = replace(plan, resume=None)
+    if plan.resume is not None:
+        warned = replace(fresh, warnings=(*plan.warnings, restart_warning(plan.resume / FILE)))
+    recompiled = replace(warned if plan.is_old_checkpoint else fresh, on_disk=False, is_rebuilt=False)
+    match failure:
+        case process.Renumbered() if plan.resume is not None:
+            return warned
+        case process.EncodingOverflow() if plan.packs:
+            return replace(recompiled, packs=False)
+        case process.UnorderedString() if not plan.creates_strings:
+            return replace(recompiled, creates_strings=True)
+        case process.Outgrown() if not plan.on_disk:
+            return replace(fresh, on_disk=True)
+        case process.NotStarted() if not plan.is_rebuilt:
+            return replace(plan, is_rebuilt=True)
+        case process.NotStarted() | replay.EngineLimit() | replay.NotReplayable() if plan.may_interpret:
+            return Plan(INTERPRETED, warnings=(f"interpreted, since {failure.message}", *plan.warnings))
+        case _:
+            return None
