@@ -29,7 +29,7 @@ OPTIMISED_STATES = 200_000
 UNCONFIRMED_STATES = 200_000
 """Up to this size, TLC checks each model whose recorded counts are not its own."""
 TLC_SECONDS = 3_600
-INTERPRETED_STATES = 8_000
+INTERPRETED_STATES = 2_000
 """Models that generate fewer states than this are interpreted, because compiling them would take longer."""
 QUICK_STATES = 20_000
 """For models that generate more states than this, TLC runs with Java's optimising compiler."""

@@ -89,7 +89,7 @@ def compare(module: str, workers: int) -> None:
 
 @pytest.mark.slow
 @pytest.mark.parametrize("name", MODELS)
-@pytest.mark.sampled(27)
+@pytest.mark.sampled(41)
 def test_a_model_of_the_catalog(name: str) -> None:
     compare(name, workers=1)
 
@@ -263,6 +263,7 @@ def _unit_without_folding(compilation: Compilation) -> Unit:
     return Unit(program, optimisations=optimisations, creates_strings=compilation.plan.creates_strings)
 
 
+@pytest.mark.sampled(2)
 @pytest.mark.slow
 @pytest.mark.parametrize("all_of_tlc", [False, True])
 @pytest.mark.parametrize("seed", EXPRESSION_SEEDS)
@@ -272,7 +273,7 @@ def test_random_expressions(seed: int, all_of_tlc: bool, tmp_path: Path) -> None
     _require_equal(_checked(batch, expected, tmp_path), batch, expected)
 
 
-@pytest.mark.sampled(2)
+@pytest.mark.sampled(4)
 @pytest.mark.slow
 @pytest.mark.parametrize("expression", [loop, filter_use])
 @pytest.mark.parametrize("seed", EXPRESSION_SEEDS)

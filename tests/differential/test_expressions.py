@@ -47,19 +47,19 @@ def installed() -> None:
 
 @pytest.mark.slow
 @pytest.mark.parametrize("seed", range(SEEDS))
-@pytest.mark.sampled(4)
+@pytest.mark.full
 def test_random_expressions(seed: int, tmp_path: Path) -> None:
     compare(list(dict.fromkeys(expressions(seed, BATCH))), tmp_path)
 
 
 @pytest.mark.slow
 @pytest.mark.parametrize("seed", range(SEEDS_FOR_ALL_OF_TLC))
-@pytest.mark.sampled(4)
+@pytest.mark.sampled(5)
 def test_random_expressions_with_all_of_tlc(seed: int, tmp_path: Path) -> None:
     compare(list(dict.fromkeys(expressions(seed, BATCH, all_of_tlc=True))), tmp_path)
 
 
-@pytest.mark.sampled(2)
+@pytest.mark.full
 @pytest.mark.slow
 @pytest.mark.parametrize("seed", SEEDS_OF_FILTERS)
 def test_random_filters(seed: int, tmp_path: Path) -> None:

@@ -21,7 +21,7 @@ TLC_SECONDS = 120
 DIFFERENT_ON_PURPOSE = {("Combinatorics", "choose"): "TLC's override gives 0 where the definition has no value"}
 
 
-@pytest.mark.sampled(2)
+@pytest.mark.sampled(5)
 @pytest.mark.slow(quick=1)
 @pytest.mark.parametrize("module", APPLICATIONS)
 def test_operators(module: str) -> None:

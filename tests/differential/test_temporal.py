@@ -44,7 +44,7 @@ def figures(result: CheckResult | tlc.TlcResult) -> tuple[object, ...]:
 
 @pytest.mark.slow
 @pytest.mark.parametrize("seed", SEEDS)
-@pytest.mark.sampled(4)
+@pytest.mark.sampled(10)
 def test_random_formulas_match_tlc(seed: int, tmp_path: Path) -> None:
     """TLC confirms Comitia's verdicts on random temporal formulas.
 
@@ -82,6 +82,7 @@ def is_unrolled(formula: Formula) -> bool:
     return head == "forall" or (head == "and" and any(map(is_unrolled, parts)))
 
 
+@pytest.mark.sampled(3)
 @pytest.mark.slow(quick=1)
 @pytest.mark.parametrize("spec", sorted({spec for spec, _ in HOLDS}))
 def test_tlc_confirms_the_properties_that_hold(spec: str, tmp_path: Path) -> None:
@@ -90,6 +91,7 @@ def test_tlc_confirms_the_properties_that_hold(spec: str, tmp_path: Path) -> Non
     assert theirs.verdict is Verdict.PASS, theirs.message
 
 
+@pytest.mark.sampled(3)
 @pytest.mark.slow(quick=1)
 @pytest.mark.parametrize(
     ("spec", "formula"), [next(cases) for _, cases in groupby(sorted(FAILS), key=lambda case: case[0])]

@@ -14,6 +14,7 @@ def test_reordering_stalls_no_core(protocol: str) -> None:
     assert max(reordering.ticks_needed(protocol, seed) for seed in range(4)) < reordering.MAX_TICKS
 
 
+@pytest.mark.full
 @pytest.mark.slow
 def test_early_votes_that_are_never_resent_are_found(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(PbftCore, "_settled", lambda core: core.executed)

@@ -82,7 +82,7 @@ def posed(folder, body, config=""):
 
 
 @pytest.mark.slow
-@pytest.mark.sampled(50)
+@pytest.mark.sampled(75)
 @pytest.mark.parametrize("seed", range(150))
 def test_generated_specs_have_the_same_effects(tmp_path, monkeypatch, observed, seed):
     for name in ("CONSTANT_SECONDS", "ASSUMPTION_SECONDS", "RUNTIME_SECONDS"):

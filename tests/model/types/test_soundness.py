@@ -68,7 +68,7 @@ def not_of_their_type(texts: list[str], extends: str, folder: Path) -> list[str]
     return wrong
 
 
-@pytest.mark.sampled(2)
+@pytest.mark.sampled(4)
 @pytest.mark.slow
 @pytest.mark.parametrize("seed", range(4))
 def test_random_expressions(seed: int, tmp_path: Path) -> None:
@@ -87,6 +87,7 @@ def test_applications_of_community_operators(module: str, tmp_path: Path) -> Non
 # --- models ----------------------------------------------------------------------------------------------------------
 
 
+@pytest.mark.sampled(3)
 @pytest.mark.slow(quick=7)
 @pytest.mark.parametrize("seed", range(60))
 def test_a_random_spec(seed: int, tmp_path: Path) -> None:
@@ -136,7 +137,7 @@ def test_next_values_read_through_other_names(action: str, tmp_path: Path) -> No
 
 @pytest.mark.slow
 @pytest.mark.parametrize("model", catalog(), ids=lambda model: model.name)
-@pytest.mark.sampled(24)
+@pytest.mark.sampled(60)
 def test_a_model_of_the_catalog(model: CatalogModel) -> None:
     types, states, wrong = contradictions(load_problem(find_target(model.name)), STATES // 10)
     assert wrong == []

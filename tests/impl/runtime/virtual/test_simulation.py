@@ -33,7 +33,7 @@ def test_all_protocols_keep_their_promises(tmp_path):
 
 
 @pytest.mark.slow
-@pytest.mark.sampled(3)
+@pytest.mark.sampled(4)
 @pytest.mark.parametrize("protocol", [name for name in PROTOCOLS if name != "raft"])
 def test_a_disturbed_replacement_loses_no_write(tmp_path, protocol):
     outcomes = simulate(tmp_path / "out", protocol, "--replacements", "--count", str(len(CASES)))

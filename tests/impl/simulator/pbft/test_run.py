@@ -65,6 +65,7 @@ EXPECTED_REFUSALS = {
 }
 
 
+@pytest.mark.sampled(2)
 @pytest.mark.slow(quick=1)
 @pytest.mark.parametrize("attack", EXPECTED_REFUSALS, ids=lambda attack: attack.value)
 def test_an_attack_does_what_it_says_and_is_refused(attack: Attack) -> None:
@@ -111,7 +112,7 @@ def test_with_real_keys_the_run_is_the_same(scheme: Scheme) -> None:
 
 @pytest.mark.slow
 @pytest.mark.parametrize("replicas", [4, 7])
-@pytest.mark.sampled(2)
+@pytest.mark.full
 def test_with_more_faulty_replicas_than_tolerated_agreement_breaks(replicas: int) -> None:
     for attack in (Attack.EQUIVOCATION, Attack.TWINS):
         scenario = attack_scenario(attack, replicas)
