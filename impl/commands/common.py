@@ -5,7 +5,8 @@ from __future__ import annotations
 import asyncio
 import logging
 import math
-from collections.abc import Coroutine, Iterator
+import sys
+from collections.abc import Callable, Coroutine, Iterator
 from contextlib import contextmanager
 from pathlib import Path
 from typing import TYPE_CHECKING, Any, TypeVar
@@ -113,3 +114,27 @@ def make_tls(certificate: Path | None, key: Path | None, authority: Path | None)
     if certificate is None or key is None or authority is None:
         raise click.UsageError("TLS needs --certificate, --key and --authority")
     return Tls(certificate, key, authority)
+
+
+machine_option = click.option(
+    "--machine", metavar="MODULE:CLASS", help="The service's class.  [default: the key-value store]"
+)
+
+
+def machine_maker(reference: str) -> Callable[[], object]:
+    """Return a function that makes the state machine MODULE:CLASS. The module may be in the current folder."""
+    import pkgutil
+
+    from ..runtime.classes.service import as_machine
+
+    def make() -> object:
+        try:
+            machine = pkgutil.resolve_name(reference)()
+            if not all(hasattr(as_machine(machine), name) for name in ("apply", "save", "load")):
+                raise TypeError("it is not a state machine")
+        except Exception as error:
+            raise click.BadParameter(f"{reference}: {type(error).__name__}: {error}", param_hint="--machine") from error
+        return machine
+
+    sys.path.insert(0, "")
+    return make

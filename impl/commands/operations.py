@@ -2,14 +2,22 @@
 
 from __future__ import annotations
 
-import sys
-from collections.abc import Callable
 from pathlib import Path
 from typing import TYPE_CHECKING
 
 import click
 
-from .common import ANSWER_IS_NO, NumberRange, cluster_option, make_tls, reporting_errors, run, tls_options
+from .common import (
+    ANSWER_IS_NO,
+    NumberRange,
+    cluster_option,
+    machine_maker,
+    machine_option,
+    make_tls,
+    reporting_errors,
+    run,
+    tls_options,
+)
 
 if TYPE_CHECKING:
     from ..runtime.cluster import Cluster
@@ -63,7 +71,7 @@ def restore(source: Path, file: Path, in_place: bool, nodes: tuple[str, ...]) ->
 @click.argument("folders", metavar="[FOLDER]...", nargs=-1, type=click.Path(path_type=Path, file_okay=False))
 @cluster_option
 @click.option("--accept-loss", is_flag=True, help="Recover, although acknowledged writes may be lost.")
-@click.option("--machine", metavar="MODULE:CLASS", help="The service's class.  [default: the key-value store]")
+@machine_option
 @click.pass_context
 def recover(ctx: click.Context, folders: tuple[Path, ...], file: Path, accept_loss: bool, machine: str | None) -> None:
     """Replace a stopped cluster by a new one with the state of its most recent surviving FOLDER.
@@ -73,32 +81,13 @@ def recover(ctx: click.Context, folders: tuple[Path, ...], file: Path, accept_lo
     with reporting_errors():
         from .. import runtime
 
-        found = run(runtime.survey(file, None if machine is None else _machine_maker(machine), folders))
+        found = run(runtime.survey(file, None if machine is None else machine_maker(machine), folders))
         click.echo(str(found))
         if not accept_loss:
             click.echo("Nothing has changed. To recover, run the command again with --accept-loss.")
             ctx.exit(ANSWER_IS_NO)
         new = run(runtime.recover(found))
     _print_next_steps(file, new, "start all members")
-
-
-def _machine_maker(reference: str) -> Callable[[], object]:
-    """Return a function that makes the state machine MODULE:CLASS. The module may be in the current folder."""
-    import pkgutil
-
-    from ..runtime.service import as_machine
-
-    def make() -> object:
-        try:
-            machine = pkgutil.resolve_name(reference)()
-            if not all(hasattr(as_machine(machine), name) for name in ("apply", "save", "load")):
-                raise TypeError("it is not a state machine")
-        except Exception as error:
-            raise click.BadParameter(f"{reference}: {type(error).__name__}: {error}", param_hint="--machine") from error
-        return machine
-
-    sys.path.insert(0, "")
-    return make
 
 
 @click.command(short_help="Replace a member of a running cluster by an empty one.")

@@ -23,6 +23,8 @@ from .common import (
     DEFAULT_FOLDER,
     NumberRange,
     cluster_option,
+    machine_maker,
+    machine_option,
     make_tls,
     reporting_errors,
     run,
@@ -49,6 +51,7 @@ Result = TypeVar("Result")
 @click.argument("name")
 @cluster_option
 @click.option("--folder", type=click.Path(path_type=Path, file_okay=False), help="Its data.  [default: beside FILE]")
+@machine_option
 @click.option("--metrics", metavar="HOST:PORT", help="Serve Prometheus metrics and /health there.")
 @click.option("--log", "log_kind", type=click.Choice(["text", "json"]), default="text", show_default=True)
 @click.option("--log-level", type=click.Choice(["debug", "info", "warning"]), default="info", show_default=True)
@@ -67,6 +70,7 @@ def node(
     name: str,
     file: Path,
     folder: Path | None,
+    machine: str | None,
     metrics: str | None,
     log_kind: str,
     log_level: str,
@@ -78,7 +82,7 @@ def node(
     key: Path | None,
     authority: Path | None,
 ) -> None:
-    """Run the member NAME of a cluster with the key-value store.
+    """Run the member NAME of a cluster with the key-value store, or with the class of --machine beside it.
 
     On SIGTERM, a leader lets another member take over before it stops.
     """
@@ -87,6 +91,7 @@ def node(
         from ..runtime.keyvalue import KeyValueStore
         from ..runtime.logs import write_logs
 
+        instance = KeyValueStore() if machine is None else machine_maker(machine)()
         write_logs(log_kind, log_level)
         _prefer_throughput()
         if certificate is not None:
@@ -97,7 +102,7 @@ def node(
             replica = open_replica(
                 file,
                 name,
-                KeyValueStore(),
+                instance,
                 folder,
                 tls=make_tls(certificate, key, authority),
                 is_joining=joining,
@@ -193,14 +198,19 @@ async def _await_successor(replica: Replica, file: Path) -> None:
     metavar="FILE",
     help="On exit, write a trace of all runs since the first start, for comitia validate.",
 )
-def cluster(protocol: str, nodes: int | None, folder: Path, trace: Path | None) -> None:
-    """Run a cluster of PROTOCOL with the key-value store on this machine, until Ctrl-C."""
+@machine_option
+def cluster(protocol: str, nodes: int | None, folder: Path, trace: Path | None, machine: str | None) -> None:
+    """Run a cluster of PROTOCOL with the key-value store, or the class of --machine, on this machine, until Ctrl-C."""
     if trace is not None:
         _require_writable(trace)
     with reporting_errors():
         from ..runtime.processes import Processes
 
-        processes = Processes(folder, _prepare(protocol, nodes, folder), is_traced=trace is not None)
+        options = []
+        if machine is not None:
+            machine_maker(machine)()
+            options = ["--machine", machine]
+        processes = Processes(folder, _prepare(protocol, nodes, folder), options, is_traced=trace is not None)
         try:
             processes.start()
             run(_introduce(processes))

@@ -11,6 +11,8 @@ if find_spec("msgspec") is None:
 from .admin.recovery import recover, survey
 from .admin.replacement import cancel_replacement, replace_member
 from .admin.restoring import back_up, restore
+from .classes.code import version
+from .classes.methods import command, query
 from .client import Client
 from .clock import Context
 from .cluster import create_cluster, open_client, open_replica
@@ -35,7 +37,6 @@ from .metrics import serve_metrics
 from .network.tls import Tls
 from .protocol import Raft, Replicated
 from .replica import Replica
-from .service import command, query
 from .storage.interface import Notebook, Recovered, Storage
 from .store import AsyncStore, Change, Outcome
 
@@ -85,4 +86,5 @@ __all__ = [
     "restore",
     "serve_metrics",
     "survey",
+    "version",
 ]

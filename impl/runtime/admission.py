@@ -4,11 +4,14 @@ from __future__ import annotations
 
 import hashlib
 from collections.abc import Callable, Mapping
-from dataclasses import dataclass
+from contextlib import suppress
+from dataclasses import dataclass, replace
 from functools import wraps
-from typing import Any, TypeAlias
+from typing import Any, TypeAlias, cast
 
 from .checkpoints import CANNOT_SAVE
+from .classes.history import History, Replayed, refuse_class_data
+from .classes.service import Service, as_machine
 from .clock import NOT_UPGRADED
 from .errors import MachineFailed, ServiceError, StorageRefused
 from .limits import Limit
@@ -18,11 +21,9 @@ from .members.member import Member
 from .ownership import check_owner, probate
 from .protocol import Consensus
 from .seal import Seal
-from .service import as_machine
 from .snapshots.files import StateFiles
 from .storage.interface import Notebook, Recovered, Storage
 from .storage.roster import MANUAL, Origin, Roster, listed, machine_of, note_machine, require_machine
-from .versions import Version
 
 SMALLEST_TOLERANT_CLUSTER = 3
 
@@ -51,15 +52,28 @@ class Admission:
         storage: Storage,
         beginning: Beginning,
     ) -> None:
-        self.name, self.nodes, self.machine = name, nodes, machine
+        self.name, self.nodes = name, nodes
         self.machine_class = type(machine).__name__
         self._cluster, self._protocol, self._beginning = cluster, protocol, beginning
         self._log = Log(member=name)
         self._notebook = storage if isinstance(storage, Notebook) else None
+        self._kinds = [type(machine)]
+        self._machine = machine = as_machine(machine)
+        self.checked = self._wrap_machine()
+        self.history: History | None = None
+        self._signatures: dict[str, str] = {}
+        if isinstance(machine, Service):
+            self._kinds = [code.kind for code in machine.codes.values()]
+            self._signatures = machine.codes[min(machine.codes)].signatures
+            self.history = History(machine, self._notebook, self._log)
+            machine.faults = protocol.make_faults(nodes, cluster)
+            machine.working = lambda: self.checked.files.before_pause(0)
+
+    def _wrap_machine(self) -> CheckedMachine:
         home = None if self._notebook is None else self._notebook.path_of_note("state").parent
-        limit = Limit("state bytes", protocol.traits.max_state_bytes, self._log)
-        self.checked = CheckedMachine(as_machine(machine), limit, StateFiles(home, protocol.traits.large_state_bytes))
-        self._version = Version(type(machine))
+        traits = self._protocol.traits
+        limit = Limit("state bytes", traits.max_state_bytes, self._log)
+        return CheckedMachine(self._machine, limit, StateFiles(home, traits.large_state_bytes))
 
     @property
     def repair(self) -> str:
@@ -70,19 +84,23 @@ class Admission:
             return f"leave {self.name} stopped and run `comitia replace {self.name}`; {MANUAL}"
         return f"empty its folder, start it with --joining and run `comitia replace {self.name}`; {MANUAL}"
 
+    @property
+    def is_replaying(self) -> bool:
+        """True while the state must not be saved, because it may still turn out to differ from the recorded one."""
+        return self.history is not None and self.history.is_replaying
+
     def admit(self, recovered: Recovered, seal: Seal, stop: Callable[[ServiceError], None]) -> tuple[Member, Roster]:
         """Rebuild the member from its stored data. Raises ServiceError if the data does not fit the settings."""
         traits, state, is_new = self._protocol.traits, self._beginning.state, recovered == Recovered()
         notebook = self._notebook
-        is_owner = check_owner(notebook, type(self.machine), recovered)
-        self._version.require(notebook, recovered)
+        is_owner = check_owner(notebook, self._kinds, recovered)
         if not is_owner:
-            probate(notebook, type(self.machine), self.checked, stop)
+            probate(notebook, type(self._machine), self.checked, stop)
         origin = Origin(
             {} if traits.is_joining else self.nodes,
             "" if state is None else hashlib.sha256(state).hexdigest(),
             is_certain=traits.has_fixed_members or (is_new and notebook is not None),
-            commands=self._version.signatures,
+            commands=self._signatures,
         )
         roster = self._roster = Roster(notebook, origin, is_new=is_new)
         if roster.origin.state != origin.state:
@@ -94,19 +112,49 @@ class Admission:
                 f" a {self._protocol.name} cluster are fixed. Restore the node list; {MANUAL}"
             )
         del state  # It may be large.
-        try:
-            self.checked.remember_blank_state()
-        except MachineFailed as error:
-            self._log.error(CANNOT_SAVE, extra=failure_fields(error))
-        self._make_member(recovered, founders)
+        self._open_history(is_new=is_new and not roster.sightings)
+        if self.history is None:
+            try:
+                self.checked.remember_blank_state()
+            except MachineFailed as error:
+                self._log.error(CANNOT_SAVE, extra=failure_fields(error))
+        elif self.history.has_records:
+            self._rehearse(self.history, recovered, founders)
+        self._rewind(self.checked)
+        self._beginning.state = None
+        self._member = self._make_member(self._protocol, self.checked, recovered, founders)
         self.checked.files.is_allowed = self._may_use_state_files
         self._check_node_list()
         seal.restore(notebook, self._member.faults)
         roster.begin_run()
-        self._version.record(notebook)
+        if self.history is not None:
+            self.history.begin_run()
         if is_owner:
-            note_machine(notebook, self.machine_class)
+            self.note_class()
         return self._member, roster
+
+    def note_class(self) -> None:
+        """Record the class in effect as the folder's owner. Raises StorageFailed."""
+        note_machine(self._notebook, self.machine_class if self.history is None else self.history.class_name)
+
+    def _open_history(self, *, is_new: bool) -> None:
+        if self.history is not None:
+            self.history.open(self._beginning.state, is_new=is_new, is_joining=self._protocol.traits.is_joining)
+        elif not is_new:
+            refuse_class_data(self._notebook)
+
+    def _rehearse(self, history: History, recovered: Recovered, founders: Mapping[str, str]) -> None:
+        """Replay the log up to the last record before the member takes part. Raises WrongCode if the outcome differs.
+
+        The real replay is compared too, so a log that cannot be salvaged is checked then.
+        """
+        machine, protocol = self._wrap_machine(), replace(cast(Any, self._protocol), trace=None)
+        machine.files.is_read_only = True
+        self._rewind(machine)
+        history.is_rehearsing = True
+        with suppress(Replayed, StorageRefused):
+            self._make_member(protocol, machine, recovered, founders).salvage()
+        history.is_rehearsing = False
 
     def salvage(self, recovered: Recovered, note_failure: Callable[[bytes], None]) -> Salvaged:
         """Apply every stored command, and change no note; see `Replica.salvage`."""
@@ -123,21 +171,28 @@ class Admission:
 
         self.checked.apply = apply_and_note
         self.checked.files.is_read_only = True
-        require_machine(self._notebook, self.machine_class, "name its class with --machine MODULE:CLASS")
-        self._version.require(self._notebook, recovered, "Name the code that wrote it with --machine MODULE:CLASS")
-        self._make_member(recovered, self.nodes)
-        return self._member.salvage(), self.checked.save(), bool(machine_of(self._notebook)), self._member.members
+        if machine_of(self._notebook) not in [kind.__name__ for kind in self._kinds]:
+            require_machine(self._notebook, self.machine_class, "name its class with --machine MODULE:CLASS")
+        self._open_history(is_new=recovered == Recovered())
+        self._rewind(self.checked)
+        member = self._make_member(self._protocol, self.checked, recovered, self.nodes)
+        return member.salvage(), self.checked.save(), bool(machine_of(self._notebook)), member.members
 
-    def _make_member(self, recovered: Recovered, founders: Mapping[str, str]) -> None:
-        if (state := self._beginning.state) is not None:
-            self.checked.load(state)
-            self._beginning.state = state = None
-            if isinstance(self.machine, Resumable):
-                self.machine.resume_numbers(self._beginning.first_revision, self._beginning.is_successor)
+    def _rewind(self, machine: CheckedMachine) -> None:
+        """Give the machine its state at the start of the log."""
+        state = self._beginning.state
+        if self.history is not None:
+            self.history.rewind(state)
+        elif state is not None:
+            machine.load(state)
+        if state is not None and isinstance(self._machine, Resumable):
+            self._machine.resume_numbers(self._beginning.first_revision, self._beginning.is_successor)
+
+    def _make_member(
+        self, protocol: Consensus, machine: CheckedMachine, recovered: Recovered, founders: Mapping[str, str]
+    ) -> Member:
         try:
-            self._member: Member = self._protocol.make_member(
-                self.name, self.nodes, self._cluster, self.checked, recovered, founders
-            )
+            return protocol.make_member(self.name, self.nodes, self._cluster, machine, recovered, founders)
         except ValueError as error:
             if recovered == Recovered():
                 raise

@@ -9,6 +9,7 @@ from pathlib import Path
 
 from .byzantine_client import ByzantineClient
 from .client import TIMEOUT_SECONDS
+from .faults import ByzantineFaults, FaultModel
 from .keys import Credentials
 from .machine import StateMachine
 from .members.agreement_member import AgreementMember
@@ -80,6 +81,9 @@ class Byzantine:
         config = service_config(tuple(nodes), self.clients)
         make = PROTOCOLS[self.name].make_member
         return make(nodes, machine, recovered, config, self.credentials, cluster, self.trace)
+
+    def make_faults(self, nodes: Mapping[str, str], cluster: str) -> FaultModel:
+        return ByzantineFaults(self.credentials.authentication(cluster), frozenset(nodes))
 
     def make_client(self, nodes: Mapping[str, str], cluster: str, tls: Tls | None, local: Local) -> ServiceClient:
         return make_client(self.name, nodes, self.clients, self.own, cluster, tls)

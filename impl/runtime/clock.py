@@ -73,6 +73,14 @@ class TimedStore(Protocol):
     def elapse(self, ages: Ages, now: float) -> None: ...
 
 
+class Extensible(Protocol):
+    """The state machine of a class, which gains a store, and so a `need` for the time, at the first current stamp."""
+
+    @property
+    def need(self) -> Need: ...
+    def extend(self, index: int) -> None: ...
+
+
 class AgreedClock:
     """The replicated time and index. `apply` applies a command to `machine`, with its context if it takes one.
 
@@ -84,16 +92,33 @@ class AgreedClock:
         self.microseconds = self.index = 0
         self.is_current = False
         self._store: TimedStore | None = getattr(machine, "coordinated_store", None)
-        self.need = need_of(machine.apply)
+        self._extensible: Extensible | None = getattr(machine, "extensible_service", None)
+        self._need = need_of(machine.apply)
         self._apply: Callable[..., bytes] = machine.apply
-        self.apply: Callable[[bytes], bytes] = self._apply_in_context if self.need else machine.apply
+        self.apply: Callable[[bytes], bytes] = self._apply_in_context if self._need else machine.apply
+
+    @property
+    def need(self) -> Need:
+        """The machine's need for the time at this position of the log."""
+        return self._need if self._extensible is None else self._extensible.need
+
+    @property
+    def lasting_need(self) -> Need:
+        """The need that a client may remember, and that counts once stamps are current."""
+        return self.need or self._need
 
     def advance(self, microseconds: int) -> None:
         """Move the time forward to a stamp, unless it is there already."""
         self.microseconds = max(self.microseconds, microseconds)
 
+    def become_current(self) -> None:
+        """Note the first current stamp."""
+        self.set_current(True)
+        if self._extensible is not None:
+            self._extensible.extend(self.index)
+
     def set_current(self, is_current: bool) -> None:
-        """Note the first current stamp, or the value in a saved state."""
+        """Take the value in a saved state."""
         self.is_current = is_current
         if self._store is not None:
             self._store.is_current = is_current
@@ -113,9 +138,9 @@ class AgreedClock:
             self._store.elapse(ages, self.microseconds / MICROSECONDS)
 
     def _apply_in_context(self, command: bytes) -> bytes:
-        if self.microseconds:
+        if self.microseconds and (self.is_current or self.need):
             self.index += 1
-        elif self.need is Need.OPTIONAL:
+        elif self.need is not Need.REQUIRED:
             return self._apply(command)
         return self._apply(command, context=Context(self.index, self.microseconds / MICROSECONDS))
 

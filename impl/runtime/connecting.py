@@ -13,11 +13,11 @@ from pathlib import Path
 from typing import Any, Concatenate, ParamSpec, Self, TypeVar, overload
 
 from ..protocols import BYZANTINE, REGISTERED, find_protocol
+from .classes.methods import Method, methods_of
 from .client import TIMEOUT_SECONDS
 from .cluster import open_client, read_cluster
 from .errors import ClusterReplaced, NotLeader, ServiceError
 from .network.tls import Tls
-from .service import Method, methods_of
 from .store import AsyncStore, Change
 
 LEADER_POLL_SECONDS = 0.2

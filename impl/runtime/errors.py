@@ -88,6 +88,10 @@ class MachineFailed(ServiceError):
     """The state machine could not save or load its state, or ran out of memory. The stored data is intact."""
 
 
+class WrongCode(MachineFailed):
+    """The class is not the one that the log was written for. This replica has stopped, and its data is intact."""
+
+
 class Diverged(ServiceError):
     """This replica has computed another result than a majority of the cluster, and has stopped."""
 

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections.abc import Mapping
 from typing import TypeAlias
 
 import msgspec  # pyright: ignore[reportMissingImports]
@@ -38,6 +39,10 @@ class CrashFaults:
         """Return True if `content`, which includes `challenge`, is from someone who may act for this member."""
         return True
 
+    def is_unanimous(self, report: bytes, signatures: Mapping[str, bytes]) -> bool:
+        """Return True if every member has agreed to `report`, as its proposer claims."""
+        return True
+
 
 class ByzantineFaults:
     """Fewer than a third of the `members` may do anything. `signer` has this member's keys. See `CrashFaults`."""
@@ -65,6 +70,9 @@ class ByzantineFaults:
 
     def is_from_operator(self, challenge: bytes, content: bytes, signature: bytes) -> bool:
         return bool(challenge) and self._keyring.verifies(self._keyring.member, content, signature)
+
+    def is_unanimous(self, report: bytes, signatures: Mapping[str, bytes]) -> bool:
+        return all(self.is_report_of(name, report, signatures.get(name, b"")) for name in self._members)
 
 
 FaultModel: TypeAlias = CrashFaults | ByzantineFaults

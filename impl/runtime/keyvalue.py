@@ -212,6 +212,7 @@ class KeyValueStore:
 
 
 STORE_CLASS = KeyValueStore.__name__
+NO_STORE_YET = "the store and the versions of a class start once every member has run this release"
 
 
 def is_store_command(command: bytes) -> bool:

@@ -2,11 +2,13 @@
 
 from __future__ import annotations
 
+import signal
+import traceback
 from collections.abc import Callable, Collection, Generator, Iterable, Iterator
 from contextlib import contextmanager
 from typing import Protocol, cast, runtime_checkable
 
-from .errors import MachineFailed
+from .errors import MachineFailed, WrongCode
 from .limits import Limit
 from .snapshots.files import LARGE_STATE_BYTES, StateFiles
 
@@ -96,6 +98,7 @@ class CheckedMachine:
         self._limit = limit
         # Optional methods must be real attributes, because `isinstance` does not consult `__getattr__` in Python 3.12.
         self.apply = machine.apply
+        self.extensible_service = getattr(machine, "extensible_service", None)
         self.coordinated_store = getattr(machine, "coordinated_store", None)
         vars(self).update({name: getattr(machine, name) for name in ("read", "keys_of") if hasattr(machine, name)})
         # A subclass that overrides only `save` has state that the inherited `save_in_parts` would omit.
@@ -141,8 +144,22 @@ class CheckedMachine:
             if large is not None and self._blank is not None:
                 self._machine.load(self._blank)
             self._machine.load(state if large is None else large)
+        except WrongCode:
+            raise
         except Exception as error:
             raise MachineFailed(f"the state machine's `load` raised {error!r}; correct it and start again") from error
+
+
+def is_outcome(error: BaseException) -> bool:
+    """Return True if a command or query has raised `error` itself, so that it fails only that call.
+
+    That includes SystemExit, unless a signal's handler has raised it: other replicas have not had that signal.
+    """
+    if isinstance(error, Exception):
+        return not isinstance(error, WrongCode)
+    handlers = {getattr(signal.getsignal(number), "__code__", None) for number in signal.valid_signals()}
+    is_from_signal = any(frame.f_code in handlers for frame, _ in traceback.walk_tb(error.__traceback__))
+    return not (is_from_signal or isinstance(error, KeyboardInterrupt))
 
 
 def files_of(machine: StateMachine) -> StateFiles:

@@ -7,27 +7,27 @@ command of the log.
 
 from __future__ import annotations
 
-from collections.abc import Callable
+from collections.abc import Callable, Sequence
 from functools import wraps
 from typing import Any
 
+from .classes.methods import methods_of
 from .errors import ServiceError
 from .keyvalue import STORE_CLASS
 from .machine import CheckedMachine
-from .service import methods_of
 from .storage.interface import Notebook, Recovered
 from .storage.roster import machine_of, note_machine, require_machine
 
 _ADVICE = "start the member with the service's own program"
 
 
-def check_owner(notebook: Notebook | None, kind: type, recovered: Recovered) -> bool:
-    """Return True if the folder belongs to the class `kind` once that has loaded it, and False if it needs `probate`.
+def check_owner(notebook: Notebook | None, kinds: Sequence[type], recovered: Recovered) -> bool:
+    """Return True if the folder belongs to the versions `kinds` once they have loaded it, False if it needs `probate`.
 
     Raises ServiceError if the folder is another's.
     """
-    owner = machine_of(notebook)
-    if not owner or any(base.__name__ == owner for base in kind.__mro__):
+    owner, kind = machine_of(notebook), kinds[-1]
+    if not owner or any(base.__name__ == owner for one in kinds for base in one.__mro__):
         return True
     if STORE_CLASS in (owner, kind.__name__) or methods_of(kind):
         require_machine(notebook, kind.__name__, _ADVICE)

@@ -22,6 +22,7 @@ from typing import NamedTuple
 import msgspec  # pyright: ignore[reportMissingImports]
 
 from ..quorum import majority
+from .classes.rollout import Offer, Rollout
 from .clock import wall_clock
 from .errors import Diverged, ServiceError, StorageFailed, StorageRefused
 from .logs import Log
@@ -48,6 +49,7 @@ class _Report(msgspec.Struct, frozen=True):
     successors: tuple[str, ...] = ()
     wire_protocol: int = 3
     is_current: bool = False
+    offer: Offer | None = None
 
 
 class _Sealed(NamedTuple):
@@ -64,7 +66,8 @@ class Peers:
     """Writes the reports of the member `name`, and judges those of the others.
 
     `nodes` are the names in its node list. `repair` tells an operator how to replace it. `stop` is called with the
-    error that must stop it. While its `seal` is set, it expects its cluster to be replaced.
+    error that must stop it. While its `seal` is set, it expects its cluster to be replaced. The `rollout` of a
+    class gets the offers in the reports.
     """
 
     def __init__(
@@ -76,9 +79,10 @@ class Peers:
         repair: str,
         stop: Callable[[ServiceError], None],
         seal: Seal,
+        rollout: Rollout | None,
     ) -> None:
         self.mismatch: Mismatch | None = None
-        self._seal = seal
+        self._seal, self._rollout = seal, rollout
         self._name = name
         self._nodes = frozenset(nodes)
         self._member = member
@@ -167,7 +171,7 @@ class Peers:
     def report_received(self, sender: str, data: bytes) -> None:
         """Handle a report. Raises ValueError if the connection must end."""
         report = self._open(sender, data)
-        difference = self._roster.origin.difference(report.origin)
+        difference = self._roster.origin.difference(report.origin) or self._difference_in_code(report)
         if difference is not None:
             raise ValueError(f"{sender} is of another cluster: {difference}; {MANUAL}")
         if report.wire_protocol < _common_protocol(self._roster):
@@ -183,6 +187,8 @@ class Peers:
                 self._remember(sender, report.lineage)
             if self._faults.trusts_peers:
                 self._members_of[sender] = report.members
+            if self._rollout is not None:
+                self._rollout.hear(sender, report.offer)
             self._spoken[sender], self._finished[sender] = report.wire_protocol, _common_protocol(report)
             self.check_upgrade()
         except StorageFailed as error:
@@ -201,6 +207,12 @@ class Peers:
             if report.successors and sender == self._member.leader:
                 self._member.leader_resigned(report.successors)
 
+    def _difference_in_code(self, report: _Report) -> str | None:
+        difference = None if self._rollout is None else self._rollout.difference(report.offer)
+        if self._rollout is None or report.offer is None:
+            return difference or self._roster.origin.difference_in_commands(report.origin)
+        return difference
+
     def superseded(self, peer: str, reason: str) -> None:
         """Stop for good once enough members say that another cluster has replaced this one."""
         self._superseders.add(peer)
@@ -209,10 +221,10 @@ class Peers:
                 self._stop_for_good(StorageRefused(reason), REPLACED)
 
     def _report(self, results: Checksums) -> bytes:
-        roster = self._roster
+        roster, offer = self._roster, None if self._rollout is None else self._rollout.offer()
         known = roster.origin, roster.lineage, roster.sightings, self._member.members, results, roster.is_copy
         later = roster.is_upgraded, wall_clock(), self._member.successors, WIRE_PROTOCOL, roster.is_current
-        report = _encode(_Report(*known, *later))
+        report = _encode(_Report(*known, *later, offer))
         return _encode(_Sealed(report, self._faults.sign_report(report)))
 
     def _open(self, sender: str, data: bytes) -> _Report:

@@ -10,6 +10,7 @@ from typing import Any, Protocol
 from ..protocols import ReplicationProtocol
 from ..raft import Config
 from .client import Client
+from .faults import CrashFaults, FaultModel
 from .machine import StateMachine
 from .members.core_member import MAX_STATE_BYTES, CoreMember
 from .members.member import Member
@@ -84,6 +85,10 @@ class Consensus(Protocol):
         """
         ...
 
+    def make_faults(self, nodes: Mapping[str, str], cluster: str) -> FaultModel:
+        """Return the fault model of a member."""
+        ...
+
     def make_client(self, nodes: Mapping[str, str], cluster: str, tls: Tls | None, local: Local) -> ServiceClient:
         """Return the client for a replica's own program. `local` calls that replica directly."""
         ...
@@ -121,6 +126,9 @@ class Raft:
         if founders is None:
             founders = {} if self.is_joining else nodes
         return RaftMember(name, nodes, machine, recovered, self.config, founders=founders, trace=self.trace)
+
+    def make_faults(self, nodes: Mapping[str, str], cluster: str) -> FaultModel:
+        return CrashFaults()
 
     def make_client(self, nodes: Mapping[str, str], cluster: str, tls: Tls | None, local: Local) -> ServiceClient:
         return Client(nodes, cluster=cluster, tls=tls, local=local)
@@ -166,6 +174,9 @@ class Replicated:
         founders: Mapping[str, str] | None = None,
     ) -> Member:
         return CoreMember(self.protocol, name, nodes, machine, recovered, self.trace, self.commuting)
+
+    def make_faults(self, nodes: Mapping[str, str], cluster: str) -> FaultModel:
+        return CrashFaults()
 
     def make_client(self, nodes: Mapping[str, str], cluster: str, tls: Tls | None, local: Local) -> ServiceClient:
         return Client(nodes, cluster=cluster, tls=tls, local=local)

@@ -21,6 +21,7 @@ from typing import Any
 
 from .admission import Admission, Beginning, Salvaged
 from .checkpoints import Checkpoints
+from .classes.rollout import Rollout
 from .errors import ServiceError, StorageDamaged
 from .exports import Exports
 from .logs import Log, failure_fields
@@ -197,6 +198,8 @@ class Replica(Receiver):
     def status(self) -> dict[str, object]:
         """Return `role`, `leader`, `applied` and more of this started replica, as JSON values."""
         status = {"name": self.name, **self._member.status(), "machine": self._admission.machine_class}
+        if self._rollout is not None:
+            status |= self._rollout.status(self._member.members)
         if self._peers.mismatch is not None:
             status["disagrees"] = {"on": self._peers.mismatch.place, "with": list(self._peers.mismatch.peers)}
         if self._peers.awaited:
@@ -302,7 +305,11 @@ class Replica(Receiver):
         admission = self._admission
         member, roster = self._member, self._roster = admission.admit(recovered, self._seal, self._stop)
         self._router.member = member
-        self._peers = Peers(self.name, self.nodes, member, roster, admission.repair, self._stop, self._seal)
+        history = admission.history
+        self._rollout = None if history is None else Rollout(self.name, history, self.submit, self.log)
+        self._peers = Peers(
+            self.name, self.nodes, member, roster, admission.repair, self._stop, self._seal, self._rollout
+        )
         self._transport = Transport(self._identity, self, self._peers, self._protocol.frame_limit)
         member.address_in_use = self._transport.address_in_use
         self._keeper = StateKeeper(member, self._transport, self._deliver, self._stop, self._save_again)
@@ -359,6 +366,8 @@ class Replica(Receiver):
                 await self._round()
                 self._keeper.pauses.end()
             self._report()
+            if self._admission.history is not None:
+                self._admission.history.record(is_last=True)
             self._roster.end_run()
         except Exception as error:
             reason = str(error)
@@ -368,6 +377,8 @@ class Replica(Receiver):
             self._router.is_serving = False
             if self._timer is not None:
                 self._timer.cancel()
+            if self._rollout is not None:
+                self._rollout.close()
             member.close(reason)
             await self._keeper.close()
             await self._transport.close()
@@ -404,6 +415,10 @@ class Replica(Receiver):
             self._transport.send_report(report)
         if self._failure is not None:
             raise self._failure
+        if self._rollout is not None and self._rollout.advance(self._member.members):
+            self._admission.note_class()
+            # A restart from this checkpoint no longer needs the previous version.
+            self._checkpoints.make_due()
         if self._reported_at - self._sightings_saved_at > SIGHTINGS_SECONDS:
             self._sightings_saved_at = self._reported_at
             self._roster.save()
@@ -451,7 +466,7 @@ class Replica(Receiver):
             self._keeper.delete_unused()
         if member.addresses is not self._connected:
             await self._follow_membership()
-        if self._checkpoints.is_due() and self._failure is None:
+        if self._checkpoints.is_due() and self._failure is None and not self._admission.is_replaying:
             await self._checkpoints.begin()
 
     async def _save_again(self) -> None:

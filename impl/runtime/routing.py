@@ -6,12 +6,14 @@ from collections.abc import Callable, Collection
 
 import msgspec  # pyright: ignore[reportMissingImports]
 
+from .classes.service import SWITCH
 from .coordination import WAIT_STARTS
 from .errors import ServiceError, StorageFailed
 from .exports import BARRIER, EXPORT_KINDS, Exports
 from .limits import Limit
 from .logs import Log
 from .members.member import Member
+from .members.sessions import ENVELOPE_BYTES
 from .metrics import Counters
 from .network.requests import KINDS, MAX_RESULT_BYTES, Answer, Kind, Status, pack_head, started_notice, unpack
 from .network.transport import Incoming
@@ -71,7 +73,8 @@ class Router:
                 status, result = Status.UNDECIDED, b""
             connection.send(pack_head(number, status), result)
 
-        if kind in _ADMINISTRATIVE or body == BARRIER:
+        is_switch = self._administrators is not None and body.startswith(SWITCH, ENVELOPE_BYTES)
+        if kind in _ADMINISTRATIVE or body == BARRIER or is_switch:
             self._administer(connection, kind, body, answer)
         else:
             self._request(connection.sender, kind, body, answer)
@@ -87,7 +90,7 @@ class Router:
                 self._seal.request_received(connection, body, answer, bool(connection.certified & (named or set())))
             except StorageFailed as error:
                 self._stop(error)
-        elif kind is _SUBMIT:
+        elif kind is _SUBMIT and body == BARRIER:
             self._request(connection.sender, kind, body, self._exports.capturing(connection, answer))
         elif kind in EXPORT_KINDS:
             self._exports.request_received(connection, kind, body, answer)

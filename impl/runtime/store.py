@@ -24,7 +24,7 @@ from .errors import (
     OutcomeUnknown,
     ServiceError,
 )
-from .keyvalue import KeyValueClient, Submitter
+from .keyvalue import NO_STORE_YET, KeyValueClient, Submitter
 from .logs import LOGGER
 
 FIRST_POLL_SECONDS, LAST_POLL_SECONDS = 0.01, 0.25
@@ -289,7 +289,7 @@ class AsyncStore:
                 return msgspec.msgpack.decode(await call(encoded, timeout), type=result)
             except CommandFailed as error:
                 # The request is valid, so the store does not know its kind yet, and has changed nothing.
-                if error.kind != "ValidationError":
+                if error.kind != "ValidationError" and error.text != NO_STORE_YET:
                     raise
                 if time.monotonic() > deadline:
                     raise NotUpgraded(

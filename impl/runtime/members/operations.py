@@ -211,7 +211,7 @@ class Executor:
             if len(current) < self._config.witness:
                 # Older members take a current reading for a forged one.
                 return bundle._replace(readings=[reading for reading in bundle.readings if not reading.ages])
-            self.clock.set_current(True)
+            self.clock.become_current()
         return bundle
 
     def _take_time(self, readings: Sequence[Reading]) -> None:
@@ -257,7 +257,7 @@ class Executor:
                 keyring = self._signer.keyring
                 signature = keyring.sign(signed_reading(self._signer.cluster, now, ages))
                 self._reading = Reading(now, keyring.member, signature + ages)
-        return _encode(ClockAnswer(self._reading, self.clock.need))
+        return _encode(ClockAnswer(self._reading, self.clock.lasting_need))
 
     def failures_of(self, client: str) -> bytes:
         """Return the encoded `Failures` of a client's last request."""

@@ -25,7 +25,7 @@ import msgspec  # pyright: ignore[reportMissingImports]
 from ..clock import NOT_UPGRADED, AgreedClock, LocalClock, Need
 from ..errors import MachineFailed
 from ..logs import LOGGER, exception_fields
-from ..machine import Readable, StateMachine
+from ..machine import Readable, StateMachine, is_outcome
 from ..network.requests import Status
 from ..timers import Ages, decode_ages
 from .results import Results
@@ -179,7 +179,7 @@ class Sessions:
 
     def stamp(self, enveloped: bytes) -> bytes:
         """Return an accepted envelope, with a time stamp if the state machine takes a context."""
-        if not (self.clock.need and self.has_time):
+        if not ((self.clock.need or (self.clock.lasting_need and self.is_current)) and self.has_time):
             return enveloped
         name = CURRENT_STAMP_SESSION if self.is_current else STAMP_SESSION
         return _STAMP.pack(name, self.local_clock.now()) + enveloped
@@ -250,7 +250,7 @@ class Sessions:
         name, microseconds = _STAMP.unpack_from(stamped)
         self.clock.advance(microseconds)
         if name == CURRENT_STAMP_SESSION and not self.clock.is_current:
-            self.clock.set_current(True)
+            self.clock.become_current()
         return inner
 
     def save(self) -> bytes:
@@ -318,7 +318,7 @@ def split_failure(description: bytes) -> tuple[bytes, bytes]:
     return kind, text
 
 
-def _describe(error: Exception) -> bytes:
+def _describe(error: BaseException) -> bytes:
     try:
         text = str(error)[:MAX_FAILURE_CHARACTERS]
     except Exception:
@@ -332,7 +332,9 @@ def _attempt(operation: Callable[[bytes], bytes], argument: bytes) -> Applied:
         result = operation(argument)
         if not isinstance(result, bytes):
             raise TypeError(f"the state machine returned {type(result).__name__}, not bytes")
-    except Exception as error:
+    except BaseException as error:
+        if not is_outcome(error):
+            raise
         level = logging.DEBUG if NOT_UPGRADED in getattr(error, "__notes__", ()) else logging.ERROR
         LOGGER.log(level, "the state machine raised", extra=exception_fields(error))
         return _OUT_OF_MEMORY if isinstance(error, MemoryError) else Applied(Verdict.FAILED, _describe(error))

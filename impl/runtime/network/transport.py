@@ -10,7 +10,7 @@ import asyncio
 import resource
 import sys
 from abc import ABC, abstractmethod
-from collections.abc import Mapping
+from collections.abc import Callable, Mapping
 from typing import Protocol
 
 from ..errors import ServiceError, reason_of
@@ -168,6 +168,12 @@ class Outgoing(Dialled):
     def message_received(self, frame: bytes) -> None:
         raise ValueError("a member answers on a connection of its own")
 
+    def _give_up(self) -> None:
+        if self._owner.is_paused(self.dest):
+            self._unanswered_beats = 1
+        else:
+            super()._give_up()
+
     def closed(self, error: Exception | None) -> None:
         super().closed(error)
         if isinstance(error, Superseded):
@@ -181,6 +187,8 @@ class Transport:
         self.identity = identity
         self.receiver = receiver
         self.gatekeeper = gatekeeper
+        self.is_paused: Callable[[str], bool] = lambda _peer: False
+        """Returns True for a member whose silence is no reason to replace the connection to it."""
         self.frame_limit = frame_limit
         self.log = Log(member=identity.name)
         self.connecting = self.accepting = None

@@ -16,7 +16,7 @@ from collections.abc import Callable, Iterable, Iterator, Sequence
 from datetime import date, datetime, time, timedelta, timezone
 from decimal import Decimal
 from enum import Enum, Flag
-from functools import reduce
+from functools import cache, partial, reduce
 from operator import attrgetter, or_
 from typing import Any, NamedTuple
 from uuid import UUID
@@ -76,6 +76,15 @@ def classes_of(service: type) -> dict[str, type]:
         pending += [(inner, place and where) for inner, where in _places_in(kind, is_required=bool(place))]
         pending += [(subclass, "") for subclass in _subclasses(kind)]
     return found
+
+
+def annotated_classes(kinds: Iterable[type]) -> set[type]:
+    """Return `kinds`, and the classes that the annotations of the records among them mention, directly or not."""
+    found = list(kinds)
+    for kind in found:
+        if _is_own(kind):
+            found += {inner for inner, _ in _places_in(kind, is_required=False)}.difference(found)
+    return set(found)
 
 
 def _name_of(kind: type, service: type) -> str:
@@ -143,7 +152,8 @@ def immutable_of(kind: type) -> Immutable | None:
         return Immutable(lambda row: [*row._fields, *row], lambda *items: _join_row(kind, dict(pairs_in(items))))
     options: Any = getattr(kind, "__struct_config__", None) or getattr(kind, "__dataclass_params__", None)
     if options.frozen and options.eq:
-        return Immutable(attributes_of, lambda *items: fill_record(new_instance(kind), dict(pairs_in(items))))
+        make = maker_of(kind)
+        return Immutable(attributes_of, lambda *items: fill_record(make(), items))
     return None
 
 
@@ -172,20 +182,25 @@ def attributes_of(record: Any) -> list[Any]:
     """Return the names of a record's attributes, followed by their values."""
     found = getattr(record, "__dict__", {})
     if hasattr(record, "__slots__"):
-        slots = [name for kind in type(record).__mro__ for name, one in vars(kind).items() if _is_slot(name, one)]
-        found = {name: getattr(record, name) for name in slots if hasattr(record, name)} | found
+        found = {name: getattr(record, name) for name in slots_of(type(record)) if hasattr(record, name)} | found
     return [*found, *found.values()]
+
+
+@cache
+def slots_of(kind: type) -> list[str]:
+    """Return the names of the slots of a class."""
+    return [name for base in kind.__mro__ for name, one in vars(base).items() if _is_slot(name, one)]
 
 
 def _is_slot(name: str, attribute: object) -> bool:
     return inspect.ismemberdescriptor(attribute) and not name.startswith("__")
 
 
-def new_instance(kind: type) -> Any:
-    """Return an empty container, or a record that `fill_record` must complete."""
+def maker_of(kind: type) -> Callable[[], Any]:
+    """Return a function that makes an empty container, or a record that `fill_record` must complete."""
     if issubclass(kind, msgspec.Struct):
-        return kind(**dict.fromkeys(kind.__struct_fields__))
-    return kind() if kind in CONTAINERS else object.__new__(kind)
+        return partial(kind, **dict.fromkeys(kind.__struct_fields__))
+    return kind if kind in CONTAINERS else partial(object.__new__, kind)
 
 
 def pairs_in(items: Sequence[Any]) -> Iterator[tuple[Any, Any]]:
@@ -209,9 +224,9 @@ def fields_of(kind: Any) -> dict[str, Callable[[], Any] | None]:
     return found
 
 
-def fill_record(record: Any, attributes: dict[str, Any]) -> Any:
-    """Set the attributes of a record, and return it."""
+def fill_record(record: Any, items: Sequence[Any]) -> Any:
+    """Set the attributes of a record to those that `attributes_of` has returned, and return it."""
     slots = getattr(record, "__struct_fields__", ())
-    for name, value in attributes.items():
+    for name, value in pairs_in(items):
         (msgspec.structs.force_setattr if name in slots else object.__setattr__)(record, name, value)
     return record

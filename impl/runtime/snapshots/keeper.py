@@ -38,6 +38,7 @@ class StateKeeper:
         self._repairs = Repairs(member, self._transfers, self._needed, save_again, transport.log)
         self._transfers.before_upload = self._check
         self.pauses = Pauses(transport.identity.name, self._announce, is_byzantine=member.faults.votes_on_states)
+        transport.is_paused = self.pauses.is_paused
         member.states.before_pause = self.pauses.begin
         # The references in the latest checkpoint and the records after it, and the last ones sent to each peer.
         self._stored: set[bytes] = set()

@@ -7,7 +7,16 @@ from collections.abc import Callable, Collection, Iterable
 from enum import Enum, Flag
 from typing import Any, NamedTuple
 
-from .classes import BUILT_IN, Immutable, annotations_of, classes_of, fields_of, immutable_of, is_abstract, pairs_in
+from .classes import (
+    BUILT_IN,
+    Immutable,
+    annotated_classes,
+    annotations_of,
+    classes_of,
+    fields_of,
+    immutable_of,
+    is_abstract,
+)
 
 SERVICE = ""
 """The name of the service's own class."""
@@ -33,6 +42,8 @@ class Classes:
         }
         # The fields of each record that the adopted layouts lack, with the functions that make their defaults.
         self._new_fields: dict[str, dict[str, Callable[[], Any]]] = {}
+        # For a class and its saved attributes: all attributes, each with its place among the new and saved values.
+        self._orders: dict[tuple[str, tuple[str, ...]], dict[str, int]] = {}
 
     def layouts(self, used: Collection[type]) -> list[Layout]:
         """Describe the service and the `used` classes, which have instances in the state."""
@@ -44,6 +55,26 @@ class Classes:
             mentions = [(field, sorted({names[one] for one in classes if one in names})) for field, classes in fields]
             found.append(Layout(name, self._form(kind), mentions))
         return found
+
+    def declared(self) -> set[type]:
+        """Return the records and enumerations that the service's annotations lead to."""
+        mentioned = [kind for classes in annotations_of(self._service).values() for kind in classes]
+        return (annotated_classes(mentioned) & self.names.keys()) - BUILT_IN
+
+    def require_successor(self, later: Classes) -> bool:
+        """Raise TypeError unless `later` can load the declared classes. Return True if it has the very same ones."""
+        bases = tuple(self.declared())
+        used = {kind for kind in self.names if issubclass(kind, bases)}
+        # A record in an attribute without a precise annotation must not keep the code of the earlier version either.
+        has_namesakes = any(later._by_name.get(name, kind) is not kind for kind, name in self.names.items())
+        is_shared = used <= later.names.keys() and not has_namesakes
+        if is_shared:
+            self.names |= {kind: later.names[kind] for kind in used}
+        later.adopt(self.layouts(used))
+        for kind in used:
+            for member in kind if issubclass(kind, Enum) else ():
+                later.immutables[later.find(self.names[kind])].join(*self.immutables[kind].split(member))
+        return is_shared
 
     def adopt(self, layouts: Collection[Layout]) -> None:
         """Prepare to load a state with these layouts. Raises TypeError if a class has changed too much."""
@@ -78,10 +109,16 @@ class Classes:
         """Return the saved names and values of an instance of the class `name`, with the defaults of new fields."""
         if name not in self._new_fields:
             return items
-        found = {field: make() for field, make in self._new_fields[name].items()} | dict(pairs_in(items))
-        # The order is that of a new instance, so that members save the same bytes however they got the instance.
-        ordered = {field: found[field] for field in fields_of(self._by_name[name]) if field in found} | found
-        return [*ordered, *ordered.values()]
+        defaults, half = self._new_fields[name], len(items) // 2
+        saved = tuple(items[:half])
+        if (name, saved) not in self._orders:
+            # The order is that of a new instance, so that members save the same bytes however they got the instance.
+            places = {field: place for place, field in enumerate([*defaults, *saved])}
+            self._orders[name, saved] = {
+                one: places[one] for one in fields_of(self._by_name[name]) if one in places
+            } | places
+        order, values = self._orders[name, saved], [make() for make in defaults.values()] + items[half:]
+        return [*order, *map(values.__getitem__, order.values())]
 
     def _form(self, kind: type) -> str:
         if issubclass(kind, Enum):

@@ -8,12 +8,20 @@ for each mutable object:
 Node 0 is the service. An item is a plain value, `[n]` for node n, or `[None, name, items…]` for an immutable object.
 Immutable objects have no nodes, because replicas may differ in which equal ones they share. A mapping or a record has
 its keys first, then its values. Sets are sorted, so equal states have equal bytes in every process.
+
+An immutable object that is nested too deeply moves to a table, and `[None, "<shared>", its digest]` takes its place. So
+a long chain needs no recursion, and its links are saved once. The table is the last node. It makes the format 3.
 """
 
 from __future__ import annotations
 
+import gc
+import hashlib
+import math
 from collections import defaultdict, deque
-from collections.abc import Collection, Iterable, Iterator
+from collections.abc import Callable, Collection, Generator, Iterator
+from contextlib import contextmanager
+from enum import Enum
 from typing import Any
 
 import msgspec  # pyright: ignore[reportMissingImports]
@@ -25,48 +33,108 @@ from .classes import (
     SUPPORTED,
     attributes_of,
     fill_record,
-    new_instance,
+    maker_of,
     pairs_in,
 )
 from .layouts import SERVICE, Classes, Layout
 from .parts import encode_slices, merge_slices
 
-FORMAT = 2
+FORMAT, FORMAT_WITH_TABLE = 2, 3
+NESTING = 8
+"""The height at which an immutable object moves to the table."""
+RELEASED_NESTING = 200
+"""The height while a member may run release 47da3c2, which has no table and fails not far above this."""
+PROGRESS_OBJECTS = 2**15
+_SHARED = "<shared>"
 _CLASS, _LONG_INT, _RAW_TEXT = "<class>", "<long int>", "<raw text>"
 """The names of items for the factory of a `defaultdict`, and for plain values that MessagePack cannot hold."""
 
 
-def save_objects(service: object, fields: Collection[str]) -> Iterator[bytes]:
-    """Return the attributes `fields` of `service` in parts, which later changes do not alter. Raises TypeError."""
-    flat = _Flattener(service).flatten(fields)
+class TooLarge(Exception):
+    """A state has more items than its digest may cost."""
+
+
+def save_objects(
+    service: object, fields: Collection[str], nesting: int = NESTING, progress: Callable[[], None] = lambda: None
+) -> Iterator[bytes]:
+    """Return the attributes `fields` of `service` in parts, which later changes do not alter. Raises TypeError.
+
+    `progress` is called after every PROGRESS_OBJECTS objects.
+    """
+    return _parts(_Flattener(service, nesting, progress).flatten(fields))
+
+
+def digest_objects(service: object, fields: Collection[str], max_bytes: float) -> bytes:
+    """Return a digest of what `save_objects` saves, or b"" if equal states may have different bytes.
+
+    Raises TypeError, and TooLarge soon after the state turns out to exceed `max_bytes`.
+    """
+    flattener, digest = _Flattener(service, NESTING, lambda: None, max_bytes), hashlib.sha256()
+    for part in _parts(flattener.flatten(fields)):
+        digest.update(part)
+        if (max_bytes := max_bytes - len(part)) < 0:
+            raise TooLarge
+    return digest.digest() if flattener.is_canonical else b""
+
+
+def load_objects(
+    service: object, state: bytes | memoryview, progress: Callable[[], None] = lambda: None
+) -> dict[str, Any]:
+    """Return the attributes in a saved state of `service`. Raises TypeError or ValueError."""
+    with _without_collection():
+        return _Builder(service, progress).build(msgspec.msgpack.decode(state, type=list))
+
+
+def _parts(flat: list[Any]) -> Iterator[bytes]:
     return merge_slices(encode_slices(flat, _encode), len(flat), is_map=False)
 
 
-def load_objects(service: object, state: bytes) -> dict[str, Any]:
-    """Return the attributes in a saved state of `service`. Raises TypeError or ValueError."""
-    return _Builder(service).build(msgspec.msgpack.decode(state, type=list))
+@contextmanager
+def _without_collection() -> Generator[None]:
+    """Pause the cyclic garbage collector, which would scan the whole state again and again."""
+    was_enabled = gc.isenabled()
+    gc.disable()
+    try:
+        yield
+    finally:
+        if was_enabled:
+            gc.enable()
 
 
 class _Flattener(Classes):
-    def __init__(self, service: object) -> None:
+    def __init__(
+        self, service: object, nesting: int, progress: Callable[[], None], max_bytes: float = math.inf
+    ) -> None:
         super().__init__(type(service))
+        self.is_canonical = True
         self._instance = service
+        self._nesting, self._progress, self._spare_bytes = nesting, progress, max_bytes
         self._used: set[type] = set()
         self._references = {id(service): (0,)}
         # The objects that have a number, but no node yet, each with the attribute that leads to it.
         self._pending: deque[tuple[Any, str]] = deque()
         self._place = ""
+        self._objects = self._mentions = 0
+        # The height and item of each entry by its digest, and by address the object, its stand-in and its height.
+        self._table: dict[bytes, tuple[int, Any]] = {}
+        self._known: dict[int, tuple[Any, Any, int]] = {}
+        self._open: set[int] = set()
 
     def flatten(self, fields: Collection[str]) -> list[Any]:
         flat: list[Any] = [FORMAT, None, SERVICE, 2 * len(fields), *fields]
-        for name in fields:
-            self._place = f"{self._service.__name__}.{name}"
-            flat.append(self._item(getattr(self._instance, name)))
-        while self._pending:
-            value, self._place = self._pending.popleft()
-            items = self._content(value)
-            flat += self.names[type(value)], len(items)
-            flat += items
+        with _without_collection():
+            for name in fields:
+                self._place = f"{self._service.__name__}.{name}"
+                flat += self._items([getattr(self._instance, name)])
+            while self._pending:
+                value, self._place = self._pending.popleft()
+                items = self._content(value)
+                flat += self.names[type(value)], len(items)
+                flat += items
+        if self._table:
+            entries = sorted((height, digest, item) for digest, (height, item) in self._table.items())
+            flat[0] = FORMAT_WITH_TABLE
+            flat += _SHARED, len(entries), *[entry[1:] for entry in entries]
         flat[1] = self.layouts(self._used)
         return flat
 
@@ -76,28 +144,92 @@ class _Flattener(Classes):
             return self._items(attributes_of(value))
         if kind is bytearray:
             return [bytes(value)]
+        if len(value) > self._spare_bytes:
+            raise TooLarge
+        mentions = self._mentions
         items = self._items([*value, *value.values()] if kind in MAPPINGS else value)
         if kind is set:
-            items.sort(key=repr)
+            self._sort(items, mentions)
         elif kind is deque:
             items.append(value.maxlen)
         elif kind is defaultdict:
             items.append(value.default_factory and (None, _CLASS, self._name(value.default_factory)))
         return items
 
-    def _items(self, values: Iterable[Any]) -> list[Any]:
-        return [value if type(value) in ATOMS else self._item(value) for value in values]
+    def _sort(self, items: list[Any], mentions: int) -> None:
+        """Sort the items of a set. Mutable objects among them are numbered in the set's own order."""
+        items.sort(key=repr)
+        self.is_canonical &= len(items) <= 1 or self._mentions == mentions
 
-    def _item(self, value: Any) -> Any:
-        kind = type(value)
-        if kind in ATOMS:
-            return value
-        if kind in self.immutables:
-            items = self._items(self.immutables[kind].split(value))
-            return None, self._name(kind), *(sorted(items, key=repr) if kind is frozenset else items)
+    def _count(self, items: int) -> None:
+        self._objects += 1
+        self._spare_bytes -= items + 2
+        if self._spare_bytes < 0:
+            raise TooLarge
+        if not self._objects % PROGRESS_OBJECTS:
+            self._progress()
+
+    def _items(self, values: Collection[Any]) -> list[Any]:
+        self._count(len(values))
+        if ATOMS.issuperset(map(type, values)):
+            return list(values)
+        immutables = self.immutables
+        return [
+            one if (kind := type(one)) in ATOMS else self._immutable(one) if kind in immutables else self._mutable(one)
+            for one in values
+        ]
+
+    def _immutable(self, value: Any) -> Any:
+        """Return the item for an immutable object. It walks the nested ones from left to right, without recursion."""
+        if id(value) in self._known:
+            return self._known[id(value)][1]
+        outer: list[tuple[Any, Iterator[Any], list[Any], int, int]] = []
+        rest, items, height, mentions = iter(self.immutables[type(value)].split(value)), [], 1, self._mentions
+        while True:
+            for one in rest:
+                if type(one) in ATOMS:
+                    items.append(one)
+                elif type(one) not in self.immutables:
+                    items.append(self._mutable(one))
+                elif id(one) in self._known:
+                    _, item, below = self._known[id(one)]
+                    items.append(item)
+                    height = max(height, below + 1)
+                elif id(one) in self._open:
+                    raise TypeError(f"{self._place}: a frozen {type(one).__name__} contains itself")
+                else:
+                    self._open.add(id(one))
+                    outer.append((value, rest, items, height, mentions))
+                    value, rest = one, iter(self.immutables[type(one)].split(one))
+                    items, height, mentions = [], 1, self._mentions
+                    break
+            else:
+                item, below = self._joined(value, items, height, mentions), height
+                if not outer:
+                    return item
+                self._open.remove(id(value))
+                value, rest, items, height, mentions = outer.pop()
+                items.append(item)
+                height = max(height, below + 1)
+
+    def _joined(self, value: Any, items: list[Any], height: int, mentions: int) -> Any:
+        self._count(len(items))
+        if type(value) is frozenset:
+            self._sort(items, mentions)
+        item: Any = None, self._name(type(value)), *items
+        if height >= self._nesting:
+            digest = hashlib.sha256(_encode([item])).digest()
+            self._table[digest] = height, item
+            item = None, _SHARED, digest
+        if height >= self._nesting or isinstance(value, Enum):
+            self._known[id(value)] = value, item, height
+        return item
+
+    def _mutable(self, value: Any) -> tuple[int]:
+        self._mentions += 1
         reference = self._references.get(id(value))
         if reference is None:
-            self._name(kind)
+            self._name(type(value))
             reference = self._references[id(value)] = (len(self._references),)
             self._pending.append((value, self._place))
         return reference
@@ -129,33 +261,55 @@ def _escaped(item: Any) -> Any:
 
 
 class _Builder(Classes):
-    def __init__(self, service: object) -> None:
+    def __init__(self, service: object, progress: Callable[[], None]) -> None:
         super().__init__(type(service))
         self._objects: list[Any] = [service]
+        self._progress, self._built = progress, 0
+        # The entries of the table that are not built yet, lowest first, and the others.
+        self._entries: Iterator[Any] = iter(())
+        self._shared: dict[bytes, Any] = {}
 
     def build(self, flat: list[Any]) -> dict[str, Any]:
-        if flat[:1] != [FORMAT]:
-            raise ValueError(f"this is not a state of format {FORMAT}")
+        if flat[:1] not in ([FORMAT], [FORMAT_WITH_TABLE]):
+            raise ValueError(f"this is not a state of format {FORMAT} or {FORMAT_WITH_TABLE}")
         self.adopt(msgspec.convert(flat[1], list[Layout]))
         at, nodes = 2, list[tuple[str, slice]]()
         while at < len(flat):
             end = at + 2 + flat[at + 1]
             nodes.append((flat[at], slice(at + 2, end)))
             at = end
-        self._objects += [new_instance(self.find(name)) for name, _ in nodes[1:]]
-        contents = list(zip(self._objects, nodes, strict=True))
+        if flat[0] == FORMAT_WITH_TABLE:
+            self._entries = iter(flat[nodes.pop()[1]])
+        makers = {name: maker_of(self.find(name)) for name in dict.fromkeys(name for name, _ in nodes[1:])}
+        self._objects += [makers[name]() for name, _ in nodes[1:]]
+        containers: list[tuple[Any, slice]] = []
+        for value, (name, items) in zip(self._objects[1:], nodes[1:], strict=True):
+            if type(value) in CONTAINERS:
+                containers.append((value, items))
+            else:
+                fill_record(value, self.complete(name, self._values(flat[items])))
         # A record that is a key must have its attributes before it is hashed.
-        for value, (name, items) in sorted(contents[1:], key=lambda one: type(one[0]) in CONTAINERS):
-            _fill(value, self.complete(name, self._values(flat[items])))
+        for value, items in containers:
+            _fill(value, self._values(flat[items]))
         return dict(pairs_in(self._values(flat[nodes[0][1]])))
 
     def _values(self, items: list[Any]) -> list[Any]:
+        self._built += 1
+        if not self._built % PROGRESS_OBJECTS:
+            self._progress()
+        if list not in map(type, items):
+            return items
         return [self._value(item) if type(item) is list else item for item in items]
 
     def _value(self, item: list[Any]) -> Any:
         if len(item) == 1:
             return self._objects[item[0]]
         _, name, *items = item
+        if name == _SHARED:
+            while items[0] not in self._shared:
+                digest, entry = next(self._entries)
+                self._shared[digest] = self._value(entry)
+            return self._shared[items[0]]
         if name == _CLASS:
             return self.find(items[0])
         if name == _LONG_INT:
@@ -176,7 +330,5 @@ def _fill(value: Any, items: list[Any]) -> None:
         value.__init__(items[:-1], items[-1])
     elif kind is set:
         value.update(items)
-    elif kind in CONTAINERS:
-        value.extend(items[0] if kind is bytearray else items)
     else:
-        fill_record(value, dict(pairs_in(items)))
+        value.extend(items[0] if kind is bytearray else items)

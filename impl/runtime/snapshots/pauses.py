@@ -2,7 +2,8 @@
 
 These methods run on the event loop. A thread would not help, because an encoder written in C holds the interpreter's
 lock, and some state machines must stay in one thread. So a member announces the pause. The others stop their timers if
-it leads, or if they have no quorum without it, until it resumes or the announced time is over.
+it leads, or if they have no quorum without it, until it resumes or the announced time is over. A class
+repeats the announcement as long as its saving advances, so its state may take any time.
 """
 
 from __future__ import annotations
@@ -30,20 +31,21 @@ class Pauses:
         self._is_byzantine = is_byzantine
         self._paused_until: dict[str, float] = {}
         self._began_at: float | None = None
-        self._trusts_until = 0.0
+        self._trusts_until = self._last_seconds = 0.0
 
     def begin(self, state_bytes: int) -> None:
         """Announce that this member is about to save or load a state of about this size."""
         if self._began_at is None:
             self._began_at = time.monotonic()
-        self._announce(PAUSE + _SECONDS.pack(min(MAX_SECONDS, BASE_SECONDS + state_bytes // BYTES_PER_SECOND)))
+        expected = max(state_bytes // BYTES_PER_SECOND, int(2 * self._last_seconds))
+        self._announce(PAUSE + _SECONDS.pack(min(MAX_SECONDS, BASE_SECONDS + expected)))
 
     def end(self) -> None:
         """Announce the end of this member's pause, if there is one."""
         if self._began_at is not None:
             now = time.monotonic()
             self._trusts_until = max(self._trusts_until, now + TRUST_FACTOR * (now - self._began_at))
-            self._began_at = None
+            self._began_at, self._last_seconds = None, now - self._began_at
             self._announce(PAUSE + _SECONDS.pack(0))
 
     def frame_received(self, sender: str, body: bytes) -> None:
@@ -51,6 +53,10 @@ class Pauses:
         if len(body) != _SECONDS.size:
             raise ValueError("a malformed announcement of a pause")
         self._paused_until[sender] = time.monotonic() + min(MAX_SECONDS, _SECONDS.unpack(body)[0])
+
+    def is_paused(self, peer: str) -> bool:
+        """Return True during a pause that `peer` has announced."""
+        return peer in self._paused_until and self._paused_until[peer] > time.monotonic()
 
     def stops_timers(self, leader: str | None, voters: Collection[str], connected: Callable[[str], bool]) -> bool:
         """Return True if this member's timers must wait for a paused peer."""

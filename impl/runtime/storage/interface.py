@@ -12,9 +12,20 @@ from dataclasses import dataclass
 from pathlib import Path
 from typing import Protocol, runtime_checkable
 
-NOTES = "member.json", "location", "stopped", "replaced", "sealed", "upgraded", "machine", "bodies"
+NOTES = (
+    "member.json",
+    "location",
+    "stopped",
+    "replaced",
+    "sealed",
+    "upgraded",
+    "machine",
+    "bodies",
+    "versions",
+    "results",
+)
 """The names of all notes; see `Notebook`."""
-MEMBER, LOCATION, STOPPED, REPLACED, SEALED, UPGRADED, MACHINE, BODIES = NOTES
+MEMBER, LOCATION, STOPPED, REPLACED, SEALED, UPGRADED, MACHINE, BODIES, VERSIONS, RESULTS = NOTES
 
 
 @dataclass(frozen=True, slots=True)

@@ -4,7 +4,7 @@
     location      identifies the folder's files, so that a copy is noticed; after a clean stop, also member.json
     upgraded      exists once every member has run a version that has these notes; it names their wire protocol
     machine       the class of the state machine, so that no command replays the log on another
-    bodies        digests of the bodies of a service class's commands; see `versions`
+    versions, results   the history of a service class; see `classes.history`. Release 47da3c2 wrote `bodies` instead
     stopped       the reason why the member must not start again
     replaced      the same, if the reason is that another cluster has taken the place of this one
 
@@ -14,6 +14,7 @@ A folder that lacks these notes takes the settings of its next start.
 from __future__ import annotations
 
 from collections.abc import Collection
+from typing import TypeVar
 
 import msgspec  # pyright: ignore[reportMissingImports]
 
@@ -27,13 +28,15 @@ _UPGRADED_TO = b"every member has run wire protocol %d\n"
 MANUAL = "see docs/operations.md"
 _STOPPED_WITH = b"\nstopped with "
 
+Content = TypeVar("Content")
+
 
 class Origin(msgspec.Struct, frozen=True):
     """The start of a cluster: its first members with their addresses, and a digest of its initial state, if any.
 
     A Raft member that joined later has no `founders`. Without `is_certain` they were taken from the node list of a
-    later start, which may include members that joined. `commands` has the signatures of a service class; see
-    `versions`.
+    later start, which may include members that joined. `commands` has the signatures of a service class, for
+    members of release 47da3c2.
     """
 
     founders: dict[str, str]
@@ -45,11 +48,15 @@ class Origin(msgspec.Struct, frozen=True):
         """Return why a member with the origin `other` is not of this cluster, or None."""
         if self.state != other.state:
             return "it began with another initial state"
-        if differing := {name for name, _ in self.commands.items() ^ other.commands.items()}:
-            return f"its class differs in the commands {listed(differing)}, and all members need the same"
         is_known = all(one.founders and one.is_certain for one in (self, other))
         if is_known and self.founders.keys() != other.founders.keys():
             return f"it began with the members {listed(other.founders)}, not {listed(self.founders)}"
+        return None
+
+    def difference_in_commands(self, other: Origin) -> str | None:
+        """Return why a member with the origin `other` would read the log differently, or None."""
+        if differing := {name for name, _ in self.commands.items() ^ other.commands.items()}:
+            return f"its class differs in the commands {listed(differing)}, and all members need the same"
         return None
 
 
@@ -246,13 +253,18 @@ def _outdate_links(notebook: Notebook) -> None:
 
 
 def _read(notebook: Notebook) -> _Note | None:
-    content, path = notebook.read_note(MEMBER), notebook.path_of_note(MEMBER)
+    return read_json_note(notebook, MEMBER, _Note, FORMAT)
+
+
+def read_json_note(notebook: Notebook, name: str, kind: type[Content], known_format: int) -> Content | None:
+    """Return a note of the type `kind`, or None if it is missing. Raises StorageRefused and StorageDamaged."""
+    content, path = notebook.read_note(name), notebook.path_of_note(name)
     if content is None:
         return None
     try:
         found = msgspec.json.decode(content, type=dict[str, object])
-        if found.get("format") != FORMAT:
-            raise StorageRefused(f"{path}: format {found.get('format')} is unknown; this version reads {FORMAT}")
-        return msgspec.convert(found, _Note)
+        if found.get("format") != known_format:
+            raise StorageRefused(f"{path}: format {found.get('format')} is unknown; this version reads {known_format}")
+        return msgspec.json.decode(content, type=kind)
     except ValueError as error:
         raise StorageDamaged(path, 0, str(error)) from error

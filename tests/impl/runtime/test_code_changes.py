@@ -13,9 +13,10 @@ import sys
 import msgspec
 import pytest
 from comitia.impl.runtime import CommandFailed, ServiceError, back_up, connect_async, restore, survey
+from comitia.impl.runtime.classes.code import Code
+from comitia.impl.runtime.classes.service import SWITCH, Service, version_in
 from comitia.impl.runtime.cluster import PROTOCOLS
-from comitia.impl.runtime.service import Service
-from comitia.impl.runtime.versions import Version
+from comitia.impl.runtime.processes import free_addresses
 
 from .deployment import PATIENCE_SECONDS, deployed
 from .harness import run, until
@@ -31,7 +32,7 @@ SHOP = """
 from dataclasses import dataclass, field
 from enum import Enum, Flag, auto
 from typing import NamedTuple
-from comitia.impl.runtime import command, query
+from comitia.impl.runtime import command, query, version
 import billing, shipping
 class Status(Enum):
     OPEN = auto()
@@ -77,7 +78,10 @@ RENAMED_CLASS = {"class Order:": "class Purchase:", "[Order]": "[Purchase]"}
 
 @pytest.fixture
 def shop(tmp_path, monkeypatch):
-    """Return a function that imports the module `shop` with some replacements, and returns its service class."""
+    """Return a function that imports the module `shop` with some replacements, and returns its service class.
+
+    With the text of a `previous` module, the class is version 2.
+    """
     numbers = itertools.count()
 
     def load(name, text):
@@ -88,7 +92,7 @@ def shop(tmp_path, monkeypatch):
         spec.loader.exec_module(module)
         return module
 
-    def version(edits=None):
+    def version(edits=None, previous=None):
         text = SHOP
         for old, new in (edits or {}).items():
             assert old in text
@@ -96,6 +100,11 @@ def shop(tmp_path, monkeypatch):
         load("billing", ENTRY.format(1))
         load("shipping", ENTRY.format(100))
         load("records", "from dataclasses import dataclass\n@dataclass(frozen=True)\nclass Cost:\n    cents: int")
+        if previous is not None:
+            load("shop_1", previous)
+            text = text.replace(
+                "@dataclass\nclass Shop", "import shop_1\n@version(2, shop_1.Shop)\n@dataclass\nclass Shop"
+            )
         return load("shop", text).Shop
 
     return version
@@ -178,31 +187,34 @@ def test_changed_commands_are_refused_and_leave_the_folder_intact(tmp_path, shop
             await cluster.stop()
             before = {path: path.read_bytes() for path in (cluster.folder / "n1").iterdir()}
             for edits, message in [
-                (RENAMED_PARAMETER, "other parameters or result: order"),
-                ({"sku: str, qty: int": "sku: str, qty: float"}, "other parameters or result: order"),
-                ({"int = 1": "int = 2"}, "other parameters or result: order"),
-                ({"    qty: int\n": "    qty: int\n    discount: int = 0\n"}, "other parameters or result: amend"),
-                ({"    OPEN =": "    NEW = auto()\n    OPEN ="}, "other parameters or result: amend"),
+                (RENAMED_PARAMETER, "changed: order"),
+                ({"sku: str, qty: int": "sku: str, qty: float"}, "changed: order"),
+                ({"int = 1": "int = 2"}, "changed: order"),
+                ({"    qty: int\n": "    qty: int\n    discount: int = 0\n"}, "changed: amend"),
+                ({"    OPEN =": "    NEW = auto()\n    OPEN ="}, "changed: amend"),
                 ({"def order": "def buy"}, "removed: order; added: buy"),
                 ({"@query": "@command"}, "added: count"),
                 ({"@command": "@query"}, "removed: amend, order"),
-                ({"110": "120"}, "the body of order has changed"),
+                ({"110": "120"}, "another state than before"),
+                ({"return len(self.orders)": "return 7"}, "other results than before"),
+                ({"#attribute": "visits: int = 0"}, "other attributes .changed: the service"),
+                ({"#field": "note: str = ''"}, "other attributes .changed: Order"),
             ]:
-                with pytest.raises(ServiceError, match=f"{message}.*comitia backup"):
+                with pytest.raises(ServiceError, match=f"{message}.*@version"):
                     await cluster.start(machine=shop(edits))
                 with pytest.raises(ServiceError, match=message):
                     await survey(cluster.file, shop(edits))
                 # Opening a log appends a mark to it.
                 assert all(path.read_bytes().startswith(before[path]) for path in (cluster.folder / "n1").iterdir())
             harmless = {
-                "#attribute": "visits: int = 0",
+                "110 * qty": "qty * 110",
                 "def count": "def size",
                 "1) -> int:": '1) -> int:\n        "Buy."',
             }
             await cluster.start(machine=shop(harmless))
             assert await place_orders(cluster, cluster.machine, 1) == [3]
             await cluster.stop()
-            (cluster.folder / "n1" / "bodies").unlink()
+            (cluster.folder / "n1" / "results").unlink()
             await cluster.start(machine=shop({"110": "120"}))
             assert await place_orders(cluster, cluster.machine, 1) == [4]
             assert cluster.replicas["n1"].machine.orders[0].price.cents == 240
@@ -255,7 +267,7 @@ def test_an_empty_member_with_other_commands_gets_no_log(tmp_path, shop, caplog)
         async with deployed(tmp_path / "site", "raft", machine=shop(), started=("n1", "n2")) as cluster:
             await place_orders(cluster, cluster.machine, 2)
             await cluster.start("n3", machine=shop(RENAMED_PARAMETER))
-            await until(lambda: any("differs in the commands order" in repr(vars(one)) for one in caplog.records))
+            await until(lambda: any("has other commands or attributes" in repr(vars(one)) for one in caplog.records))
             await asyncio.sleep(0.2)
             assert cluster.replicas["n3"].status()["applied"] == 0
             await cluster.stop("n3")
@@ -268,4 +280,81 @@ def test_an_empty_member_with_other_commands_gets_no_log(tmp_path, shop, caplog)
 def test_a_signature_ignores_the_names_of_classes_and_may_be_recursive(shop):
     recursive = {"line: Line, status": "line: Order | None, status", "#field": "parts: 'list[Order]' = None"}
     renamed = recursive | {"Order": "Purchase"}
-    assert Version(shop(recursive)).signatures == Version(shop(renamed)).signatures != Version(shop()).signatures
+    assert Code(shop(recursive)()).signatures == Code(shop(renamed)()).signatures != Code(shop()()).signatures
+
+
+SECOND = {"110": "120", "#field": "note: str = 'x'", "#attribute": "visits: int = 0"}
+
+
+def prices(replica):
+    return [order.price.cents for order in replica.machine.orders]
+
+
+@pytest.mark.slow(quick=1)
+@pytest.mark.parametrize("protocol", ["raft", "pbft"])
+def test_a_version_takes_effect_once_every_member_has_it(tmp_path, shop, protocol):
+    async def main():
+        second = shop(SECOND, SHOP)
+        first = sys.modules["shop_1"].Shop
+        async with deployed(tmp_path / "site", protocol, machine=first) as cluster:
+            for name in cluster.names:
+                await place_orders(cluster, first, 1)
+                assert {one.status()["version"] for one in cluster.replicas.values()} == {1}
+                assert name == "n1" or name in cluster.replicas["n1"].status()["next_version_waits_for"]
+                await cluster.stop(name)
+                await cluster.start(name, machine=second)
+            replicas, expected = cluster.replicas, [220] * len(cluster.names) + [240]
+            await until(lambda: any(one.status()["version"] == 2 for one in replicas.values()), PATIENCE_SECONDS)
+            await place_orders(cluster, first, 1)
+            name = next(name for name, one in replicas.items() if prices(one) == expected)
+            assert type(replicas[name].machine) is second and replicas[name].machine.orders[0].note == "x"
+            await cluster.stop(name)
+            with pytest.raises(ServiceError, match="version 2 of the class is in effect"):
+                await cluster.start(name, machine=first)
+            await cluster.stop()
+            assert version_in((await survey(cluster.file, second)).state) == 2
+
+    run(main)
+
+
+@pytest.mark.slow
+def test_a_joining_member_replays_each_version_and_the_previous_one_can_be_dropped(tmp_path, shop):
+    async def main():
+        async with deployed(tmp_path / "site", "raft", size=1, machine=shop()) as cluster:
+            await place_orders(cluster, cluster.machine, 1)
+            await cluster.stop()
+            alone = SECOND | {"@dataclass\nclass Shop": "@version(2)\n@dataclass\nclass Shop"}
+            with pytest.raises(ServiceError, match="needs version 1 of the class"):
+                await cluster.start(machine=shop(alone))
+            await cluster.start(machine=(second := shop(SECOND, SHOP)))
+            await until(lambda: cluster.replicas["n1"]._member.core.log.snapshot_index, PATIENCE_SECONDS)
+            await place_orders(cluster, second, 1)
+            cluster.edit(nodes=cluster.nodes | {"n2": (address := free_addresses(1)[0])})
+            await cluster.start("n2", machine=second, is_joining=True)
+            await cluster.client.add_member("n2", address)
+            await until(lambda: prices(cluster.replicas["n2"]) == [220, 240], PATIENCE_SECONDS)
+            await cluster.stop("n1")
+            await cluster.start("n1", machine=shop(alone))
+            assert await place_orders(cluster, second, 1) == [3]
+
+    run(main)
+
+
+@pytest.mark.parametrize(
+    ("edits", "message"),
+    [({"    bills:": "    invoices:"}, "Shop.bills"), ({"PAID": "SETTLED"}, "Status.PAID"), (RENAMED_CLASS, "Order")],
+)
+def test_a_version_that_cannot_take_over_is_refused_before_it_is_offered(shop, edits, message):
+    with pytest.raises(TypeError, match=f"version 2 of Shop cannot take over the state.*{message}"):
+        Service(shop(edits, SHOP)())
+
+
+def test_a_signing_client_cannot_switch_the_version(tmp_path, shop):
+    async def main():
+        async with deployed(tmp_path / "site", "pbft", size=1, machine=shop()) as cluster:
+            await place_orders(cluster, cluster.machine, 1)
+            with pytest.raises(CommandFailed, match="PermissionError"):
+                await cluster.client.submit(SWITCH + msgspec.msgpack.encode((2, ("", ""), {"n1": bytes(64)})))
+            assert await place_orders(cluster, cluster.machine, 1) == [2]
+
+    run(main)

@@ -322,7 +322,7 @@ def test_clients_of_a_replaced_cluster_do_not_wait(tmp_path, protocol):
     run(main)
 
 
-def test_replace_waits_for_the_new_member_and_the_store_names_another_class(tmp_path):
+def test_replace_waits_for_the_new_member_and_a_raw_command_names_the_class(tmp_path):
     async def main():
         async with deployed(tmp_path, "raft", machine=Jobs, started=("n1", "n2")) as cluster:
             with pytest.raises(ServiceError, match="Connection refused; start n3 at"):
@@ -333,6 +333,6 @@ def test_replace_waits_for_the_new_member_and_the_store_names_another_class(tmp_
             await replacing
             async with connect_async(cluster.file, timeout=PATIENCE_SECONDS) as store:
                 with pytest.raises(CommandFailed, match="this service is the class Jobs"):
-                    await store.grant(5)
+                    await store.submit(b"5")
 
     run(main)

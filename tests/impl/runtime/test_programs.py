@@ -132,6 +132,8 @@ def test_the_examples_in_the_manual(tmp_path, monkeypatch):
 
     run(lambda: main(tmp_path / "store", KeyValueStore, store))
     run(lambda: main(tmp_path / "bank", names["Bank"], client))
+    exec(compile(next(one for one in blocks if "@version" in one), "services.md", "exec", dont_inherit=True), names)
+    run(lambda: main(tmp_path / "fees", names["BankWithFees"], client.replace("== 5", "== 4")))
 
 
 @pytest.mark.parametrize("protocol", ["raft", "tendermint"])

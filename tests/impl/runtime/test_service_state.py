@@ -14,7 +14,8 @@ from uuid import UUID
 import msgspec
 import pytest
 from comitia.impl.runtime import command, query
-from comitia.impl.runtime.service import Service, methods_of
+from comitia.impl.runtime.classes.methods import methods_of
+from comitia.impl.runtime.classes.service import Service
 
 
 @dataclass

@@ -1,0 +1,97 @@
+"""The versions of a class in one program. specs/service/Versions.tla specifies how a cluster moves between them."""
+
+from __future__ import annotations
+
+import hashlib
+import typing
+from collections.abc import Callable
+from typing import ClassVar, NamedTuple, TypeVar
+
+from ..snapshots.classes import slots_of
+from ..snapshots.layouts import Classes
+from ..snapshots.objects import save_objects
+from .guards import class_attributes, fields_with_inner_defaultdicts, refuse_set_pops, refuse_unsaved_state
+from .methods import digest_of, methods_of, signature_of
+
+Class = TypeVar("Class", bound=type)
+MAX_VERSION = 2**32 - 1
+_MARK = "_comitia_version"
+
+
+def version(number: int, previous: Callable[[], object] | None = None) -> Callable[[Class], Class]:
+    """Mark a class as version `number` of a service. A class without this mark is version 1.
+
+    `previous` is the class of the version before it, or a function that makes an instance of that. It serves until
+    every member has this version, and replays the commands before that.
+    """
+    if type(number) is not int or not 1 <= number <= MAX_VERSION or not (previous is None or callable(previous)):
+        raise TypeError("a version needs a number from 1 on, as in @version(2, previous=OldClass)")
+
+    def mark(kind: Class) -> Class:
+        setattr(kind, _MARK, (number, previous))
+        return kind
+
+    return mark
+
+
+class Fingerprint(NamedTuple):
+    """Digests of a version's commands and attributes, and of its first state. Source text does not count."""
+
+    interface: str
+    first_state: str
+
+
+class Code:
+    """One version of a service, from a new `instance` of it. Raises TypeError if its class cannot be replicated."""
+
+    def __init__(self, instance: object) -> None:
+        kind = self.kind = type(instance)
+        self.number: int = getattr(kind, _MARK, (1,))[0]
+        self.methods = methods_of(kind)
+        hints = {name: typing.get_origin(hint) or hint for name, hint in typing.get_type_hints(kind).items()}
+        self.fields = {name: hint for name, hint in hints.items() if hint is not ClassVar}
+        refuse_set_pops(kind, [name for name, hint in self.fields.items() if hint is set])
+        refuse_unsaved_state(kind, self.fields)
+        self.drop_unsaved(instance)
+        self.constants = class_attributes(kind)
+        self.deep_fields = fields_with_inner_defaultdicts(kind)
+        self.takes_context = any(method.contexts for method in self.methods.values())
+        commands = [method for method in self.methods.values() if not method.is_query]
+        self.signatures = {method.name: digest_of(signature_of(method)) for method in commands}
+        classes = Classes(kind)
+        self.layouts = {name or "the service": digest_of(rest) for name, *rest in classes.layouts(classes.declared())}
+        self.first_state = b"".join(save_objects(instance, self.fields))
+        self.keeps_records = False
+        """True if the state of the previous version needs no conversion, because both have the same records."""
+
+    @property
+    def fingerprint(self) -> Fingerprint:
+        return Fingerprint(
+            digest_of((self.signatures, self.layouts)), hashlib.sha256(self.first_state).hexdigest()[:16]
+        )
+
+    def drop_unsaved(self, instance: object) -> None:
+        """Delete the attributes that are not part of the state, and raise TypeError if there were any."""
+        attributes = getattr(instance, "__dict__", {})
+        if unsaved := attributes.keys() - self.fields.keys():
+            for name in unsaved:
+                del attributes[name]
+            raise TypeError(f"{self.kind.__name__}.{min(unsaved)} needs an annotation in the class to be saved")
+
+
+def versions_of(instance: object) -> dict[int, Code]:
+    """Return the version of `instance` and the earlier ones, oldest first. Raises TypeError if they do not fit."""
+    found = [Code(instance)]
+    while (make := getattr(found[-1].kind, _MARK, (1, None))[1]) is not None:
+        later, earlier = found[-1], Code(make())
+        place = f"version {later.number} of {later.kind.__name__}"
+        if earlier.number != later.number - 1:
+            raise TypeError(f"{place} must follow version {later.number - 1}, not {earlier.number}")
+        if slots_of(earlier.kind) or slots_of(later.kind):
+            raise TypeError(f"{place}: the instance changes its class, so neither version may have slots")
+        try:
+            later.keeps_records = Classes(earlier.kind).require_successor(Classes(later.kind))
+        except TypeError as error:
+            raise TypeError(f"{place} cannot take over the state: {error}") from None
+        found.append(earlier)
+    return {code.number: code for code in reversed(found)}

@@ -1,0 +1,232 @@
+"""Keeps a folder's log from being replayed with other code, or from another first state.
+
+The note `versions` has the commands, attributes and first state of each version that has been in effect. The note
+`results` has checksums of the results and of the state, at recent positions. A replay must reproduce them. So any
+change that matters is noticed, wherever it is in the program, and no other change is.
+"""
+
+from __future__ import annotations
+
+import copy
+import math
+import time
+from collections.abc import Mapping
+from pathlib import PurePath
+from typing import NamedTuple
+
+import msgspec  # pyright: ignore[reportMissingImports]
+
+from ..errors import MachineFailed, WrongCode
+from ..logs import Log, exception_fields
+from ..snapshots.objects import TooLarge
+from ..storage.interface import BODIES, RESULTS, VERSIONS, Notebook
+from ..storage.roster import commands_of, listed, read_json_note
+from .service import EXTENDED, Progress, Service, version_in
+
+FORMAT = 1
+RECORD_SECONDS = 1.0
+SMALL_STATE_BYTES = 2**17
+"""A larger state is recorded only at a clean stop, because its digest would delay commands."""
+_DECLARE = "Keep the previous code, and declare the change with @version; see docs/services.md"
+
+
+class Replayed(WrongCode):
+    """Ends a rehearsal, because nothing is left to compare."""
+
+
+class _Version(msgspec.Struct):
+    signatures: dict[str, str]
+    layouts: dict[str, str]
+    first_state: bytes
+
+
+class _Versions(msgspec.Struct):
+    first: int | None
+    """The version at the start of the log. A joining member learns it from the others."""
+    has_released_log: bool = False
+    versions: dict[int, _Version] = {}
+    format: int = FORMAT
+
+
+class _Record(NamedTuple):
+    progress: Progress
+    state: bytes
+
+
+class _Results(msgspec.Struct):
+    records: list[_Record] = []
+    """The last record, after the last one with a state if it has none."""
+    format: int = FORMAT
+
+
+class History:
+    """The notes about `service` in `notebook`. Without a notebook nothing is checked."""
+
+    def __init__(self, service: Service, notebook: Notebook | None, log: Log) -> None:
+        if notebook is None and max(service.codes) > 1:
+            raise ValueError("a class with versions needs a folder, or a storage with the methods of Notebook")
+        self.service = service
+        self.is_rehearsing = False
+        self.note = _Versions(1)
+        self._notebook, self._log = notebook, log
+        self._records: list[_Record] = []
+        # The recorded states that the rehearsal has reproduced.
+        self._confirmed: set[bytes] = set()
+        self._recorded_at = -math.inf
+        self._is_large = self._has_initial_state = False
+        self.uses_first_state = True
+        """False if the log begins with a saved state that has all attributes."""
+        service.moved = self._compare
+
+    @property
+    def class_name(self) -> str:
+        """The name of the class of the latest version that has been in effect, or else of the oldest one."""
+        codes = self.service.codes
+        return codes[max([min(codes), *self.note.versions])].kind.__name__
+
+    # Starting --------------------------------------------------------------------------------------------------------
+
+    def open(self, initial_state: bytes | None, *, is_new: bool, is_joining: bool) -> None:
+        """Read the notes. Raises ServiceError if the class does not fit them."""
+        codes, notebook = self.service.codes, self._notebook
+        saved_by = None if initial_state is None else version_in(initial_state) or 1
+        self._guess = saved_by if saved_by is not None and saved_by in codes else max(codes)
+        if is_new or notebook is None:
+            self.note = _Versions(None if is_joining else self._guess)
+            return
+        self.note = read_json_note(notebook, VERSIONS, _Versions, FORMAT) or self._inherit(notebook)
+        self._records = (read_json_note(notebook, RESULTS, _Results, FORMAT) or _Results()).records
+        self.service.has_released_log = self.note.has_released_log
+        if (latest := max(self.note.versions, default=0)) > max(codes):
+            raise WrongCode(
+                f"version {latest} of the class is in effect, which this program lacks; start the later one"
+            )
+        for number in self.note.versions.keys() & codes.keys():
+            known, code = self.note.versions[number], codes[number]
+            self._require_same("commands", known.signatures, code.signatures)
+            self._require_same("attributes", known.layouts, code.layouts)
+            if known.first_state != code.first_state:
+                self._log.warning("the constructor makes another first state, so the stored one is used")
+                code.first_state = known.first_state
+
+    def _inherit(self, notebook: Notebook) -> _Versions:
+        """Return the note for a folder of release 47da3c2, which has recorded the signatures."""
+        if 1 not in self.service.codes:
+            raise WrongCode("the data needs version 1 of the class; keep it as `previous` in @version")
+        signatures, before = self.service.codes[1].signatures, commands_of(notebook)
+        # A folder without either note is of release 2dbf04e, which has only plain state machines.
+        if before is not None or notebook.read_note(BODIES) is None:
+            self._require_same("commands", before or {}, signatures)
+        return _Versions(1, has_released_log=True)
+
+    def _require_same(self, subject: str, before: Mapping[str, str], now: Mapping[str, str]) -> None:
+        found = {
+            "removed": before.keys() - now.keys(),
+            "added": now.keys() - before.keys(),
+            "changed": {name for name in before.keys() & now.keys() if before[name] != now[name]},
+        }
+        if changes := "; ".join(f"{label}: {listed(names)}" for label, names in found.items() if names):
+            raise WrongCode(f"the log in {self._path.parent} was written for other {subject} ({changes}). {_DECLARE}")
+
+    @property
+    def _path(self) -> PurePath:
+        assert self._notebook is not None
+        return self._notebook.path_of_note(RESULTS)
+
+    def rewind(self, initial_state: bytes | None) -> None:
+        """Put the service at the start of the log. Raises MachineFailed if it cannot load `initial_state`."""
+        try:
+            self.service.begin(self.note.first or self._guess, initial_state)
+        except Exception as error:
+            raise MachineFailed(f"the class cannot load the cluster's first state: {error}") from error
+        self._has_initial_state = initial_state is not None
+        self.uses_first_state = initial_state is None or self.service.has_defaults
+
+    def join(self, first: int, *, has_released_log: bool) -> None:
+        """Take the start of the log from the cluster that this empty member joins. Raises StorageFailed."""
+        self.note.first = first
+        self.note.has_released_log = self.service.has_released_log = has_released_log
+        if first != self._guess:
+            (self.service.forget if self._has_initial_state else self.service.begin)(first)
+        self.store_versions()
+
+    # Comparing -------------------------------------------------------------------------------------------------------
+
+    @property
+    def has_records(self) -> bool:
+        return bool(self._records)
+
+    @property
+    def is_replaying(self) -> bool:
+        """True while the service is behind its last record. Its state must not be saved or recorded then."""
+        if not self._records:
+            return False
+        last, now = self._records[-1].progress, self.service.progress
+        return now.commands < last.commands if now.base == last.base else last.base == EXTENDED
+
+    def _compare(self) -> None:
+        now = self.service.progress
+        for then, state in self._records:
+            # A rehearsal also applies undecided commands, which may differ from the recorded ones.
+            if then.commands == now.commands and (then.base, then.inputs) == (now.base, now.inputs):
+                if then.results != now.results:
+                    raise self._refusal("other results")
+                if state and state not in self._confirmed:
+                    if state != self._digest(math.inf):
+                        raise self._refusal("another state")
+                    self._confirmed.add(state)
+        if self.is_rehearsing and not self.is_replaying:
+            raise Replayed
+
+    def _refusal(self, difference: str) -> WrongCode:
+        return WrongCode(
+            f"this code gives {difference} than before for the commands in {self._path.parent}, so it has changed or is"
+            f" not deterministic. {_DECLARE}. If these commands should have their new effect, delete {self._path}"
+        )
+
+    def _digest(self, max_bytes: float) -> bytes:
+        """Return the digest of the state, or b"" if it has none."""
+        try:
+            return self.service.digest(max_bytes)
+        except TooLarge:
+            self._is_large = True
+        except Exception as error:  # As with a checkpoint, the member keeps serving from its log.
+            self._log.error("the state cannot be saved", extra=exception_fields(error))
+            self._is_large = True
+        return b""
+
+    # Recording -------------------------------------------------------------------------------------------------------
+
+    def begin_run(self) -> None:
+        """Store the versions of an admitted folder. Raises StorageFailed."""
+        if self._records and not self._records[-1].state:
+            self._log.warning("the last run has not recorded its state, so the replay is checked by its results alone")
+        self.store_versions()
+
+    def store_versions(self) -> None:
+        """Store the versions that have been in effect so far. Raises StorageFailed."""
+        for number, code in self.service.codes.items():
+            if self.note.first is not None and self.note.first <= number <= self.service.version:
+                self.note.versions[number] = _Version(code.signatures, code.layouts, code.first_state)
+        content = msgspec.json.encode(self.note) + b"\n"
+        if self._notebook is not None and self._notebook.read_note(VERSIONS) != content:
+            self._notebook.write_note(VERSIONS, content)
+
+    def record(self, *, is_last: bool = False) -> None:
+        """Record the results and a small state, if that is due, or any state if it `is_last`. Raises StorageFailed."""
+        now = self.service.progress
+        is_due = is_last or time.monotonic() - self._recorded_at >= RECORD_SECONDS
+        if self._notebook is None or not is_due or not now.commands or self.is_replaying:
+            return
+        if self._records and self._records[-1].progress == now and (self._records[-1].state or not is_last):
+            return
+        state = self._digest(math.inf) if is_last else b"" if self._is_large else self._digest(SMALL_STATE_BYTES)
+        earlier = [] if state else [one for one in self._records if one.state]
+        self._records, self._recorded_at = [*earlier, _Record(copy.copy(now), state)], time.monotonic()
+        self._notebook.write_note(RESULTS, msgspec.json.encode(_Results(self._records)) + b"\n")
+
+
+def refuse_class_data(notebook: Notebook | None) -> None:
+    """Raise WrongCode if a class with commands has written the log. Called for any other state machine."""
+    if notebook is not None and any(notebook.read_note(name) is not None for name in (VERSIONS, BODIES)):
+        raise WrongCode(f"the log in {notebook.path_of_note(VERSIONS).parent} was written for a class with commands")

@@ -1,0 +1,316 @@
+"""The state machine of a class: the version in effect, and a key-value store beside it.
+
+    saved state   MARK  version  index  progress  the objects  the store  the length of the objects: u64
+
+Release 47da3c2 knows no versions and no store, and saves only the objects. So a service behaves exactly like that
+release until the log shows that every member has been upgraded. From that command on it `is_extended`.
+"""
+
+from __future__ import annotations
+
+import math
+import struct
+from collections import defaultdict
+from collections.abc import Callable, Iterable, Iterator
+from typing import Any, NamedTuple
+from zlib import crc32
+
+import msgspec  # pyright: ignore[reportMissingImports]
+
+from ..clock import NOT_UPGRADED, Context, Need
+from ..errors import WrongCode
+from ..faults import CrashFaults, FaultModel
+from ..keyvalue import NO_STORE_YET, KeyValueStore, is_store_command
+from ..machine import is_outcome
+from ..snapshots.objects import NESTING, RELEASED_NESTING, digest_objects, load_objects, save_objects
+from .code import Code, Fingerprint, versions_of
+from .guards import Guard, defaultdicts_in
+from .methods import methods_of
+
+SWITCH = b"\xc1version"
+"""The start of the command that puts a version into effect. A `Switch` follows."""
+EXTENDED = -1
+_MARK = b"\xc1comitia:class:1\xc1"
+_HEAD = struct.Struct(f">{len(_MARK)}sIQQII")
+_LENGTH = struct.Struct(">Q")
+_FIRST_TEXT_TAG = b"\xa0"
+"""Calls and commands of the store are short arrays. A call begins with a name, and the others with a small number."""
+_decode_call = msgspec.msgpack.Decoder(tuple[str, dict[str, msgspec.Raw]]).decode
+
+
+class Switch(NamedTuple):
+    """The move to the version `number`, with each member's signature of `signed_part`."""
+
+    number: int
+    fingerprint: Fingerprint
+    votes: dict[str, bytes]
+
+    @property
+    def signed_part(self) -> bytes:
+        return SWITCH + msgspec.msgpack.encode((self.number, self.fingerprint))
+
+
+class Progress(msgspec.Struct):
+    """The number of `commands` since `base`, and running checksums of them and of their results.
+
+    `base` is EXTENDED, or else the checksum of the last loaded state, because that has no count of its own.
+    """
+
+    base: int = 0
+    commands: int = 0
+    inputs: int = 0
+    results: int = 0
+
+
+class Service:
+    """The state machine of `instance`, whose class has commands. The state is the class's annotated attributes.
+
+    The instance has the class of the version in effect. `moved` is called after each change of `progress`, and
+    `working` now and then while a large state is saved, loaded or converted.
+    """
+
+    def __init__(self, instance: object) -> None:
+        self.instance = instance
+        self.codes = versions_of(instance)
+        self.coordinated_store = KeyValueStore()
+        self.extensible_service = self
+        self.faults: FaultModel = CrashFaults()
+        self.has_released_log = False
+        """True if release 47da3c2 has applied the first commands."""
+        self.moved: Callable[[], None] = lambda: None
+        self.working: Callable[[], None] = lambda: None
+        if any(hasattr(code.kind, "state_digest") for code in self.codes.values()):
+            self.state_digest = self._own_digest
+        self.begin(max(self.codes))
+
+    @property
+    def is_extended(self) -> bool:
+        return self.progress.base == EXTENDED
+
+    def begin(self, number: int, state: bytes | None = None) -> None:
+        """Return to the start of a log that began with the version `number`, and with a saved `state` of any version.
+
+        If the program lacks that version, the service can only load a later state.
+        """
+        self.forget(number)
+        if number in self.codes:
+            # Loading also copies any default that instances share through their class.
+            self._load(self.codes[number], self.codes[number].first_state if state is None else state)
+
+    def forget(self, number: int) -> None:
+        """Note that the state at the start of the log, which has the version `number`, is not available."""
+        self.version, self.progress, self._index = number, Progress(), 0
+        self.coordinated_store.load(KeyValueStore().save())
+        self.coordinated_store.is_current = False
+        self._first_version = number
+        self._code: Code | None = None
+        self.has_defaults = False
+        """True if the last loaded state has lacked an attribute."""
+
+    @property
+    def need(self) -> Need:
+        """The need for the agreed time. Until `extend` it is the same as in release 47da3c2."""
+        code = self.codes.get(self._first_version)
+        return Need.REQUIRED if code is None or code.takes_context or self.is_extended else Need.NONE
+
+    def extend(self, index: int) -> None:
+        """Start the store and the versions, after the command `index`, because every member has been upgraded."""
+        if not self.is_extended:
+            self._current()
+            self.progress, self._index = Progress(EXTENDED), index
+            self._count(b"", b"")
+
+    def _require(self, number: int) -> Code:
+        if number not in self.codes:
+            advice = "start the later program" if number > max(self.codes) else "keep it as `previous` in @version"
+            raise WrongCode(f"the data needs version {number} of the class, which this program lacks; {advice}")
+        return self.codes[number]
+
+    def _current(self) -> Code:
+        if self._code is None:
+            self._require(self.version)
+            raise WrongCode(f"this member has learnt that the log begins with version {self.version}; start it again")
+        return self._code
+
+    # Commands and queries --------------------------------------------------------------------------------------------
+
+    def apply(self, command: bytes, context: Context | None = None) -> bytes:
+        code = self._code or self._current()
+        if self.is_extended and _is_for_store(command):
+            return self.coordinated_store.apply(command, context)
+        try:
+            result = self._execute(code, command, context)
+        except BaseException as error:
+            if is_outcome(error) and not isinstance(error, MemoryError):
+                self._count(command, type(error).__name__.encode())
+            raise
+        self._count(command, result)
+        return result
+
+    def _count(self, command: bytes, result: bytes) -> None:
+        progress = self.progress
+        progress.commands += 1
+        progress.inputs, progress.results = crc32(command, progress.inputs), crc32(result, progress.results)
+        self._inner = None
+        self.moved()
+
+    def _execute(self, code: Code, command: bytes, context: Context | None) -> bytes:
+        if not self.is_extended:
+            return self._call(code, command, context, is_query=False)
+        if command.startswith(SWITCH):
+            self._switch(msgspec.msgpack.decode(command[len(SWITCH) :], type=Switch))
+            return b""
+        self._index += 1
+        if code.takes_context:
+            context = Context(self._index, 0.0 if context is None else context.time)
+        guard = Guard(code.constants) if code.constants else None
+        try:
+            return self._call(code, command, context, is_query=False)
+        finally:
+            for name in guard.undo() if guard else ():
+                raise TypeError(f"{code.kind.__name__}.{name} needs an annotation in the class to be saved")
+
+    def read(self, query: bytes) -> bytes:
+        code = self._current()
+        if self.faults.votes_on_states and not self.is_extended:
+            # These members all execute each query, and those of release 47da3c2 keep its changes.
+            return self._call(code, query, None, is_query=True)
+        if _is_for_store(query):
+            return self.coordinated_store.read(query)
+        if self._inner is None:
+            self._inner = defaultdicts_in(getattr(self.instance, name) for name in code.deep_fields)
+        guard = Guard(dict.fromkeys(code.fields, self.instance) | code.constants, self._inner)
+        try:
+            return self._call(code, query, None, is_query=True)
+        finally:
+            for name in guard.undo():
+                raise TypeError(f"a query must not change {code.kind.__name__}.{name}; make it a command")
+
+    def _call(self, code: Code, call: bytes, context: Context | None, *, is_query: bool) -> bytes:
+        try:
+            name, given = _decode_call(call)
+        except msgspec.DecodeError:
+            if is_store_command(call) or (call.startswith(SWITCH) and not is_query):
+                error = TypeError(NO_STORE_YET)
+                error.add_note(NOT_UPGRADED)
+                raise error from None
+            kind = code.kind.__name__
+            raise TypeError(f"this service is the class {kind}; use connect(file, {kind})") from None
+        method = code.methods.get(name)
+        if method is None or method.is_query != is_query:
+            raise AttributeError(
+                f"the service has no {'query' if is_query else 'command'} {name!r} in version {code.number}"
+            )
+        if not given.keys() <= method.arguments.keys():
+            raise TypeError(f"{name} has no parameter {min(given.keys() - method.arguments.keys())!r}")
+        as_released = self.has_released_log and not self.is_extended
+        kinds = method.arguments
+        arguments = {
+            one: (kinds[one].decode_as_released if as_released else kinds[one].decode)(raw)
+            for one, raw in given.items()
+        }
+        try:
+            result = getattr(self.instance, name)(**arguments, **dict.fromkeys(method.contexts, context))
+        finally:
+            code.drop_unsaved(self.instance)
+        return method.result.encode(result, as_released=not self.is_extended)
+
+    def _switch(self, switch: Switch) -> None:
+        """Put the next version into effect. A repeated or late command changes nothing."""
+        if switch.number != self.version + 1:
+            return
+        if not self.faults.is_unanimous(switch.signed_part, switch.votes):
+            raise PermissionError(f"not every member has offered version {switch.number}")
+        earlier, later = self._current(), self._require(switch.number)
+        if later.fingerprint != switch.fingerprint:
+            raise WrongCode(f"the cluster's version {later.number} has other commands, attributes or first values")
+        try:
+            if later.keeps_records:
+                self._become(later, lambda: dict(vars(self.instance)))
+            else:
+                self.working()
+                state = b"".join(save_objects(self.instance, earlier.fields, progress=self.working))
+                self._become(later, lambda: load_objects(self.instance, state, self.working))
+        except Exception as error:
+            raise WrongCode(f"version {later.number} cannot take over the state: {error}") from error
+
+    def _become(self, code: Code, read_attributes: Callable[[], dict[str, Any]]) -> None:
+        if type(self.instance) is not code.kind:
+            self.instance.__class__ = code.kind
+        attributes = read_attributes()
+        self.has_defaults = attributes.keys() != code.fields.keys()
+        if self.has_defaults:
+            attributes = load_objects(self.instance, code.first_state) | attributes
+        getattr(self.instance, "__dict__", {}).clear()
+        for name in code.fields:
+            setattr(self.instance, name, attributes[name])
+        self._code, self.version = code, code.number
+        # The defaultdicts below the attributes, if no command has been applied since they were found.
+        self._inner: list[defaultdict[Any, Any]] | None = None
+
+    # Saved state -----------------------------------------------------------------------------------------------------
+
+    def resume_numbers(self, first_revision: int, is_successor: bool) -> None:
+        """Keep the store's revisions and tokens from repeating; see `Resumable`."""
+        self.coordinated_store.resume_numbers(first_revision, is_successor)
+
+    def _own_digest(self) -> bytes:
+        return getattr(self.instance, "state_digest", bytes)()
+
+    def digest(self, max_bytes: float = math.inf) -> bytes:
+        """Return a digest of the instance's state; see `digest_objects`."""
+        return digest_objects(self.instance, self._current().fields, max_bytes)
+
+    def save(self) -> bytes:
+        return b"".join(self.save_in_parts())
+
+    def save_in_parts(self) -> Iterable[bytes]:
+        nesting = NESTING if self.is_extended else RELEASED_NESTING
+        objects = save_objects(self.instance, self._current().fields, nesting, self.working)
+        if not self.is_extended:
+            return objects
+        head = _HEAD.pack(_MARK, self.version, self._index, *msgspec.structs.astuple(self.progress)[1:])
+        return _framed(head, objects, self.coordinated_store.save_in_parts())
+
+    def load(self, state: bytes) -> None:
+        # No version takes effect before the service is extended.
+        self._load(self._require(version_in(state) or self._first_version), state)
+        self.moved()
+
+    def _load(self, code: Code, state: bytes) -> None:
+        objects = memoryview(state)
+        if state.startswith(_MARK):
+            _, _, self._index, *progress = _HEAD.unpack_from(state)
+            self.progress = Progress(EXTENDED, *progress)
+            end = _HEAD.size + _LENGTH.unpack(state[-_LENGTH.size :])[0]
+            self.coordinated_store.load(state[end : -_LENGTH.size])
+            objects = objects[_HEAD.size : end]
+        else:
+            self.progress = Progress(crc32(state))
+        # Two large states need not be in memory at once.
+        getattr(self.instance, "__dict__", {}).clear()
+        self._become(code, lambda: load_objects(self.instance, objects, self.working))
+
+
+def _is_for_store(call: bytes) -> bool:
+    return call[1:2] < _FIRST_TEXT_TAG and is_store_command(call)
+
+
+def version_in(state: bytes) -> int | None:
+    """Return the version that has saved `state`, if the state names one."""
+    return _HEAD.unpack_from(state)[1] if state.startswith(_MARK) and len(state) >= _HEAD.size else None
+
+
+def _framed(head: bytes, objects: Iterable[bytes], store: Iterable[bytes]) -> Iterator[bytes]:
+    yield head
+    size = 0
+    for part in objects:
+        size += len(part)
+        yield part
+    yield from store
+    yield _LENGTH.pack(size)
+
+
+def as_machine(machine: Any) -> Any:
+    """Return `machine`, or its `Service` if its class has commands or queries."""
+    return Service(machine) if methods_of(type(machine)) else machine

@@ -1,0 +1,157 @@
+"""Encodes arguments and results as MessagePack, checked by their annotations, so that they arrive unchanged."""
+
+from __future__ import annotations
+
+import copy
+import dataclasses
+import typing
+from collections.abc import Iterable
+from datetime import datetime
+from functools import cache
+from typing import Any
+
+import msgspec  # pyright: ignore[reportMissingImports]
+
+_COLLECTIONS = list, tuple, set, frozenset
+_encode = msgspec.msgpack.Encoder().encode
+_decode_items = msgspec.msgpack.Decoder(list[msgspec.Raw]).decode
+_decode_fields = msgspec.msgpack.Decoder(dict[Any, msgspec.Raw]).decode
+
+
+class ValueType:
+    """The codec of one annotation. Raises TypeError if the type cannot be encoded."""
+
+    def __init__(self, annotation: Any, place: str) -> None:
+        self.decode_as_released = msgspec.msgpack.Decoder(annotation).decode
+        self._place = place
+        self.info = msgspec.inspect.type_info(annotation)
+        parts = _types_in(self.info)
+        kinds = {type(part).__name__ for part in parts}
+        if "CustomType" in kinds:
+            raise TypeError(f"{place}: {annotation!r} cannot be encoded; use built-in types and dataclasses")
+        self._has_sets = bool(kinds & {"SetType", "FrozenSetType"})
+        self._has_times = "DateTimeType" in kinds
+        self._may_change = bool(kinds & {"DataclassType", "StructType", "DateTimeType", "AnyType"})
+        self._has_hooks = any(hasattr(getattr(part, "cls", None), "__post_init__") for part in parts)
+
+    def decode(self, data: Any) -> Any:
+        """Return the value in `data`. A record's `__post_init__` may reject the sent fields, but not replace them."""
+        value = self.decode_as_released(data)
+        return _with_sent_fields(value, data) if self._has_hooks else value
+
+    def encode(self, value: object, *, is_exact: bool = False, as_released: bool = False) -> bytes:
+        """Return bytes that are the same on all replicas. Raises TypeError if `value` is not of this type.
+
+        With `is_exact`, it must arrive as it is. `as_released` gives the bytes of release 47da3c2, which converts times
+        to UTC and keeps the changes of `__post_init__`.
+        """
+        has_times = self._has_times and not as_released
+        try:
+            data = _encode(_plain(value, has_times) if has_times else value)
+            checked = self.decode_as_released(data) if as_released else self.decode(data)
+            if is_exact and self._may_change:
+                _refuse_changes(value, checked)
+        except (TypeError, OverflowError, msgspec.ValidationError) as error:
+            raise TypeError(f"{self._place}: {error}") from None
+        return _encode(_plain(checked, has_times) if self._has_sets or has_times else checked)
+
+
+def _types_in(info: object) -> list[Any]:
+    """Return a msgspec type and all that it contains."""
+    found: list[Any] = [info]
+    for one in found:
+        for option in msgspec.structs.astuple(one):
+            for inner in option if isinstance(option, tuple) else (option,):
+                is_part = isinstance(inner, msgspec.inspect.Type | msgspec.inspect.Field)
+                if is_part and not any(inner is known for known in found):
+                    found.append(inner)
+    return found
+
+
+@cache
+def _fields_of(kind: type) -> tuple[str, ...]:
+    """Return the fields of a record. Any other class has none."""
+    if dataclasses.is_dataclass(kind):
+        return tuple(field.name for field in dataclasses.fields(kind))
+    return getattr(kind, "__struct_fields__", ())
+
+
+@cache
+def _type_of_field(kind: type, name: str) -> ValueType:
+    return ValueType(typing.get_type_hints(kind, include_extras=True)[name], f"{kind.__name__}.{name}")
+
+
+def _with_sent_fields(value: Any, data: Any) -> Any:
+    """Undo what `__post_init__` has changed in the records of `value`, which was decoded from `data`."""
+    kind = type(value)
+    if names := _fields_of(kind):
+        is_struct = isinstance(value, msgspec.Struct)
+        if is_struct and kind.__struct_config__.array_like:
+            sent = dict(zip(names, _decode_items(data)[kind.__struct_config__.tag is not None :], strict=False))
+        else:
+            given, keys = _decode_fields(data), getattr(kind, "__struct_encode_fields__", names)
+            sent = {name: given[key] for name, key in zip(names, keys, strict=True) if key in given}
+        for name, raw in sent.items():
+            if hasattr(kind, "__post_init__") and _encode(getattr(value, name)) != bytes(raw):
+                setter = msgspec.structs.force_setattr if is_struct else object.__setattr__
+                setter(value, name, _type_of_field(kind, name).decode(raw))
+            else:
+                _with_sent_fields(getattr(value, name), raw)
+    elif isinstance(value, list | tuple):
+        for pair in zip(value, _decode_items(data), strict=False):
+            _with_sent_fields(*pair)
+    elif isinstance(value, dict):
+        for pair in zip(value.values(), _decode_fields(data).values(), strict=False):
+            _with_sent_fields(*pair)
+    return value
+
+
+def _refuse_changes(value: Any, decoded: Any) -> None:
+    """Raise TypeError if decoding has turned a record into its base class, or changed a time, a key or a set."""
+    kind = type(decoded)
+    pairs: Iterable[tuple[Any, Any]] = ()
+    if isinstance(value, datetime):
+        if value.utcoffset() and (kind is not datetime or decoded.utcoffset() != value.utcoffset()):
+            raise TypeError(f"{value} would lose its offset; annotate it as a datetime, or convert it to UTC")
+    elif isinstance(decoded, msgspec.Struct) or dataclasses.is_dataclass(decoded):
+        if isinstance(value, kind) and type(value) is not kind:
+            raise TypeError(f"{type(value).__name__} would arrive as its base class {kind.__name__}")
+        pairs = [(getattr(value, name, None), getattr(decoded, name, None)) for name in _fields_of(kind)]
+    elif isinstance(decoded, dict) and isinstance(value, dict):
+        pairs = [(value.get(key), item) for key, item in decoded.items()]
+    elif isinstance(decoded, set | frozenset) and isinstance(value, set | frozenset) and decoded == value:
+        arrived = {item: item for item in decoded}
+        pairs = [(item, arrived[item]) for item in value]
+    elif isinstance(decoded, _COLLECTIONS) and isinstance(value, _COLLECTIONS):
+        pairs = zip(value, decoded, strict=False)
+    if isinstance(decoded, set | frozenset | dict) and isinstance(value, set | frozenset | dict):
+        for key in decoded:
+            if hasattr(key, "__post_init__") and key not in value:
+                raise TypeError(f"{type(key).__name__}.__post_init__ would change a key or the item of a set")
+    for pair in pairs:
+        _refuse_changes(*pair)
+
+
+def _plain(value: Any, has_times: bool) -> Any:
+    """Replace sets, whose order differs between processes, by sorted lists. Dictionaries keep their order.
+
+    With `has_times`, a time with an offset becomes text, because the time stamps of MessagePack have none.
+    """
+    if isinstance(value, set | frozenset):
+        return sorted([_plain(item, has_times) for item in value], key=_encode)
+    if isinstance(value, dict):
+        return {
+            _plain(key, has_times) if isinstance(key, datetime) else key: _plain(item, has_times)
+            for key, item in value.items()
+        }
+    if isinstance(value, list | tuple):
+        return [_plain(item, has_times) for item in value]
+    if isinstance(value, datetime):
+        return value.isoformat() if has_times and value.utcoffset() else value
+    fields = {name: _plain(getattr(value, name), has_times) for name in _fields_of(type(value))}
+    if isinstance(value, msgspec.Struct):
+        value = copy.copy(value)
+        for name, item in fields.items():
+            msgspec.structs.force_setattr(value, name, item)
+        return value
+    return fields or value
