@@ -22,7 +22,7 @@ from ..model.files import is_folder
 from ..model.problem import Problem
 from ..model.structs import Struct, replace
 from ..model.values.order import ORDER_LOCK, StringOrder
-from .engine.interface import SYMBOLIC, Limits, Observer, Options, Simulation
+from .engine.interface import BREADTH_FIRST, DEPTH_FIRST, SEARCHES, SYMBOLIC, Limits, Observer, Options, Simulation
 from .engine.workers import AUTO, processors
 from .results.api_result import InferredProof, Proof, Result, Sweep, Validation, plain_result, plain_step
 from .results.check_result import CheckResult
@@ -116,6 +116,7 @@ def check(
     watch: Iterable[str] = (),
     cinit: str | None = None,
     seed: int | None = None,
+    search: str = BREADTH_FIRST,
 ) -> Result:
     """Check all reachable states of a model, as `comitia check` does. docs/python.md describes the parameters.
 
@@ -128,6 +129,11 @@ def check(
     if seed is not None:
         _require_integer("seed", seed, least=0)
     request = replace(_request(engine, workers, deadlock, watch), limits=Limits(max_states, max_depth), seed=seed)
+    if search not in SEARCHES:
+        raise ValueError(f"search must be one of {', '.join(SEARCHES)}, not {search!r}")
+    if search == DEPTH_FIRST and max_depth is not None:
+        raise ValueError(f"max_depth cannot be used with search={DEPTH_FIRST!r}")
+    request = replace(request, options=Options(search=search))
     if engine == SYMBOLIC and (max_depth is None or max_states is not None or workers not in (1, AUTO)):
         raise ValueError("the symbolic engine needs max_depth, and takes neither max_states nor workers")
     if engine != SYMBOLIC and cinit is not None:

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterator
+from pathlib import Path
 
 from .semantics.ir import Builtin, Constant, Definition, Expr, Level, Node, Variable
 from .semantics.levels import Levels
@@ -115,10 +116,16 @@ class Problem(Struct, frozen=False):
     """True if the translations of PlusCal algorithms in `sources` are ignored."""
     bundled: tuple[str, int | None] | None = None
     """The name and the recorded number of generated states, if this is an unchanged model of the catalog."""
+    data_folder: Path | None = None
+    """The folder of the data files, if it is not that of the root module."""
     data_files: dict[str, str | None] = field(default_factory=dict)
     """The hash of each file that the specification has read and not written, by name. None marks a missing file."""
     seed: int | None = None
     """The user's seed for the random values of an exhaustive search."""
+    properties: dict[str, str] = field(default_factory=dict)
+    """The Java system properties of TLC's command line, which TLCGet reads."""
+    workers: int = 1
+    """The number of workers that TLCGet reports. Each has its own registers."""
     schema: MutantSchema | None = None
 
     def resolve(self, target: object) -> object:

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterable, Sequence
+from collections.abc import Callable, Collection, Iterable, Sequence
 from typing import Any, NamedTuple
 
 from ...model.diagnostics import UnsupportedError
@@ -62,10 +62,12 @@ _NOTHING = Facts()
 class Analysis:
     """Computes and caches the `Facts` of expressions: what they read, their side effects and their size.
 
-    `resolve` maps a definition or constant to its replacement in the configuration, if it has one.
+    `resolve` maps a definition or constant to its replacement in the configuration, if it has one. `parameterised`
+    names the instantiated modules that have constants or variables.
     """
 
-    def __init__(self, resolve: Callable[[object], object]) -> None:
+    def __init__(self, resolve: Callable[[object], object], parameterised: Collection[str] = ()) -> None:
+        self._parameterised = parameterised
         self._resolve = resolve
         self._facts: dict[int, Facts] = {}
         self._bodies: dict[ir.Definition, Facts] = {}
@@ -126,6 +128,29 @@ class Analysis:
         """Test whether a node has the same value in every state and context."""
         facts = self.facts(node)
         return not (facts.free or facts.reads or facts.primed or facts.impure)
+
+    def is_drawn_again(self, target: object) -> bool:
+        """Test whether a name stands for a random definition that TLC evaluates at each use, even if it is constant.
+
+        TLC does so if the configuration replaces the name, and within an instantiated module that has parameters.
+        """
+        found = self._resolve(target)
+        if not isinstance(found, ir.Definition):
+            return False
+        if found is target and (found.is_instanced or found.module not in self._parameterised):
+            return False
+        pending: list[ir.Node] = [found.body] if self.body(found).impure is Effect.ONCE else []
+        seen = {found}
+        while pending:
+            node = pending.pop()
+            if self.facts(node).impure:
+                if isinstance(node, ir.Builtin) and "Random" in node.operator.name:
+                    return True
+                pending += ir.children(node)
+                if isinstance(called := self._resolve(_target(node)), ir.Definition) and called not in seen:
+                    seen.add(called)
+                    pending.append(called.body)
+        return False
 
     def is_let_bound(self, definition: ir.Definition) -> bool:
         return definition in self._let_bound
@@ -202,7 +227,7 @@ class Analysis:
         elif not args and not resolved.params:
             shared |= {resolved}
             if body.impure is Effect.ONCE and not (body.free or body.reads or body.primed):
-                impure = Effect.NONE
+                impure = impure if self.is_drawn_again(target) else Effect.NONE
         primed_reads, under_prime, own = found.primed_reads | body.primed_reads, body.under_prime, body.own
         enabled = body.enabled
         # `args` is empty if the operator is only passed by name, and not called

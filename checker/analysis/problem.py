@@ -27,7 +27,7 @@ class AnalysedProblem(ABC):
     def __init__(self, problem: Problem) -> None:
         self.problem = problem
         self._effective = cache(effective_definition)
-        self.analysis = Analysis(self.resolve)
+        self.analysis = Analysis(self.resolve, problem.module.parameterised)
         # The verifier has its own analysis, so that verifying cannot change the generated code.
         self._verifier = None
         if is_verifying():

@@ -203,6 +203,10 @@ class PathWriter(ABC):
         """Write the `return` that reports that a next state exists, in code that only tests this, as for ENABLED."""
 
     @abstractmethod
+    def abandon(self) -> None:
+        """Write the statement that leaves the current path."""
+
+    @abstractmethod
     def leave(self) -> None:
         """Write the `return` that leaves the generated function without reporting a next state."""
 

@@ -20,6 +20,7 @@ from contextlib import AbstractContextManager, contextmanager
 from typing import Any
 
 from ...model.semantics import ir
+from ..analysis.instances import SplitNext
 from .applications import walk_application
 from .bindings import is_current_word, is_lazy
 from .choices import pruned_assignment, pruned_witnesses
@@ -28,6 +29,7 @@ from .continuations import share
 from .coverage import Point
 from .paths import Continuation, Instances, PathWriter
 from .reentry import call_operator
+from .selection import shuffled_arms, shuffled_witnesses, walk_selected
 from .tree import Const, Expr, NextValue, call, prim
 
 LoopBody = tuple[Context, ir.Expr]
@@ -43,6 +45,9 @@ class Walk(PathWriter):
     needs them, because it chooses next-state values for the variables that this module declares.
     """
 
+    POWERSET: str
+    """The name of the runtime's function for SUBSET."""
+
     def __init__(
         self,
         emitter: Any,
@@ -55,6 +60,8 @@ class Walk(PathWriter):
         super().__init__(emitter, is_test=is_test, is_step=is_step)
         self.finish = finish
         self.variable_count = emitter.program.variable_count + own_variables
+        self.is_random = False
+        """True to try disjuncts and elements in random order. See the module `selection`."""
         self.composing = False
         """True while an action composition `A \\cdot B` is being translated."""
 
@@ -81,6 +88,10 @@ class Walk(PathWriter):
 
     def run(self, node: ir.Expr, context: Context) -> None:
         self.start(node, context, Continuation(lambda: self.finish(self), 1))
+
+    def run_selected(self, split: SplitNext, *, generates: bool) -> None:
+        self.is_random = generates
+        walk_selected(self, split, Continuation(lambda: self.finish(self), 1))
 
     def start(self, node: ir.Expr, context: Context, then: Continuation) -> None:
         """Walk a whole formula. In a mutant schema, first assign the variable that selects the mutant."""
@@ -176,6 +187,9 @@ class Walk(PathWriter):
             self.walk(item, context, shared)
 
         def emit(shared: Continuation) -> None:
+            if self.is_random:
+                shuffled_arms(self, len(items), lambda number: walk(items[number], shared))
+                return
             for item in items[:-1]:
                 self.branch(lambda item=item: walk(item, shared))
             self.last(lambda: walk(items[-1], shared))
@@ -198,6 +212,10 @@ class Walk(PathWriter):
     @contextmanager
     def _witness_loops(self, bounds: Sequence[ir.Bound], body: ir.Expr, context: Context) -> Iterator[LoopBody]:
         r"""Start the loops of an `\E`, over a pruned set if `body` allows that."""
+        if self.is_random:
+            with shuffled_witnesses(self, bounds, context) as inner:
+                yield inner, body
+            return
         with pruned_witnesses(self, bounds, body, context) as inner:
             if inner is not None:
                 yield inner, body
@@ -406,9 +424,12 @@ class Walk(PathWriter):
             return
         self.is_once = False
         with self.path():
-            choice = pruned_assignment(self, index, (right, context), then, of_powerset=name != r"\in")
-            if choice is None:
-                loop = self.elements(index, right, context, of_powerset=name != r"\in")
+            of_powerset = name != r"\in"
+            if self.is_random:
+                values = self.emitter.value(right, context).boxed
+                loop = self.candidates(call("shuffled", call(self.POWERSET, values) if of_powerset else values))
+            elif (choice := pruned_assignment(self, index, (right, context), then, of_powerset=of_powerset)) is None:
+                loop = self.elements(index, right, context, of_powerset=of_powerset)
             else:
                 loop = self.candidates(prim("{}.elements()", choice))
             with loop as element:

@@ -13,7 +13,17 @@ from click.core import ParameterSource
 
 from ...model.structs import Struct, replace
 from ..api import DEFAULT_BEHAVIOURS, DEFAULT_DEPTH, ENGINES, SYMBOLIC, Request, seeded_simulation
-from ..engine.interface import FINGERPRINTS, Checkpointing, Interruption, Limits, Options, Simulation
+from ..engine.interface import (
+    BREADTH_FIRST,
+    DEPTH_FIRST,
+    FINGERPRINTS,
+    SEARCHES,
+    Checkpointing,
+    Interruption,
+    Limits,
+    Options,
+    Simulation,
+)
 from .workers_option import workers_option
 
 GRAPH_ENDINGS = (".dot", ".graphml", ".ndjson")
@@ -108,6 +118,7 @@ OPTIONS: tuple[Callable[..., Any], ...] = (
         help=f"The engine that searches. `{SYMBOLIC}` uses a solver, and needs --max-depth.",
     ),
     workers_option,
+    click.option("--search", type=click.Choice(SEARCHES), help=f"Order of the search.  [default: {BREADTH_FIRST}]"),
     click.option(
         "--fingerprint",
         type=click.Choice(FINGERPRINTS),
@@ -175,6 +186,7 @@ OPTIONS: tuple[Callable[..., Any], ...] = (
     click.option("--show", is_flag=True, help="With --simulate: show the first behaviour if nothing is violated."),
 )
 SEARCH_OPTIONS = (
+    "--search",
     "--memory",
     "--spill",
     "--queue-megabytes",
@@ -257,6 +269,9 @@ def parse_check_options(given: dict[str, Any]) -> CheckOptions:
     for name in ("memory", "spill", "distributed"):
         if given[name] and (given["engine"] == "interpreted" or several > 1):
             raise click.UsageError(f"--{name} cannot be used with --engine interpreted or --counterexamples")
+    for name in ("max_depth", "checkpoint", "resume", "spill", "queue_megabytes", "distributed"):
+        if given["search"] == DEPTH_FIRST and given[name] is not None and given[name] is not False:
+            raise click.UsageError(f"--{name.replace('_', '-')} cannot be used with --search {DEPTH_FIRST}")
     interruption = Interruption()
     options = Options(
         keep_going=given["keep_going"] or given["counterexamples"] is not None,
@@ -271,6 +286,7 @@ def parse_check_options(given: dict[str, Any]) -> CheckOptions:
         queue_megabytes=given["queue_megabytes"],
         memory_bytes=given["memory"],
         spill=parse_spill(given),
+        search=given["search"] or BREADTH_FIRST,
     )
     limits = Limits(given["max_states"], given["max_depth"])
     engine = "compiled" if given["distributed"] else given["engine"]

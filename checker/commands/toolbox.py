@@ -141,7 +141,12 @@ def write_model(path: Path, folder: Path, library: tuple[Path, ...], settings: S
     lines += [model.text("modelParameterNewDefinitions"), "----", *model.definitions, "===="]
     config = [*(f"CONSTANT {one} = {one}" for one in model.model_values), *model.config]
     target = Target(
-        path.stem, folder / f"{name}.tla", folder / f"{name}.cfg", library=(home, *library), settings=settings
+        path.stem,
+        folder / f"{name}.tla",
+        folder / f"{name}.cfg",
+        library=(home, *library),
+        settings=settings,
+        data_folder=home,
     )
     write_output(target.module, (f"{line}\n" for line in lines))
     write_output(target.config, (f"{line}\n" for line in config))

@@ -69,6 +69,11 @@ def damaged_checkpoint(path: Path) -> InputError:
     return InputError(f"the checkpoint {path} is damaged", expected="the file as it was written")
 
 
+SEARCHES = BREADTH_FIRST, DEPTH_FIRST = "breadth-first", "depth-first"
+ENDLESS = 1 << 62
+"""The number of behaviours of a simulation that runs until it is stopped."""
+UNLIMITED_DEPTH = (1 << 31) - 1
+
 FINGERPRINTS = ("64", "128", "exact")
 """The choices for storing a seen state: a fingerprint of that many bits, or `exact` for the whole state."""
 
@@ -89,6 +94,7 @@ class Options(Struct, eq=True):
     memory_bytes: the most memory for a compiled search. None means most of what the machine allows.
     spill: the folder for the states that do not fit in memory.
     all_warnings: give every vacuity warning, even if they fill more than a screen.
+    search: the order in which states are expanded; one of SEARCHES.
     """
 
     keep_going: bool = False
@@ -104,6 +110,7 @@ class Options(Struct, eq=True):
     memory_bytes: int | None = None
     spill: Path | None = None
     all_warnings: bool = False
+    search: str = BREADTH_FIRST
 
 
 class Simulation(Struct, eq=True):
@@ -118,6 +125,14 @@ class Simulation(Struct, eq=True):
     """Restricts the behaviours, by testing whether a state may stand at an index. It needs the interpreted engine."""
     record: Callable[[Counterexample], None] | None = None
     """Receives each behaviour that ends without a violation. It needs the interpreted engine."""
+    generates: bool = False
+    """True for TLC's `-generate`: a step with effects stops at its first successor."""
+    needs_inside: bool = False
+    """True if, as in TLC, a state is a deadlock unless one of its successors satisfies the constraints."""
+    share: int = ENDLESS
+    """The number of behaviours after which the next of TLC's workers takes over, with its own registers."""
+    actions: int = 0
+    """The number of actions, if they are tried one at a time. The run sets it."""
 
 
 class Observer(Protocol):

@@ -105,7 +105,7 @@ class Evaluator:
         self.program = Program(self.problem, checked=True, registers=program.registers)
         if problem is None:
             self.program.adopt_constants(program)
-        self._analysis = LevelAnalysis(self.program.resolve)
+        self._analysis = LevelAnalysis(self.program.resolve, self.program.problem.module.parameterised)
         self._evaluations = 0
         self._ends = time.thread_time() + MAX_SECONDS
         self._closed: dict[tuple[ir.Expr, tuple[ir.Let, ...]], ir.Expr] = {}

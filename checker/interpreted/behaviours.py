@@ -23,6 +23,7 @@ from ..liveness.graph import BehaviourGraph, Valuation
 from ..liveness.lasso import Lasso, find_lasso
 from ..liveness.product import product
 from ..results.check_result import Counterexample
+from .depth_first import DepthFirstSearch
 from .failures import checked_program, reproduced
 from .program import Program, State, Values
 from .recording import Recording
@@ -45,7 +46,8 @@ def recorded_behaviours(
     parents = np.array(search.parents, np.int64)
     reached = search.states if successor_states is None else [*search.states, *successor_states]
     graph = behaviour_graph(parents, *steps, has_images=successor_states is not None)
-    return Behaviours(program, reached, *graph, poll=poll)
+    counts = search.counts if isinstance(search, DepthFirstSearch) else {}
+    return Behaviours(program, reached, *graph, poll=poll, counts=counts)
 
 
 def behaviour_graph(
@@ -95,6 +97,9 @@ class Behaviours:
     """If an evaluation failed: the number of the state, or of the step's source state, on which it failed."""
     poll: Callable[[], None] = lambda: None
     """Called between batches of evaluations. It raises an exception if another engine takes over."""
+    counts: dict[int, tuple[int, int]] = field(default_factory=dict)
+    """The numbers of distinct and queued states after each expansion, unless the order was breadth-first."""
+    _levels: list[int] = field(default_factory=list)
     _columns: dict[int, Numbers] = field(default_factory=dict)
     _valuation: Valuation = field(init=False)
 
@@ -231,9 +236,12 @@ class Behaviours:
         return test_then
 
     def _return_to(self, state: int) -> None:
-        """Set TLCGet("distinct") and TLCGet("queue") to the values they had just after the search expanded `state`."""
+        """Make TLCGet report the counts and the level from just after the search expanded `state`."""
+        if not self._levels:
+            for parent in self.graph.parents.tolist():
+                self._levels.append(1 if parent < 0 else self._levels[parent] + 1)
         found = int(np.searchsorted(self.graph.parents, state, side="right"))
-        self.program.registers.found_then = found, found - state - 1
+        self.program.registers.found_then = *self.counts.get(state, (found, found - state - 1)), self._levels[state]
 
     def _explained(
         self, failure: Exception, checked: Program, expr: ir.Expr, values: Values, items: Numbers, on_steps: bool

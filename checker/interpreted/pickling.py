@@ -61,6 +61,7 @@ def stored_registers(registers: Registers) -> dict[str, Any]:
     """
     return {
         "registers": registers.values,
+        "workers": registers.workers[1:2],  # a search leaves all workers but the first idle
         "properties": registers.properties,
         "random": registers.random.getstate(),
     }
@@ -69,5 +70,7 @@ def stored_registers(registers: Registers) -> dict[str, Any]:
 def restore_registers(registers: Registers, contents: dict[str, Any]) -> None:
     """Restore the TLCSet registers, properties and random generator from the output of `stored_registers`."""
     registers.values = dict(contents["registers"])
-    registers.properties = dict(contents["properties"])
+    count = registers.problem.workers if registers.problem else 1
+    registers.workers = [dict(values) for values in contents.get("workers") or [{}]] * count
+    registers.properties |= contents["properties"]
     registers.random.setstate(contents["random"])

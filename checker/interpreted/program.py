@@ -17,6 +17,7 @@ from collections import Counter
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from contextlib import contextmanager, suppress
 from functools import cache, cached_property
+from itertools import product
 from types import CodeType, TracebackType
 from typing import Any, NamedTuple
 
@@ -28,10 +29,11 @@ from ...model.source import Span
 from ...model.values import sets
 from ...model.values.core import LazyFunction, Value
 from ...model.values.enumeration import announce_enumeration
-from ...model.values.order import NewString, frozen_strings, string_count
+from ...model.values.order import NewString, frozen_strings, ordered, string_count
 from ...model.values.text import brief
 from ...model.verifying import is_verifying
 from ..analysis.guards import may_be_costly, unguarded
+from ..analysis.instances import SplitNext
 from ..codegen import scopes
 from ..codegen.bindings import CURRENT, LOCAL_FUNCTION
 from ..codegen.bindings import State as StateCode
@@ -50,7 +52,7 @@ from .generate.namespace import Function, Label, Namespace, Probe
 from .generate.nesting import compiled
 from .generate.operands import FALSE, FOUND, NEXT, TRUE, Py
 from .generate.printer import Place, lines_of, source_of
-from .runtime import FAILURES
+from .runtime import FAILURES, components
 from .speculation import MAX_INNER_STEPS, MAX_STEPS, TooCostly, speculate
 
 __all__ = ["FAILURES", "Found", "Function", "Label", "Program", "State"]
@@ -204,7 +206,7 @@ class Program(Namespace):
     def constant_key(self, node: ir.Node) -> object:
         """Return the definition or value that a name without arguments stands for. Return any other node itself."""
         if isinstance(node, ir.Call) and not node.args and not isinstance(node.target, ir.Local):
-            return self.resolve(node.target)
+            return node if self.analysis.is_drawn_again(node.target) else self.resolve(node.target)
         return node
 
     def has_effects_once(self, node: ir.Node) -> bool:
@@ -414,6 +416,34 @@ class Program(Namespace):
             walk, name = PythonWalk(self.emitter(CURRENT, {}), finish_state, is_step=True), Name("A0", role=Role.GLOBAL)
             self.next_functions[node] = self._compile_walk(walk, name, [CURRENT, FOUND], node, Context({}))
         return self.next_functions[node]
+
+    def compile_sampled(self, node: ir.Expr) -> Callable[[State, Found], None]:
+        """Compile Next like `compile_next`. If a simulation tries one action at a time, evaluate only that one."""
+        schedule = self.registers.schedule
+        if schedule.split is None:
+            return self.compile_next(node)
+        self.globals |= {"selected_action": lambda: schedule.taken[-1] + 1, "shuffled": schedule.shuffled}
+        walk, name = PythonWalk(self.emitter(CURRENT, {}), finish_state, is_step=True), self.function_name("A")
+        with self._function(walk.emitter, name, [CURRENT, FOUND], node):
+            walk.run_selected(schedule.split, generates=schedule.generates)
+        return self.install(walk.emitter, name)
+
+    def split_next(self) -> SplitNext | None:
+        scratch = Program(self.problem, registers=self.registers)  # it has no coverage counters
+        code = cache(lambda node, names: scratch.compile_value(node, state=False, parameters=names))
+
+        def evaluate(node: ir.Expr | ir.Bound, values: Values) -> Value | None:
+            try:
+                if not isinstance(node, ir.Bound):
+                    return code(node, tuple(values))(*values.values())
+                elements, width = ordered(code(node.set, tuple(values))(*values.values())), len(node.locals)
+                if node.is_tuple:
+                    return [components(element, width)[1:] for element in elements]
+                return list(product(elements, repeat=width))
+            except (SpecError, RecursionError, *FAILURES):
+                return None
+
+        return None if self.problem.next is None else SplitNext(scratch, self.problem.next, evaluate)
 
     def compile_steps(self, node: ir.Expr) -> Callable[[State, FoundStep], None]:
         """Compile Next like `compile_next`, but also pass the arguments of each action to `found`."""

@@ -6,7 +6,8 @@ or its step violates an ACTION_CONSTRAINT.
 depth: the greatest level; initial states are at level 1.
 
 Invariants are checked on states outside the model too, and action properties on every step. A deadlock is a state
-without any successor, inside the model or not. Source: tlc2/tool/Worker.java, ModelChecker.java.
+without any successor, inside the model or not. Each state is checked before the next one is generated, which
+matters if evaluation has effects. Source: tlc2/tool/Worker.java, ModelChecker.java.
 """
 
 from __future__ import annotations
@@ -20,7 +21,6 @@ from typing import Protocol
 from ...model.problem import NamedExpr, Problem
 from ...model.structs import Struct, field
 from ..engine.interface import InitialObserver, Limits, Observer
-from ..operators import Effect
 from ..results.check_result import Counterexample, Stats, Step, Verdict, Violation
 from .deadline import allows_handover
 from .predicates import Predicates, compile_predicates
@@ -29,7 +29,7 @@ from .reduction import Exact, Identity
 
 REPORT_SECONDS = 0.25
 INITIAL_TOGETHER = 16
-"""Initial states are generated in batches of this size, and each batch is checked before the next."""
+"""The number of initial states between two tests for an interrupt or a hand-over."""
 UNNAMED_ACTION = "Next"
 """The name that reports give to the disjuncts of Next that are not inside a named definition."""
 
@@ -211,9 +211,9 @@ class Search(Struct, frozen=False):
         self.has_all_initial = True
         self.level = self.stats.depth
         with self.checkpoints.polled() if self.checkpoints is not None else nullcontext():
-            return self._levels(successors)
+            return self._expand_all(successors)
 
-    def _levels(self, successors: Callable[..., None]) -> bool:
+    def _expand_all(self, successors: Callable[..., None]) -> bool:
         """Expand states until the queue is empty. Return False if the search was stopped before that."""
         while self.position < len(self.states) and not self.program.registers.is_exiting:
             if self._is_stopped():
@@ -251,52 +251,26 @@ class Search(Struct, frozen=False):
 
     @allows_handover(True)
     def _initial_states(self, enumerate_init: Callable[..., None]) -> None:
-        """Enumerate and check the initial states in batches.
+        enumerate_init(self._examine_initial)
+        self.program.registers.begin_worker(0)
 
-        If Init has side effects, enumerate all states first, so that the order of the effects does not change.
-        """
-        assert self.problem.init is not None
-        is_pure = self.program.analysis.facts(self.problem.init).impure is Effect.NONE
-        found: list[tuple[State, int]] = []
-
-        def examine_found() -> None:
-            nonlocal found
-            # Clear `found` before checking its initial states, so that they are not checked twice if the check raises
-            # an exception.
-            batch, found = found, []
-            self._examine_initial(batch)
-
-        def find(one: tuple[State, int]) -> None:
-            if is_pure and len(found) >= INITIAL_TOGETHER:
-                examine_found()
-                self._tick_initially()
-            found.append(one)
-
-        try:
-            enumerate_init(find)
-        except Exception:
-            examine_found()  # TLC checks the initial states that it finds before Init fails
-            raise
-        examine_found()
-
-    def _examine_initial(self, found: Iterable[tuple[State, int]]) -> None:
-        most = self.limits.max_states
-        for self.pending in found:
-            if most is not None and len(self.states) >= most:
-                raise Cut
-            state = self.pending[0]
-            self.stats.generated += 1
-            self.examining = True
-            predicates = self.predicates  # with `--continue`, `self.predicates` changes after each violation
-            if predicates.constraints(state) < 0:
-                if self.identity.number(state, len(self.states)) != len(self.states):
-                    self.examining = False
-                    continue
-                self._store(state, -1, -1)
-            self._require(predicates.invariants(state), Verdict.INVARIANT, self.problem.invariants, state, -1, None)
-            broken = predicates.initial(state)
-            self._require(broken, Verdict.PROPERTY, self.problem.initial_properties, state, -1, None)
-            self.examining = False
+    def _examine_initial(self, found: tuple[State, int]) -> None:
+        if self.stats.generated and self.stats.generated % INITIAL_TOGETHER == 0:
+            self._tick_initially()
+        if self.limits.max_states is not None and len(self.states) >= self.limits.max_states:
+            raise Cut
+        state, _ = self.pending = found
+        self.stats.generated += 1
+        self.examining = True
+        predicates = self.predicates  # with `--continue`, `self.predicates` changes after each violation
+        if predicates.constraints(state) < 0:
+            if self.identity.number(state, len(self.states)) != len(self.states):
+                self.examining = False
+                return
+            self._store(state, -1, -1)
+        self._require(predicates.invariants(state), Verdict.INVARIANT, self.problem.invariants, state, -1, None)
+        self._require(predicates.initial(state), Verdict.PROPERTY, self.problem.initial_properties, state, -1, None)
+        self.examining = False
 
     def _require(
         self,
@@ -353,8 +327,9 @@ class Search(Struct, frozen=False):
         self.current, self.pending = index, None
         states, generated_by, number = self.states, self.generated_by, self.identity.number
         generated = self.stats.generated
-        for self.pending in all_found(successors, state):
-            successor, label = self.pending
+
+        def examine(found: tuple[State, int]) -> None:
+            successor, label = self.pending = found
             self.stats.generated += 1
             generated_by[label] += 1
             self.examining = True
@@ -374,6 +349,8 @@ class Search(Struct, frozen=False):
             if broken >= 0:
                 self._require(broken, Verdict.ACTION, self.problem.action_properties, successor, index, label)
             self.examining = self.is_held = False
+
+        successors(state, examine)
         self.stats.generated += self.program.registers.take_composed()
         if self.stats.generated == generated and self.problem.check_deadlock:
             raise Stop(Finding(Verdict.DEADLOCK, None, state, self.parents[index], self.labels[index]))

@@ -6,33 +6,33 @@ uniformly, and then one of its successors. A behaviour ends after `depth` steps,
 model. The random choices of a behaviour depend only on the seed and on the behaviour's number (`SplitMix`), so they are
 the same in every engine and on every worker.
 
-There are three differences from TLC. Every successor is checked, not only those of the chosen action. A PROPERTY that
-is a state predicate is checked on the initial states. And, as in a search, a successor outside the model prevents a
-deadlock.
+If evaluation has effects, the unused successors would leave traces. So, as in TLC, the actions are then tried in random
+order until one has a successor inside the model (see `codegen.selection`).
 """
 
 from __future__ import annotations
 
 import time
 from collections.abc import Callable, Sequence
-from typing import Protocol, TypeVar
+from contextlib import suppress
+from typing import Protocol
 
-from ...model.diagnostics import InputError
+from ...model.diagnostics import EvaluationError, InputError
 from ...model.problem import NamedExpr, Problem
 from ...model.structs import Struct, field
 from ..engine.interface import InitialObserver, Observer, Simulation
 from ..results.check_result import Counterexample, Stats, Verdict, Violation
+from .library.schedule import Deferred, SplitMix
 from .predicates import Predicates, compile_predicates
 from .program import Program, State
-from .search import REPORT_SECONDS, all_found, behaviour
+from .runtime import FAILURES
+from .search import INITIAL_TOGETHER, REPORT_SECONDS, behaviour
 
 MAX_INTERNED = 2_000_000
 """The table of interned values is cleared between two behaviours once it is larger than this, to limit memory use."""
 
-T = TypeVar("T")
-WORD = (1 << 64) - 1
-INCREMENT, FIRST_FACTOR, SECOND_FACTOR = 0x9E3779B97F4A7C15, 0xBF58476D1CE4E5B9, 0x94D049BB133111EB
-
+Candidates = dict[int, list[tuple[State, Deferred | None]]]
+"""The successors inside the model, by the number of their action, in order of discovery."""
 Visit = tuple[State, int | None]
 """A state and the number of the action that led to it (None for an initial state)."""
 
@@ -40,33 +40,6 @@ Visit = tuple[State, int | None]
 def nothing_to_simulate(problem: Problem) -> InputError:
     span = None if problem.init is None else problem.init.span
     return InputError("there is nothing to simulate: no initial state is in the model", span)
-
-
-class SplitMix:
-    """The random numbers of one behaviour, from SplitMix64.
-
-    Source: Steele, Lea & Flood, Fast Splittable Pseudorandom Number Generators. It must match
-    `compiled/runtime/search/simulation.cpp`.
-    """
-
-    def __init__(self, seed: int, behaviour: int) -> None:
-        self._state = seed & WORD
-        self._state = (self._next() + behaviour) & WORD
-        self._state = self._next()
-
-    def below(self, bound: int) -> int:
-        """Return a random number from 0 to `bound` - 1."""
-        return self._next() * bound >> 64
-
-    def choice(self, items: Sequence[T]) -> T:
-        return items[self.below(len(items))]
-
-    def _next(self) -> int:
-        self._state = (self._state + INCREMENT) & WORD
-        mixed = self._state
-        mixed = (mixed ^ mixed >> 30) * FIRST_FACTOR & WORD
-        mixed = (mixed ^ mixed >> 27) * SECOND_FACTOR & WORD
-        return mixed ^ mixed >> 31
 
 
 class TemporalSampler(Protocol):
@@ -79,6 +52,10 @@ class TemporalSampler(Protocol):
     def check(self) -> Violation | None:
         """Check the batch, and start a new one."""
         ...
+
+
+class _Generated(Exception):
+    """Raised to end an action at its first successor inside the model."""
 
 
 class _Violated(Exception):
@@ -141,13 +118,14 @@ class RandomBehaviours(Struct, frozen=False):
 
     def run(self) -> Violation | None:
         """Simulate to the end, or to the first violation."""
-        self.program.registers.random.seed(self.simulation.seed)
         problem = self.problem
         assert problem.init is not None and problem.next is not None
-        successors = self.program.compile_next(problem.next)
+        enumerate_init = self.program.compile_init(problem.init)
+        successors = self.program.compile_sampled(problem.next)
+        self.program.registers.begin_attempt()
         try:
             with self.program.registers.searching(self):
-                return self._behaviours(successors)
+                return self._behaviours(self._initial_states(enumerate_init), successors)
         except _Violated as found:
             shown = self.so_far()
             assert shown is not None
@@ -155,14 +133,16 @@ class RandomBehaviours(Struct, frozen=False):
         finally:
             self.stats.seconds = time.monotonic() - self.started
 
-    def _behaviours(self, successors: Callable[..., None]) -> Violation | None:
+    def _behaviours(self, initial: list[State], successors: Callable[..., None]) -> Violation | None:
         """Generate the behaviours, and return the first violation of a temporal property."""
-        initial, temporal = self._initial_states(), self.temporal
+        registers, temporal = self.program.registers, self.temporal
         for number in range(self.simulation.behaviours):
-            if self.program.registers.is_exiting:
+            if registers.is_exiting:
                 break
-            random_numbers = SplitMix(self.simulation.seed, number)
-            self._simulate(random_numbers, random_numbers.choice(initial), successors)
+            if number % self.simulation.share == 0:
+                registers.begin_worker(number // self.simulation.share)
+            registers.schedule.numbers = SplitMix(self.simulation.seed, number)
+            self._simulate(registers.schedule.numbers.choice(initial), successors)
             if self.simulation.record is not None:
                 self.simulation.record(behaviour(self.program, self.behaviour))
             # The liveness check compares values by identity, so a batch must end before the interned values go.
@@ -176,22 +156,29 @@ class RandomBehaviours(Struct, frozen=False):
     def _is_allowed(self, state: State) -> bool:
         return self.simulation.allows is None or self.simulation.allows(len(self.behaviour), state)
 
-    def _initial_states(self) -> list[State]:
-        """Check all initial states, and return those that satisfy the constraints."""
+    def _initial_states(self, enumerate_init: Callable[..., None]) -> list[State]:
+        """Generate all initial states, check them, and return those that satisfy the constraints."""
         problem, predicates = self.problem, self.predicates
-        assert problem.init is not None
+        generated: list[tuple[State, int]] = []
+
+        def add(one: tuple[State, int]) -> None:
+            generated.append(one)
+            if len(generated) % INITIAL_TOGETHER == 0:
+                self.poll()
+
+        enumerate_init(add)
+        self.stats.generated = len(generated)
         found: dict[State, None] = {}
-        enumerate_init = self.program.compile_init(problem.init)
-        self.program.registers.begin_attempt()
-        for self.pending in all_found(enumerate_init):
+        for count, self.pending in enumerate(generated, 1):
             state = self.pending[0]
-            self.stats.generated += 1
             self.examining = True
-            if predicates.constraints(state) < 0 and self._is_allowed(state):
-                found[state] = None
             self._require(predicates.invariants(state), Verdict.INVARIANT, problem.invariants)
             self._require(predicates.initial(state), Verdict.PROPERTY, problem.initial_properties)
+            if predicates.constraints(state) < 0 and self._is_allowed(state):
+                found[state] = None
             self.examining = False
+            if count % INITIAL_TOGETHER == 0:
+                self.poll()
         self.pending = None
         if not found:
             raise nothing_to_simulate(problem)
@@ -199,42 +186,75 @@ class RandomBehaviours(Struct, frozen=False):
             self.observer.initial_states(self.stats.generated, len(found))
         return list(found)
 
-    def _simulate(self, random_numbers: SplitMix, initial: State, successors: Callable[..., None]) -> None:
+    def _simulate(self, initial: State, successors: Callable[..., None]) -> None:
         """Generate and check one random behaviour."""
         assert self.stats.behaviours is not None
         self.stats.behaviours += 1
         self.stats.depth = max(self.stats.depth, 1)
         self.behaviour = [(initial, None)]
-        for _ in range(self.simulation.depth):
-            by_label = self._successors(self.behaviour[-1][0], successors)
+        registers, schedule = self.program.registers, self.program.registers.schedule
+        schedule.taken, order = [], list(range(self.simulation.actions))
+        while len(self.behaviour) <= self.simulation.depth and not registers.is_exiting:
+            by_label = self._successors(self.behaviour[-1][0], successors, order)
             if not by_label:
                 break
-            label = random_numbers.choice(list(by_label))
-            self.behaviour.append((random_numbers.choice(by_label[label]), label))
+            label = schedule.numbers.choice(list(by_label))
+            successor, deferred = schedule.numbers.choice(by_label[label])
+            if deferred is not None:
+                self.pending = successor, label
+                self._run_deferred(deferred)
+            self.behaviour.append((successor, label))
             self._tick()
+        if not registers.is_exiting:
+            length = min(len(self.behaviour), self.simulation.depth)
+            schedule.add_lengths((1, length, length * length))
 
-    def _successors(self, state: State, successors: Callable[..., None]) -> dict[int, list[State]]:
-        """Check all successors of a state, and return those that satisfy the constraints.
+    def _run_deferred(self, deferred: Deferred) -> None:
+        registers = self.program.registers
+        effect, self.examining, registers.in_step = deferred
+        try:
+            effect()
+        except FAILURES as failure:
+            span = self.program.locate(failure.__traceback__)
+            raise EvaluationError("the argument of TLCDefer has no value", span) from failure
+        finally:
+            self.examining = registers.in_step = False
 
-        They are grouped by the number of their action, in order of discovery.
+    def _successors(self, state: State, successors: Callable[..., None], order: list[int]) -> Candidates:
+        """Check the successors of a state, and return those that satisfy the constraints.
+
+        `order` holds the numbers of the actions, if they are tried one at a time.
         """
-        problem, predicates = self.problem, self.predicates
-        found: dict[int, list[State]] = {}
+        problem, predicates, schedule = self.problem, self.predicates, self.program.registers.schedule
+        found: Candidates = {}
         stats, generated = self.stats, self.stats.generated
-        self.pending = None
-        for self.pending in all_found(successors, state):
-            successor, label = self.pending
+
+        def examine(one: tuple[State, int]) -> None:
+            successor, label = self.pending = one
             stats.generated += 1
             stats.depth = max(stats.depth, len(self.behaviour) + 1)
             self.examining = True
-            is_inside = predicates.constraints(successor) < 0 and predicates.step_constraints(state, successor) < 0
-            if is_inside and self._is_allowed(successor):
-                found.setdefault(label, []).append(successor)
             self._require(predicates.invariants(successor), Verdict.INVARIANT, problem.invariants)
             self._require(predicates.steps(state, successor), Verdict.ACTION, problem.action_properties)
-            self.examining = False
+            is_inside = predicates.constraints(successor) < 0 and predicates.step_constraints(state, successor) < 0
+            if is_inside and self._is_allowed(successor):
+                found.setdefault(label, []).append((successor, schedule.deferred))
+            self.examining, schedule.deferred = False, None
+            if found and schedule.generates:
+                raise _Generated
+
+        self.pending = schedule.deferred = None
+        schedule.taken.append(0)
+        if not order:
+            successors(state, examine)
+        with suppress(_Generated):
+            for index in range(len(order)):
+                schedule.taken[-1], schedule.deferred = schedule.numbers.draw(order, index), None
+                successors(state, examine)
+                if found:
+                    break
         self.pending = None
-        if stats.generated == generated and problem.check_deadlock:
+        if problem.check_deadlock and (not found if self.simulation.needs_inside else stats.generated == generated):
             raise _Violated(Verdict.DEADLOCK, None)
         return found
 

@@ -104,7 +104,7 @@ _MODULES: Final[dict[str | None, dict[str, Row]]] = {
         "Trace": Row("registers.trace", effect=Effect.FULL),
         "CounterExample": Row("registers.counterexample_value", effect=Effect.FULL),
         "TLCModelValue": Row("tlc.model_value_of"),
-        "TLCDefer": Row("tlc.done", "bool"),
+        "TLCDefer": Row(INLINE, "bool", cpp=INLINE, effect=Effect.FULL, traits=Trait.OUTPUT),
         "TLCNoOp": Row("tlc.evaluated", cpp="evaluated"),
         "TLCFP": Row("tlc.fingerprint", "int"),
         "ToTrace": Row("tlc.to_trace"),

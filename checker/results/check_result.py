@@ -266,6 +266,8 @@ class CheckResult(Struct, eq=True):
     """Those of `warnings` that say that a temporal property was skipped. The verdict is then never `pass`."""
     expected_warnings: tuple[str, ...] = ()
     """Those of `warnings` that the entry of a bundled model expects."""
+    has_exited: bool = False
+    """True if the search is incomplete because of TLCSet("exit", TRUE), and its postconditions hold."""
 
     @property
     def unexpected_warnings(self) -> tuple[str, ...]:

@@ -15,7 +15,7 @@ from ..compiled.optimise import layouts
 from ..compiled.optimise.effects import Dependence, callback_uses, dependence_of_search
 from ..compiled.toolchain import build
 from ..compiled.toolchain.translation import Translation
-from ..engine.interface import COMPILED
+from ..engine.interface import COMPILED, DEPTH_FIRST
 from ..interpreted.predicates import compile_predicates
 from ..interpreted.runtime import EVALUATION_FAILURES
 from ..operators import ROWS, Effect
@@ -95,6 +95,8 @@ class Compilation:
     def make_unit(self) -> Unit:
         """Create the generator for the model. Raise NotCompilable if it does not support the model."""
         run = self._run
+        if run.options.search == DEPTH_FIRST and run.records_graph:
+            raise NotCompilable("a compiled depth-first search has no graph for temporal properties, --why or --dump")
         dependence = dependence_of_search(run.program)
         if dependence is Dependence.ORDER:
             self._evaluate_constants_in_order()

@@ -18,7 +18,7 @@ from ..compiled.driver.replay import Unrepeatable, replay
 from ..compiled.external.ranks import JOINED, Resources
 from ..compiled.generate.unit import Unit
 from ..compiled.optimise.effects import Dependence
-from ..engine.interface import Limits, Simulation
+from ..engine.interface import DEPTH_FIRST, Limits, Simulation
 from ..interpreted.predicates import Predicates, compile_predicates
 from ..interpreted.recording import state_graph
 from ..interpreted.reduction import Exact
@@ -57,7 +57,7 @@ A compiled search generates that code only if the interpreter has to confirm a v
 
 
 class Finished(Struct, frozen=False):
-    """The final counts of a compiled search, for TLCGet in a postcondition. It implements `registers.Run`."""
+    """The final counts of a compiled search, for TLCGet in a postcondition. It implements `queries.Run`."""
 
     stats: Stats
     initial_count: int
@@ -179,6 +179,7 @@ class CompiledSearch:
             memory=memory,
             answering=callbacks.answer,
             saving=saving,
+            is_depth_first=options.search == DEPTH_FIRST,
             pause_at=run.first_early_check if is_pure and run.checks_early() else 0,
         )
 
@@ -299,7 +300,6 @@ class CompiledSearch:
         if (ranks := JOINED.get()) is not None:
             require_distributable(run, unit)
             spread = SpreadSimulation(ranks, Resources(executable, workers, budget_of(None, None)), callbacks.answer)
-        registers.random.seed(simulation.seed)
         registers.begin_attempt()
 
         def progress(generated: int, started: int, longest: int, _queue: int) -> None:
@@ -308,6 +308,7 @@ class CompiledSearch:
         run.reset_hits()
         while True:
             search.stats = total
+            lengths = registers.schedule.lengths
             with registers.searching(callbacks):
                 share = (_started(total), simulation, run.problem.check_deadlock)
                 if spread is None:
@@ -321,6 +322,8 @@ class CompiledSearch:
             total = search.stats = _added(total, answer.generated, answer.behaviours, answer.depth, seconds)
             if run.program.coverage is not None:
                 unit.add_hits(run.program.coverage.hits, answer.hits)
+            registers.schedule.lengths = lengths
+            registers.schedule.add_lengths(answer.lengths)
             if answer.verdict != "incomplete" or _started(total) >= simulation.behaviours or registers.is_exiting:
                 break
         if answer.verdict == "nothing":
@@ -382,7 +385,7 @@ def _fingerprints(answer: Answer, kind: str) -> Fingerprints:
         return Fingerprints(None, answer.table_bytes, 0.0, 0.0)
     bits = int(kind)
     repeated = answer.generated - answer.distinct
-    observed = 1 / answer.least_distance if bits == WORD_BITS else None
+    observed = 1 / answer.least_distance if bits == WORD_BITS and answer.least_distance else None
     return Fingerprints(bits, answer.table_bytes, answer.distinct * repeated / 2.0**bits, observed)
 
 

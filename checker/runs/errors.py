@@ -51,7 +51,7 @@ def _enumerate(checked: Program, state: State | None) -> None:
     if state is None:
         checked.compile_init(problem.init)(lambda found: None)
     else:
-        checked.compile_next(problem.next)(state, lambda found: None)
+        checked.compile_sampled(problem.next)(state, lambda found: None)
 
 
 def _locate_in_predicates(
@@ -67,9 +67,13 @@ def _locate_in_predicates(
     def evaluate() -> None:
         nonlocal in_property
         predicates = compile_predicates(checked, traversal.dropped if isinstance(traversal, Search) else ())
-        predicates.constraints(successor)
-        if state is not None:
-            predicates.step_constraints(state, successor)
+
+        def constraints() -> None:
+            if predicates.constraints(successor) < 0 and state is not None:
+                predicates.step_constraints(state, successor)
+
+        if not program.registers.is_simulation:
+            constraints()
         if view is not None and isinstance(traversal, Search):
             view_of = checked.compile_value(view.expr)
             for viewed in viewed_states(traversal.identity, successor):
@@ -80,6 +84,9 @@ def _locate_in_predicates(
             predicates.initial(successor)
         else:
             predicates.steps(state, successor)
+        if program.registers.is_simulation:
+            in_property = False
+            constraints()
 
     error = reproduced(failure, program, checked, evaluate)
     if isinstance(error, EvaluationError) and in_property:

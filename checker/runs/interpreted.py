@@ -8,7 +8,8 @@ from typing import TYPE_CHECKING
 
 from ...model.structs import replace
 from ..compiled.driver.budget import budget_of
-from ..engine.interface import INTERPRETED, Limits, Simulation
+from ..engine.interface import DEPTH_FIRST, INTERPRETED, Limits, Simulation
+from ..interpreted.depth_first import DepthFirstSearch
 from ..interpreted.predicates import compile_predicates
 from ..interpreted.recording import Recording, state_graph
 from ..interpreted.reduction import Exact
@@ -96,7 +97,7 @@ class InterpretedSearch(EngineSearch):
         checkpoints, identity = self._checkpoints(), run.make_identity()
         if run.options.record_graph or run.obligations():
             recording = Recording(keeps_states=bool(run.obligations()) and not isinstance(identity, Exact))
-        search = run.traversal = Search(
+        search = run.traversal = (DepthFirstSearch if run.options.search == DEPTH_FIRST else Search)(
             run.program,
             limits,
             run.observer,

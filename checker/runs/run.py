@@ -153,6 +153,7 @@ class Run:
 
     def check(self, limits: Limits) -> CheckResult:
         """Check the assumptions, then all behaviours. Raise SpecError for an error in the specification."""
+        self.program.registers.will_search = True
         violated = self.check_assumptions()
         if violated is not None:
             return violated
@@ -163,7 +164,9 @@ class Run:
 
     def simulate(self, simulation: Simulation) -> CheckResult:
         """Check the assumptions, then random behaviours. Raise SpecError for an error in the specification."""
-        self.program.registers.is_simulation = True
+        registers = self.program.registers
+        registers.simulation, registers.seed = simulation, simulation.seed
+        registers.random.seed(simulation.seed)
         is_compiled = self.search.name == "compiled"  # the default engine may take that name for the assumptions
         violated = self.check_assumptions()
         if violated is not None:
@@ -171,6 +174,7 @@ class Run:
         if self.problem.init is None or self.problem.next is None:
             raise InputError("there is nothing to simulate: the configuration names no initial predicate and no action")
         self._choose_sampled_properties(is_compiled)
+        simulation = self._scheduled(simulation)
         result = self.search.explore(simulation)
         if simulation.shows_behaviour and result.verdict is Verdict.INCOMPLETE:
             from ..interpreted.predicates import compile_predicates
@@ -183,6 +187,18 @@ class Run:
             first.run()
             result = replace(result, counterexample=first.so_far())
         return result
+
+    def _scheduled(self, simulation: Simulation) -> Simulation:
+        """Arrange for a model with effects that its actions are tried one at a time."""
+        from ..compiled.optimise.effects import Dependence, dependence_of_search
+
+        if simulation.allows or self.problem.schema or dependence_of_search(self.program) is not Dependence.ORDER:
+            return simulation
+        split, schedule = self.program.split_next(), self.program.registers.schedule
+        if split is None or not split.actions:
+            return simulation
+        schedule.split, schedule.generates = split, simulation.generates
+        return replace(simulation, actions=len(split.actions))
 
     def _choose_sampled_properties(self, is_compiled: bool) -> None:
         """Decide which temporal properties a simulation checks, and record the others as unchecked."""
@@ -370,8 +386,15 @@ class Run:
         """
         result = self._base_result(verdict, stats, violations)
         result = with_possible(self.program, result, is_symmetric=lambda: bool(self.symmetry_group()))
+        registers = self.program.registers
+        is_cut = registers.is_exiting and (stats.queue > 0 or registers.is_simulation)
+        registers.begin_worker(0)
         result = with_postconditions(self.program, result)
-        is_unfinished = result.verdict is Verdict.PASS and result.unchecked
+        if is_cut and not violations:
+            left = f"search with {stats.queue:,} of its states unexplored" if stats.queue else "simulation"
+            warnings = (*result.warnings, f'TLCSet("exit", TRUE) stopped the {left}')
+            result = replace(result, warnings=warnings, has_exited=result.verdict is Verdict.PASS)
+        is_unfinished = result.verdict is Verdict.PASS and (result.unchecked or is_cut)
         return replace(result, verdict=Verdict.INCOMPLETE) if is_unfinished else result
 
     def with_reports(self, result: CheckResult, search: Search, *, has_all_hits: bool = True) -> CheckResult:

@@ -2,18 +2,19 @@
 
 The steps of several behaviours are merged into one graph, because each check has a high fixed cost. Every path of that
 graph is a behaviour of the model, and fairness is decided by evaluating ENABLED and not from the graph, so a violation
-that is found is real.
+that is found is real. Under a VIEW, a step also leads back to earlier states of its behaviour with the same view.
 """
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Callable, Sequence
 from functools import cache
-from itertools import pairwise
 
 from ...model.diagnostics import SpecError
+from ...model.values.core import Value
 from ..engine.interface import Limits
 from ..interpreted.behaviours import recorded_behaviours
+from ..interpreted.failures import checked_program
 from ..interpreted.program import State
 from ..interpreted.recording import Recording
 from ..interpreted.reduction import Exact
@@ -34,14 +35,27 @@ class SampledSteps:
         self._run = run
         self._simulation = simulation
         self._initial: dict[State, None] = {}
-        self._steps: dict[State, dict[State, int]] = {}
+        self._steps: dict[State, dict[tuple[State, State], int]] = {}
+        """For each state: the action of each step, by its successor and by the state at which the graph goes on."""
         self._visited, self._batch = 0, FIRST_BATCH
+        self._view: Callable[[State], Value] | None = None
+        if (view := run.problem.view) is not None:
+            if run.program.analysis.facts(view.expr).impure:
+                run.warnings.append(f"the VIEW {view.name} closes no loops, because it depends on more than the state")
+            else:
+                self._view = checked_program(run.program).compile_value(view.expr)
 
     def add(self, behaviour: Sequence[Visit]) -> bool:
         self._initial[behaviour[0][0]] = None
-        for (state, _), (successor, label) in pairwise(behaviour):
+        states = [state for state, _ in behaviour]
+        views = states if self._view is None else list(map(self._view, states))
+        earlier: dict[Value, list[State]] = {views[0]: [states[0]]}
+        for state, (successor, label), view in zip(states, behaviour[1:], views[1:], strict=False):
             assert label is not None
-            self._steps.setdefault(state, {}).setdefault(successor, label)
+            alike = [] if self._view is None else earlier.setdefault(view, [])
+            for target in (successor, *alike[:1], *alike[-1:]):
+                self._steps.setdefault(state, {}).setdefault((successor, target), label)
+            alike.append(successor)
         self._visited += len(behaviour)
         return self._visited >= self._batch
 
@@ -63,7 +77,7 @@ class SampledSteps:
 
     def _graph(self) -> tuple[Search, Recording]:
         """Number the states breadth-first, as a search would, which makes counterexamples short."""
-        simulation, recording = self._simulation, Recording()
+        simulation, recording = self._simulation, Recording(keeps_states=self._view is not None)
         search = Search(self._run.program, Limits(), None, Exact(), simulation.predicates, stats=simulation.stats)
         numbers: dict[State, int] = {}
 
@@ -78,6 +92,9 @@ class SampledSteps:
         for state in self._initial:
             number(state, -1, -1)
         for origin, state in enumerate(search.states):  # the list grows during the loop
-            for successor, label in self._steps.get(state, {}).items():
-                recording.edge(origin, number(successor, origin, label), label, successor)
+            for (successor, _), label in self._steps.get(state, {}).items():
+                number(successor, origin, label)
+        for origin, state in enumerate(search.states):
+            for (successor, target), label in self._steps.get(state, {}).items():
+                recording.edge(origin, numbers[target], label, successor)
         return search, recording

@@ -17,7 +17,7 @@ from ..compiled.driver.answer import Answer
 from ..compiled.driver.budget import MARGIN_BYTES, QUEUE_SHARE, SPILL_SHARE, budget_of, resident_bytes
 from ..compiled.external.ranks import JOINED, Ranks, Resources
 from ..compiled.generate.unit import Unit
-from ..engine.interface import Checkpointing, Limits
+from ..engine.interface import DEPTH_FIRST, Checkpointing, Limits
 from ..interpreted.search import Search
 from ..results.check_result import Stats
 from .plan import Plan
@@ -208,6 +208,7 @@ def _obstacle(run: Run, unit: Unit, records_graph: bool) -> str | None:
     """Return why the search cannot keep its states on disk, or None if it can."""
     fingerprint = run.options.fingerprint
     obstacles = {
+        "a depth-first search cannot move to disk": run.options.search == DEPTH_FIRST,
         "temporal properties, --why and --dump keep the state graph in memory": records_graph,
         "a model that depends on evaluation order keeps all states in memory": (
             unit.is_ordered or run.program.registers.is_exiting

@@ -192,6 +192,8 @@ class Target(Struct, eq=True):
     library: tuple[Path, ...] = ()
     settings: Settings = NO_SETTINGS
     proof: CatalogProof | None = None
+    data_folder: Path | None = None
+    """The folder of the data files, if `module` was generated somewhere else."""
 
     @property
     def expected_warnings(self) -> Counter[Topic]:

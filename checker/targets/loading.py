@@ -25,6 +25,7 @@ def load_problem(target: Target) -> Problem:
         problem = build_problem(module, read_config(text)) if is_plain(target) else _adjusted(target, module, text)
         problem.sources = [*module.sources, text, *problem.sources]
     problem.is_retranslated = target.settings.retranslates
+    problem.data_folder = target.data_folder
     if "Termination" in module.definitions and problem.next is not None:
         problem.warnings += _termination_warnings(problem, text)
     if target.model is not None and target == find_target(target.model.name):

@@ -36,5 +36,6 @@ def load_module(
     places = {name: place for place, name in enumerate(tables.variables())}
     module.comparison_order = [one.index for one in sorted(module.variables, key=lambda one: places[one.name])]
     module.startup_values = tables.startup_values()
+    module.parameterised = frozenset(tables.parameterised)
     module.warnings += closure.warnings
     return module

@@ -84,6 +84,8 @@ class SymbolTables:
         self._closure = closure
         self._modules = closure.user_modules()
         self._tables: dict[str, Table] = {}
+        self.parameterised: set[str] = set()
+        """The instantiated modules with constants or variables, in the tables that have been built."""
 
     def variables(self) -> list[str]:
         """List the variables in the order in which TLC compares them."""
@@ -171,10 +173,11 @@ class SymbolTables:
             case tree.Instance():
                 yield from self._instanced(unit, self._table(unit.module.name, inner))
 
-    @staticmethod
-    def _instanced(unit: tree.Instance, table: Table) -> Iterator[tuple[str, Kind, Entry | None]]:
+    def _instanced(self, unit: tree.Instance, table: Table) -> Iterator[tuple[str, Kind, Entry | None]]:
         prefix = "" if unit.name is None else f"{unit.name.name}!"
         has_parameters = any(entry.kind in (Kind.VARIABLE, Kind.CONSTANT) for entry in table.values())
+        if has_parameters:
+            self.parameterised.add(unit.module.name)
         for name in hash_order(table):
             entry = table[name]
             is_imported = entry.kind in (Kind.VALUE, Kind.OTHER) or (entry.kind is Kind.INSTANCE and prefix)

@@ -55,6 +55,8 @@ class ResolvedModule(Struct, frozen=False):
     """The indices of the variables in the order in which TLC compares states under SYMMETRY."""
     startup_values: list[str] = field(default_factory=list)
     """The constants and the definitions without parameters, in the order in which TLC evaluates them at start-up."""
+    parameterised: frozenset[str] = frozenset()
+    """The modules that have constants or variables, and that an INSTANCE outside a LET names."""
     levels: Levels = field(default_factory=Levels)
     """Computes the level of any expression in this module."""
     operators: dict[str, Operator] = field(default_factory=dict)

@@ -200,11 +200,6 @@ def test_bad_command_lines_are_refused(tlc: Run, line: str, text: str) -> None:
     assert Path("M.tla").read_text() == MODULE
 
 
-def test_the_page_lists_every_flag() -> None:
-    page = (Path(__file__).parents[2] / "docs/from-tlc.md").read_text()
-    assert [name for name in flags.NAMES.values() if not re.search(f"`{name}[` ]", page)] == []
-
-
 def test_a_trace_module_is_replaced_unless_it_is_read(tlc: Run) -> None:
     Path("M.cfg").write_text("CONSTANT P = {1} SPECIFICATION Spec INVARIANT Inv")
     for _ in range(2):

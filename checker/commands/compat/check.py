@@ -18,7 +18,16 @@ from ....model.problem import Problem
 from ....model.structs import replace
 from ....model.writing import protect
 from ...api import Request, run_check, seeded_simulation
-from ...engine.interface import Checkpointing, Interrupted, Interruption, Options, Simulation
+from ...engine.interface import (
+    BREADTH_FIRST,
+    DEPTH_FIRST,
+    ENDLESS,
+    Checkpointing,
+    Interrupted,
+    Interruption,
+    Options,
+    Simulation,
+)
 from ...engine.interrupts import STOP_REQUESTS, TIME_IS_UP
 from ...results.check_result import CheckResult, Counterexample, StateGraph, Stats, Verdict
 from ...runs.temporal import TEMPORAL_EXIT_CODE
@@ -33,13 +42,11 @@ from ..output import (
 )
 from ..streams import STANDARD_ERROR, STANDARD_OUTPUT
 from . import files, sany, traces
-from .flags import Flags, parse_flags
-from .jvm import Jvm, version_line
+from .flags import Flags, parse_flags, unsupported
+from .jvm import PROBABILISTIC, QUEUE, Jvm, version_line
 from .messages import Code, Output, now
 from .report import Report
 
-ENDLESS = 1 << 62
-"""The number of behaviours of a simulation that runs until it is stopped."""
 DEFAULT_CHECKPOINT_MINUTES = 30
 SEED_BITS = (1 << 64) - 1
 
@@ -51,10 +58,14 @@ def run(arguments: Sequence[str], jvm: Jvm) -> int:
         if flags.spec is None:
             raise InputError("Missing input TLA+ module.", hint="`comitia-tlc -help` lists the options")
         seconds = jvm.time_limit()
+        if jvm.is_true(PROBABILISTIC) and not flags.simulates:
+            raise unsupported(f"-D{PROBABILISTIC} without -simulate")
+        if jvm.is_depth_first and not flags.simulates and (flags.recover or flags.checkpoint_minutes):
+            raise unsupported(f"-checkpoint or -recover with -D{QUEUE}=StateDeque", "TLC cannot save this queue either")
     except InputError as error:
         Output(sys.stdout, is_tool="-tool" in arguments).error(Code.BAD_COMMAND_LINE, sany.description(error))
         return error.exit_code
-    check, started = Check(flags, flags.spec, jvm.library), time.monotonic()
+    check, started = Check(flags, flags.spec, jvm), time.monotonic()
     with STOP_REQUESTS.stopping(check.interruption, seconds):
         code = check.run()
     elapsed = time.monotonic() - started
@@ -74,14 +85,14 @@ def _duration(seconds: float, is_tool: bool) -> str:
 class Check:
     """One check. It is the Observer of the search, and passes what it observes to a Report."""
 
-    def __init__(self, flags: Flags, spec: Path, library: tuple[Path, ...]) -> None:
+    def __init__(self, flags: Flags, spec: Path, jvm: Jvm) -> None:
         self.output = Output(
             sys.stdout, is_tool=flags.is_tool, warns=not flags.hides_warnings, suppressed=flags.suppressed
         )
         self.interruption = Interruption()
         self._flags = flags
         self._spec = spec if spec.suffix in (".tla", ".launch") else Path(f"{spec}.tla")
-        self._library = library
+        self._jvm = jvm
         self._config: Path | None = None
         self._trace: traces.SavedTrace | None = None
         self._early_warnings: tuple[str, ...] = ()
@@ -110,7 +121,7 @@ class Check:
                 code = TEMPORAL_EXIT_CODE
             if self._trace is not None and not code:
                 self.output.message(Code.GENERAL, f"Nothing is violated along the trace in {self._trace.path}.")
-            elif not self._flags.simulates:
+            elif not (self._flags.simulates or result.has_exited):
                 self.output.warning("the search was stopped before its end")
         try:
             self._write_dump(self._problem, shown.graph)
@@ -161,11 +172,11 @@ class Check:
             if flags.config or flags.writes_exploration:
                 raise InputError("-config, -generateSpecTE and -teSpecOutDir cannot be used with a Toolbox model")
             folder = Path(stack.enter_context(TemporaryDirectory()))
-            return write_model(spec, folder, self._library, settings, simulates=flags.simulates)
+            return write_model(spec, folder, self._jvm.library, settings, simulates=flags.simulates)
         if not is_file(spec):
             raise ParseError(f"Cannot find source file {spec}")
         config = None if flags.config is None else _config_file(flags.config, spec)
-        target = find_target(str(spec), config, self._library, settings)
+        target = find_target(str(spec), config, self._jvm.library, settings)
         if not is_file(target.config):
             raise InputError(f"there is no configuration file {target.config}")
         self._config = target.config
@@ -191,10 +202,12 @@ class Check:
             printed = stack.enter_context(flags.user_file.open("wb")).fileno() if flags.user_file else STANDARD_OUTPUT
         stack.enter_context(_printing_to(printed))
         workers = f"with {flags.workers} worker{'' if flags.workers == 1 else 's'}"
+        search = DEPTH_FIRST if self._jvm.is_depth_first and simulation is None else BREADTH_FIRST
         if simulation is not None and flags.simulates:
             self.output.message(Code.SIMULATION_MODE, f"Running Random Simulation with seed {flags.seed} {workers}.")
         else:
-            self.output.message(Code.SEARCH_MODE, f"Running breadth-first search Model-Checking {workers} (Comitia).")
+            tool = "Comitia, StateDeque" if search == DEPTH_FIRST else "Comitia"  # TLC names only its queue too
+            self.output.message(Code.SEARCH_MODE, f"Running breadth-first search Model-Checking {workers} ({tool}).")
         options = Options(
             keep_going=flags.keeps_going,
             vacuity=not flags.hides_warnings,
@@ -202,6 +215,7 @@ class Check:
             coverage=flags.coverage_minutes is not None and not flags.is_tool,
             record_graph=flags.dump is not None,
             checkpointing=None if simulation else self._checkpointing(),
+            search=search,
         )
         engine = "interpreted" if self._trace or flags.behaviour_files else "auto"
         return Request(
@@ -225,7 +239,13 @@ class Check:
         count = ENDLESS if flags.behaviours is None else min(ENDLESS, flags.behaviours * flags.workers)
         simulation = seeded_simulation(count, flags.depth, None if flags.seed is None else flags.seed & SEED_BITS)
         flags.seed = simulation.seed if flags.seed is None else flags.seed
-        return replace(simulation, record=self._write_behaviour if flags.behaviour_files else None)
+        return replace(
+            simulation,
+            record=self._write_behaviour if flags.behaviour_files else None,
+            generates=flags.generates or self._jvm.is_true(PROBABILISTIC),
+            needs_inside=True,
+            share=flags.behaviours or ENDLESS,
+        )
 
     def _checkpointing(self) -> Checkpointing | None:
         flags = self._flags
@@ -242,6 +262,9 @@ class Check:
     def _loaded(self, problem: Problem) -> None:
         self._parsing(sany.parsing_lines(problem.module.sources))
         self._problem, self._report = problem, Report(self.output, self._flags, problem)
+        problem.properties = self._jvm.properties | ({PROBABILISTIC: "true"} if self._flags.generates else {})
+        problem.workers = self._flags.workers
+        problem.warnings += self._jvm.warnings()
         if self._flags.simulates and problem.initial_properties:
             # Smoke tests rely on this: they replace Init by random states, which a refined Init would reject.
             names = ", ".join(dict.fromkeys(one.name for one in problem.initial_properties))

@@ -51,7 +51,7 @@ VALUES_WITHOUT_EFFECT = {
 """The flags that tune TLC's own data structures, each with a pattern for its value."""
 REFUSED = {
     "-debugger": "`comitia explore` and `comitia repl` step through a model",
-    "-dfid": "`comitia check --max-depth N` bounds a breadth-first search",
+    "-dfid": "`comitia check --max-depth N` bounds a search, and `--search depth-first` changes its order",
     "-messagesAsErrors": "Comitia's warnings do not have TLC's codes",
 }
 """The flags whose meaning Comitia cannot give, each with a hint."""
@@ -76,6 +76,7 @@ class Flags(Struct, frozen=False):
     invariants: list[str] = field(default_factory=list)
     postconditions: list[str] = field(default_factory=list)
     simulates: bool = False
+    generates: bool = False
     behaviours: int | None = None
     """The number of behaviours for each worker; None to simulate until stopped."""
     behaviour_files: str | None = None
@@ -133,6 +134,7 @@ def _depth(flags: Flags, flag: str, words: _Words) -> None:
 
 def _simulate(flags: Flags, flag: str, words: _Words) -> None:
     flags.simulates = True
+    flags.generates |= flag == "-generate"
     for option in words.popleft().split(",") if words and re.match(r"\w+=", words[0]) else ():
         name, _, value = option.partition("=")
         if name == "num":

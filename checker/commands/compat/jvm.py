@@ -4,7 +4,8 @@ from __future__ import annotations
 
 import os
 import re
-from collections.abc import Sequence
+from collections.abc import Iterator, Sequence
+from fnmatch import fnmatchcase
 from pathlib import Path
 
 from ....model.diagnostics import InputError
@@ -15,14 +16,37 @@ CLASS_PATH = ("-cp", "-classpath", "--class-path")
 WITH_VALUE = (*CLASS_PATH, "--add-opens", "--add-exports", "--add-modules")
 WITHOUT_VALUE = re.compile(r"-[DX].+|--(add-\w+|class-path)=.*|-(ea|da|(en|dis)ableassertions|verbose)(:.*)?|-server")
 TIME_LIMIT = "tlc2.TLC.stopAfter"
+QUEUE, BYTE_QUEUE = "tlc2.tool.queue.IStateQueue", "tlc2.tool.ModelChecker.BAQueue"
+BREADTH_FIRST_QUEUES = ("DiskStateQueue", "MemStateQueue", "DiskByteArrayQueue")
+PROBABILISTIC = "tlc2.tool.impl.Tool.probabilistic"
+HONOURED_PROPERTIES = (TIME_LIMIT, QUEUE, BYTE_QUEUE, PROBABILISTIC, "TLA-Library")
 REFUSED_PROPERTIES = (
+    "result.mail.address",
     "tlc2.output.MP.warning2error",
     "tlc2.overrides.TLCOverrides",
+    "tlc2.TLCGlobals.coverage",
+    "tlc2.tool.Simulator.extendedStatistics",
     "tlc2.tool.Simulator.rl",
     "tlc2.tool.Simulator.rlaction",
     "tlc2.tool.impl.ModelConfig.nosymmetry",
+    "tlc2.tool.impl.SpecProcessor.aggressiveConstantCaching",
+    "tlc2.tool.impl.SpecProcessor.allowCyclicRedefinitions",
+    "tlc2.tool.impl.SpecProcessor.vetoed",
+    "tlc2.tool.liveness.Liveness.tableauExportPath",
+    "tlc2.value.impl.LazyValue.off",
+    "user.dir",
 )
-"""The system properties that change TLC's result, and whose meaning Comitia cannot give."""
+"""The system properties that change TLC's result or ask for output, and whose meaning Comitia cannot give."""
+IDLE_PROPERTIES = """
+    tlc2.TLC.asMilliSeconds tlc2.TLC.ide tlc2.TLC.nohalt tlc2.TLC.nosuspend tlc2.TLC.progressInterval
+    tlc2.TLCGlobals.chkpt tlc2.output.MP.noDebug tlc2.output.MP.noTimestamps tlc2.output.StatePrinter.overwrite
+    tlc2.tool.ModelChecker.vetoCleanup tlc2.tool.Simulator.experimentalLiveness
+    tlc2.tool.Simulator.extendedStatistics.naive tlc2.tool.Simulator.rl.* tlc2.tool.coverage.CostModelCreator.implied
+    tlc2.tool.distributed.* tlc2.tool.fp.* tlc2.tool.impl.Tool.TLCStateMutExt tlc2.tool.impl.Tool.cdot
+    tlc2.tool.liveness.ILiveCheck.testing tlc2.tool.liveness.*.debug tlc2.tool.liveness.statistics
+    tlc2.tool.queue.DiskStateQueue.BufSize tlc2.value.Values.width tlc2.value.impl.FcnRcdValue.threshold
+""".split()  # noqa: SIM905
+"""Patterns for the other properties that begin with `tlc2.`. docs/tlc-settings.md says why they have no effect."""
 
 
 class Jvm(Struct):
@@ -34,15 +58,40 @@ class Jvm(Struct):
     def time_limit(self) -> int | None:
         """Return the seconds after which to stop a check. Raise InputError if a property cannot be honoured."""
         for name in REFUSED_PROPERTIES:
-            if self.properties.get(name, "false") != "false":
+            if self.properties.get(name, "false").lower() not in ("false", "0", ""):
                 raise unsupported(f"-D{name}")
         text = self.properties.get(TIME_LIMIT, "-1")
         return None if text == "-1" else integer(f"-D{TIME_LIMIT}", text, 1, 1 << 30)
 
+    def is_true(self, name: str) -> bool:
+        return self.properties.get(name, "").lower() == "true"
+
+    @property
+    def is_depth_first(self) -> bool:
+        return self.properties.get(QUEUE) == "StateDeque" and not self.is_true(BYTE_QUEUE)
+
+    def warnings(self) -> Iterator[str]:
+        """Describe the properties that seem to be meant for TLC, which ignores them."""
+        known = (*HONOURED_PROPERTIES, *REFUSED_PROPERTIES, *IDLE_PROPERTIES)
+        for name, value in self.properties.items():
+            if name.startswith("tlc2.") and not any(fnmatchcase(name, pattern) for pattern in known):
+                yield f"-D{name} has no effect: TLC of April 2026 has no such property"
+            elif name == QUEUE and value not in ("StateDeque", *BREADTH_FIRST_QUEUES):
+                yield f"-D{name}={value} has no effect, as in TLC: the depth-first queue is StateDeque"
+
+
+def _environment_properties(*variables: str) -> dict[str, str]:
+    """Return the properties in environment variables from which Java takes options."""
+    text = " ".join(os.environ.get(variable, "") for variable in variables)
+    quoted = r"""(["'])(.*?)\1"""
+    words = (re.sub(quoted, r"\2", word[0]) for word in re.finditer(rf"(?:{quoted}|\S)+", text))
+    return dict(word[2:].partition("=")[::2] for word in words if word.startswith("-D"))
+
 
 def split_jvm_options(arguments: Sequence[str]) -> tuple[Jvm, list[str]]:
     """Read Java's options at the start of the arguments, and return them and the remaining arguments."""
-    rest, properties, class_path = list(arguments), dict[str, str](), os.environ.get("CLASSPATH", "")
+    rest, class_path = list(arguments), os.environ.get("CLASSPATH", "")
+    properties = _environment_properties("JAVA_TOOL_OPTIONS", "JDK_JAVA_OPTIONS")
     while rest and (rest[0] in WITH_VALUE or WITHOUT_VALUE.fullmatch(rest[0])):
         option = rest.pop(0)
         if option in WITH_VALUE:
@@ -54,6 +103,7 @@ def split_jvm_options(arguments: Sequence[str]) -> tuple[Jvm, list[str]]:
             class_path = option.partition("=")[2]
         elif option.startswith("-D"):
             name, _, properties[name] = option[2:].partition("=")
+    properties |= _environment_properties("_JAVA_OPTIONS")
     entries = [*properties.get("TLA-Library", "").split(os.pathsep), *class_path.split(os.pathsep)]
     return Jvm(properties, tuple(Path(entry) for entry in entries if os.path.isdir(entry))), rest
 

@@ -116,7 +116,7 @@ class Report:
         elif result.verdict is Verdict.ASSUMPTION:
             text = f"Postcondition {result.violated} is false." if result.is_postcondition else headline(result)
             output.error(Code.GENERAL, text)
-        elif result.verdict is Verdict.PASS:
+        elif result.verdict is Verdict.PASS or (result.has_exited and not result.unchecked):
             table = result.stats.fingerprints
             output.message(Code.SUCCESS, SUCCESS.format(f"{table.calculated:.1E}" if table else "0.0"))
 

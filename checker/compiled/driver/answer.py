@@ -43,6 +43,7 @@ class Answer(Struct, eq=True):
     actions: Sequence[tuple[int, int]] = ()
     hits: Sequence[int] = ()
     behaviours: int = 0
+    lengths: Sequence[int] = (0, 0, 0)
     found: str | None = None
     index: int = 0
     fault: str = ""

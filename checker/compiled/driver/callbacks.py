@@ -21,7 +21,7 @@ from ....model.problem import POSSIBLE_REGISTER
 from ....model.values.core import Value, sequence
 from ....model.values.order import NewString, frozen_strings, rank_of, string_count, string_order, strings_since
 from ...interpreted.library import function_of
-from ...interpreted.library.registers import is_register
+from ...interpreted.library.registers import PROPERTY_PREFIX, is_register
 from ...interpreted.library.tlc import evaluated
 from ...interpreted.program import Program, State
 from ...interpreted.runtime import EVALUATION_FAILURES
@@ -56,7 +56,7 @@ class Validity(StrEnum):
 class HostCallbacks:
     """Answers the child process's requests to evaluate operators in Python.
 
-    It also implements `registers.Run`, through which TLCGet reads the depth and counts of the child's search. `labels`
+    It also implements `queries.Run`, through which TLCGet reads the depth and counts of the child's search. `labels`
     maps the child's action label numbers to the interpreter's.
     """
 
@@ -92,6 +92,9 @@ class HostCallbacks:
         if "stored" in request:
             items = Reader(request["stored"], self.names).values()
             registers.values.update(zip(items[::2], items[1::2], strict=True))
+            return b""
+        if "worker" in request:
+            registers.begin_worker(request["worker"])
             return b""
         if "drawn" in request:
             registers.random.getrandbits(WORD_BITS * request["drawn"])
@@ -130,6 +133,8 @@ class HostCallbacks:
             return Validity.CHANGING
         if type(key) is str and key in CONSTANT_REGISTERS:
             return Validity.ALWAYS
+        if type(key) is str and key.startswith(PROPERTY_PREFIX):
+            return Validity.UNTIL_WRITE
         if is_register(key) and key != POSSIBLE_REGISTER:
             return Validity.ALWAYS  # once the child has set a register, it no longer asks for it
         # The child updates the counts in "stats" itself, once the number of initial states is final.
@@ -198,6 +203,9 @@ class HostCallbacks:
         behaviours = None if self.behaviours is None else request["behaviours"]
         self.stats = Stats(request["generated"], request["distinct"], request["longest"], behaviours=behaviours)
         self._path = request.get("path", ())
+        if "lengths" in request:
+            schedule = self.program.registers.schedule
+            schedule.lengths, schedule.taken = request["lengths"], request.get("taken", [])
 
     def _function(self, number: int) -> Callable[..., Value]:
         found = self._functions.get(number)

@@ -32,7 +32,7 @@ HINT = "`--engine interpreted` checks the model without compiling it"
 DISK_HINT = "`--spill DIR` chooses another folder; a larger `--memory` keeps more states in memory"
 Answering = Callable[[Mapping[str, Any]], bytes]
 """A function that evaluates a TLA+ operator in Python at the request of the C++ search, and returns the reply."""
-HOST_MESSAGES = frozenset({"foreign", "registers", "random", "output", "stored", "drawn", "constant"})
+HOST_MESSAGES = frozenset({"foreign", "registers", "random", "output", "stored", "drawn", "constant", "worker"})
 """The keys of the messages that go to an `Answering` function."""
 DAMAGED, NUMBERED_DIFFERENTLY = "damaged", "numbered in another way"
 """The child process's reasons for rejecting a checkpoint: the file is corrupt, or it was written by a different
@@ -152,6 +152,7 @@ class SearchProcess:
         answering: Answering | None = None,
         saving: CheckpointArguments | None = None,
         pause_at: int = 0,
+        is_depth_first: bool = False,
     ) -> None:
         self.records_graph = records_graph
         self.answering = answering
@@ -174,6 +175,7 @@ class SearchProcess:
             "keeps_going": keeps_going,
             "is_exiting": is_exiting,
             "pause_at": pause_at,
+            "depth_first": is_depth_first,
             "fingerprint": fingerprint,
             "queue_bytes": memory.queue,
             "memory_bytes": memory.limit,
@@ -364,6 +366,10 @@ class SimulationProcess(SearchProcess):
             "first_behaviour": first,
             "behaviours": simulation.behaviours - first,
             "depth": simulation.depth,
+            "behaviours_of_worker": simulation.share,
+            "needs_inside": simulation.needs_inside,
+            "actions": simulation.actions,
+            "generates": simulation.generates,
             "seed": simulation.seed & WORD,
             "check_deadlock": check_deadlock,
             "is_exiting": is_exiting,

@@ -189,6 +189,11 @@ def _end_of_enumeration(search: Search, answer: Answer, unrepeatable: Unrepeatab
     found = _enumerated(search) if unrepeatable is None else []
     if answer.found == "enumeration":
         raise _failure(answer, unrepeatable)
+    simulation, state, tests = search.program.registers.simulation, search.current_state, search.predicates
+    if simulation is not None and simulation.needs_inside and state is not None:
+        search.examining = True
+        found = [one for one in found if tests.constraints(one[0]) < 0 and tests.step_constraints(state, one[0]) < 0]
+        search.examining = False
     assert not found, "the compiled engine found a deadlock where the interpreter finds successors"
     assert search.current is not None
     index = search.current

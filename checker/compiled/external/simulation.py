@@ -67,6 +67,7 @@ def _simulate(
         generated=sum(answer.generated for answer in answers),
         behaviours=sum(answer.behaviours for answer in answers),
         depth=max(answer.depth for answer in answers),
+        lengths=list(map(sum, zip(*(answer.lengths for answer in answers), strict=True))),
         hits=list(map(sum, zip(*(answer.hits for answer in answers), strict=True))),
     )
     return total, any(ranks.gather(ranks.is_interrupted))

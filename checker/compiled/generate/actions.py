@@ -34,6 +34,7 @@ class CppWalk(Walk):
     """Writes the C++ that enumerates the states that satisfy an action."""
 
     emitter: Emitter
+    POWERSET = "subset_of"
 
     @property
     def coverage(self) -> Coverage | None:
@@ -82,6 +83,9 @@ class CppWalk(Walk):
         return CONTINUE if self.emitter.writer.loops else Return(FALSE if self.is_test else None)
 
     def failing(self, node: ir.Expr, context: Context) -> None:
+        self.abandon()
+
+    def abandon(self) -> None:
         self.emitter.writer.add(self.fail())
 
     def when(self, condition: Expr) -> AbstractContextManager[None]:

@@ -206,6 +206,11 @@ def _assert_error(emitter: Emitter, args: Args, context: Context) -> Cpp:
     return Cpp(call("fails", emitter.thunk(expression, context)), "bool")
 
 
+def _defer(emitter: Emitter, args: Args, context: Context) -> Cpp:
+    assert isinstance(args[0], ir.Expr)
+    return Cpp(call("defer", emitter.thunk(args[0], context)), "bool")
+
+
 VALUES: Final[dict[Key, Callable[[Emitter, Args, Context], Cpp]]] = {
     (None, "BOOLEAN"): _constant_set("booleans"),
     (None, r"\cap"): _filtering("set_intersection"),
@@ -224,4 +229,5 @@ VALUES: Final[dict[Key, Callable[[Emitter, Args, Context], Cpp]]] = {
     ("Naturals", ".."): _interval,
     ("TLC", "Assert"): _assert,
     ("TLCExt", "AssertError"): _assert_error,
+    ("TLCExt", "TLCDefer"): _defer,
 }

@@ -238,7 +238,11 @@ class Unit(UnitBase):
         emitter.memoises = self.optimisations.memoisation
         fair = FairActions(self, atoms(self.obligations) if self.optimisations.fairness_labels else ())
         with emitter.writer.func(global_name("next"), "void", [CURRENT_STATE]):
-            NextWalk(emitter, fair).run(action, Context({}))
+            walk, schedule = NextWalk(emitter, fair), self.program.registers.schedule
+            if schedule.split is None:
+                walk.run(action, Context({}))
+            else:
+                walk.run_selected(schedule.split, generates=schedule.generates)
         self.add_function(emitter.writer)
         self.labelled = fair.labelled()
 

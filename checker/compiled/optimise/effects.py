@@ -91,7 +91,7 @@ def callback_uses(program: Program, roots: Iterable[ir.Node], *, in_constants: b
             target = program.resolve(target)
         if isinstance(target, ir.Definition):
             target = builtin_of(target) or target
-        if isinstance(target, Operator) and needs_callback(target):
+        if isinstance(target, Operator) and (needs_callback(target) or target.name == "TLCDefer"):
             yield CallbackUse(dependence_of(target, args), (target.module, target.name), node.span)
         if isinstance(target, ir.Definition) and target not in seen:
             seen.add(target)

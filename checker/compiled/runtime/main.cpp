@@ -13,6 +13,7 @@
 #include "search/answer.hpp"
 #include "search/budget.hpp"
 #include "search/checkpoint.hpp"
+#include "search/depth_first.hpp"
 #include "search/fingerprints.hpp"
 #include "search/graph.hpp"
 #include "search/host_callbacks.hpp"
@@ -260,6 +261,7 @@ static void* first_worker(void*) {
         Loader* loader = resumed_from();
         start_constants();
         start_states(options.workers, is_recorded);
+        if (number_argument("depth_first")) return search_depth_first(answer);
         if (loader != nullptr) {
             loader->get_objects();
             restore_search(*loader);
@@ -321,7 +323,8 @@ static int search_main() {
     options.pause_at = number_argument("pause_at");
     if (number_argument("keeps_going")) start_violations();
     if (number_argument("records_graph")) start_graph(number_argument("keeps_all_steps"));
-    start_host_callbacks(RunAccess{search_statistics, write_behaviour_of_search}, number_argument("is_exiting"));
+    const RunAccess by_level{search_statistics, write_behaviour_of_search};
+    start_host_callbacks(number_argument("depth_first") ? depth_first_access() : by_level, number_argument("is_exiting"));
     start_helpers(options.workers);
     pthread_join(start_thread(first_worker, nullptr), nullptr);
     _exit(0);

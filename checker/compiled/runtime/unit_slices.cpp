@@ -1,3 +1,4 @@
-// The unity build of the memory budget and the search on disk. It is compiled once and cached.
+// The unity build of the memory budget, the search on disk and the depth-first search. It is compiled once and cached.
 #include "search/budget.cpp"
 #include "search/slices.cpp"
+#include "search/depth_first.cpp"

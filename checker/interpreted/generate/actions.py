@@ -28,6 +28,7 @@ class PythonWalk(Walk):
     """Writes the Python code that enumerates the states which satisfy Init or an action."""
 
     emitter: Emitter
+    POWERSET = "Subset"
 
     @property
     def coverage(self) -> Coverage | None:
@@ -51,6 +52,9 @@ class PythonWalk(Walk):
     def fail(self) -> Exit:
         writer = self.emitter.writer
         return writer.continue_ if writer.loops else self.leave
+
+    def abandon(self) -> None:
+        self.fail()()
 
     def failing(self, node: ir.Expr, context: Context) -> None:
         self.emitter.failing(node, context, self.fail())

@@ -273,6 +273,11 @@ def _assert_error(emitter: Emitter, args: Arguments, context: Context) -> Py:
     return Py(prim("{}({}.compute)", emitter.program.name_of(fails), emitter.thunk(expression, context)), "bool")
 
 
+def _defer(emitter: Emitter, args: Arguments, context: Context) -> Py:
+    assert isinstance(args[0], ir.Expr)
+    return Py(prim("registers.defer(detached({}.compute))", emitter.thunk(args[0], context)), "bool")
+
+
 def _tlc_get(emitter: Emitter, args: Arguments, context: Context) -> Py:
     return Py(call("registers.get_primed" if context.primed else "registers.get", emitter.value(args[0], context).code))
 
@@ -293,4 +298,5 @@ VALUES: Final[dict[Key, EmitValue]] = {
     ("TLC", "Assert"): _assert,
     ("TLC", "TLCGet"): _tlc_get,
     ("TLCExt", "AssertError"): _assert_error,
+    ("TLCExt", "TLCDefer"): _defer,
 }

@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from abc import abstractmethod
 from collections import deque
-from collections.abc import Callable, Iterator
-from typing import Any
+from collections.abc import Callable
+from typing import TYPE_CHECKING, Any
 
 from ....model.diagnostics import EvaluationError, UnsupportedError
 from ....model.problem import Problem
@@ -24,6 +24,9 @@ from ..closures import detached
 from ..deadline import GENERATED
 from ..interning import InternTable
 from .operands import FALSE_VALUE, TRUE_VALUE, Py, literal
+
+if TYPE_CHECKING:
+    from ...analysis.instances import SplitNext
 
 MAX_DECIMAL = 1 << 64
 """Larger integers are written in hexadecimal, because Python refuses to parse very long decimal literals."""
@@ -88,7 +91,7 @@ class Namespace(AnalysedProblem):
         self.probe = probe
         self.coverage = coverage
         self.registers = registers or library.Registers()
-        self.registers.describe(problem, self._actions)
+        self.registers.describe(problem, self.split_next)
         self.labels: list[Label] = []
         self.action_labels: dict[int, None] = {}
         """The indices in `labels` of the actions of Next, in order of appearance."""
@@ -177,8 +180,9 @@ class Namespace(AnalysedProblem):
             self.action_labels[index] = None
         return index
 
-    def _actions(self) -> Iterator[tuple[str, Span | None]]:
-        return ((self.labels[index].name, self.labels[index].span) for index in self.action_labels)
+    @abstractmethod
+    def split_next(self) -> SplitNext | None:
+        """List the instances of the actions of Next, if there is one."""
 
     def refusal(self, span: Span | None, message: str, hint: str | None) -> Py:
         """Return an expression that raises UnsupportedError if it is ever evaluated."""

@@ -6,27 +6,22 @@ can read its statistics and Trace the current behaviour.
 
 from __future__ import annotations
 
-import itertools
-import os
 import random
 import sys
 import time
-from collections import Counter
-from collections.abc import Callable, Iterable, Iterator, Sequence
+from collections.abc import Callable, Iterator, Sequence
 from contextlib import contextmanager
 from functools import cached_property
 from pathlib import Path
-from typing import TYPE_CHECKING, Protocol, cast
+from typing import TYPE_CHECKING, cast
 
 from ....model.diagnostics import EvaluationError
-from ....model.problem import POSSIBLE_REGISTER, NamedExpr, Problem
-from ....model.source import Span
+from ....model.problem import POSSIBLE_REGISTER, Problem
 from ....model.values.core import (
     EMPTY_SEQUENCE,
     FALSE,
     TRUE,
     Value,
-    boolean,
     function,
     kind_of,
     record,
@@ -35,56 +30,45 @@ from ....model.values.core import (
 from ....model.values.order import ordered
 from ....model.values.sets import FunctionSet, Interval, LazySet, Product, RecordSet, cardinality, is_finite, is_set
 from ....model.values.text import brief, show
-from ...results.check_result import Counterexample, Stats, Step
+from ...results.check_result import Counterexample, Step
 from ..deadline import allows_handover
 from ..runtime import as_function, pairs_of, truth
 from .journal import Journal
+from .queries import Queries, Run, described
+from .schedule import Schedule
 
 if TYPE_CHECKING:
+    from ...analysis.instances import SplitNext
+    from ...engine.interface import Simulation
     from .files import Files
 
 NAMED_PREFIX = "s:"
 """The prefix that marks a TLCGet key as a register name, as in "s:count". Other strings, like "level", are queries."""
 PROPERTY_PREFIX = "-D"
 """The prefix of Java system properties, which TLC takes from the JVM's command line."""
+JVM_PROPERTIES = (
+    "java.",
+    "sun.",
+    "os.name",
+    "os.arch",
+    "os.version",
+    "user.dir",
+    "user.home",
+    "user.name",
+    "file.encoding",
+    "file.separator",
+    "line.separator",
+    "path.separator",
+)
+"""The beginnings of the properties that Java defines by itself."""
 MAX_INT = 2**31 - 1
-
-
-class Run(Protocol):
-    """The properties of a running search or simulation that TLCGet and TLCExt's Trace read."""
-
-    stats: Stats
-    examining: bool
-
-    @property
-    def level(self) -> int:
-        """The length of the behaviour up to the state being expanded, or 0 if no state is being expanded."""
-        ...
-
-    @property
-    def waiting(self) -> int:
-        """The number of states that were found but not yet expanded."""
-        ...
-
-    @property
-    def is_filling(self) -> bool:
-        """True if the search has already found a state of the next breadth-first level."""
-        ...
-
-    @property
-    def initial_count(self) -> int: ...
-
-    def so_far(self) -> Counterexample | None:
-        """Return the behaviour that leads to the state being expanded or checked."""
-        ...
 
 
 @allows_handover(False)
 class Registers:
     """The mutable state behind TLCGet, TLCSet and the random operators during one check.
 
-    The attributes `problem` (the model) and `actions` (a function that lists the actions of Next) are set later, by the
-    method `describe`.
+    The method `describe` sets the attributes `problem` and `split_next`.
     """
 
     def __init__(self, seed: int = 0) -> None:
@@ -102,14 +86,18 @@ class Registers:
         self.offload: Callable[..., Value] | None = None
         """Runs the evaluation of a constant, and compiles it if it is slow. See `runs.constants`."""
         self.problem: Problem | None = None
-        self.actions: Callable[[], Iterable[tuple[str, Span | None]]] = lambda: ()
+        self.split_next: Callable[[], SplitNext | None] = lambda: None
         self.run: Run | None = None
+        self.will_search = False
+        """True in an exhaustive check, whose assumptions already have statistics."""
         self.is_searching = False
-        self.is_simulation = False
-        """True in simulation mode.
-
-        This is a separate flag because an ASSUME may read it before the simulation starts.
-        """
+        self.simulation: Simulation | None = None
+        self.schedule = Schedule()
+        self.queries = Queries(self)
+        self.worker = 0
+        """The one of TLC's workers that `values` belongs to. The workers run one after another."""
+        self.workers: list[dict[Value, Value]] = []
+        """The registers of each worker, once the initial states are known. The current worker's entry is stale."""
         self.in_step = False
         """True while an action property or action constraint is evaluated.
 
@@ -117,12 +105,10 @@ class Registers:
         """
         self.shown: Sequence[Step] | None = None
         """Outside a search: the behaviour up to and including the current state. The method `along` sets it."""
-        self.in_temporal = False
-        """True while a temporal property is evaluated. TLCGet("level") is undefined then."""
         self.is_muted = False
         """True inside the method `muted`."""
-        self.found_then: tuple[int, int] | None = None
-        """The values that TLCGet("distinct") and TLCGet("queue") return inside a temporal property.
+        self.found_then: tuple[int, int, int] | None = None
+        """The values that TLCGet("distinct"), TLCGet("queue") and TLCGet("level") return inside a temporal property.
 
         The property is evaluated on a state only after the search has moved on. These are the counts from the moment
         when the search had just expanded that state.
@@ -137,10 +123,26 @@ class Registers:
         self.counterexample: Counterexample | None = None
         """The violation that was found, which a POSTCONDITION may read."""
 
-    def describe(self, problem: Problem, actions: Callable[[], Iterable[tuple[str, Span | None]]]) -> None:
+    def describe(self, problem: Problem, split_next: Callable[[], SplitNext | None]) -> None:
         """Record the model and its actions, for TLCGet("spec"). Only the first call has an effect."""
         if self.problem is None:
-            self.problem, self.actions = problem, actions
+            self.problem, self.split_next = problem, split_next
+            self.properties |= problem.properties
+
+    @property
+    def is_simulation(self) -> bool:
+        return self.simulation is not None
+
+    def begin_worker(self, number: int) -> None:
+        """Switch to a worker's registers. Each starts with what the assumptions and the initial states have set."""
+        if not self.workers:
+            self.workers = [self.values] * (self.problem.workers if self.problem else 1)
+        self.workers[self.worker] = self.values
+        self.worker, self.values = number, dict(self.workers[number])
+
+    def of_all_workers(self) -> list[dict[Value, Value]]:
+        workers = self.workers or [self.values] * (self.problem.workers if self.problem else 1)
+        return [self.values if number == self.worker else values for number, values in enumerate(workers)]
 
     @cached_property
     def files(self) -> Files:
@@ -164,6 +166,7 @@ class Registers:
 
         def reset() -> None:
             self.values, self.properties, self.is_exiting = dict(values), dict(properties), is_exiting
+            self.worker, self.workers, self.schedule.lengths = 0, [], (0, 0, 0)
             self.random.setstate(generator)
             if self._elapsed is not None:  # waiting for the compiler must not use up a specification's time limit
                 self.started = time.monotonic() - self._elapsed
@@ -195,11 +198,9 @@ class Registers:
     @contextmanager
     def temporal(self) -> Iterator[None]:
         """Mark the enclosed block as the evaluation of temporal properties."""
-        self.in_temporal = True
         try:
             yield
         finally:
-            self.in_temporal = False
             self.found_then = None
 
     @contextmanager
@@ -224,12 +225,13 @@ class Registers:
 
     def get(self, key: Value) -> Value:
         if type(key) is str and not key.startswith((NAMED_PREFIX, PROPERTY_PREFIX)):
-            query = _QUERIES.get(key)
-            if query is None:
-                raise EvaluationError(f"TLCGet({show(key)}) is not known", expected=f"one of {', '.join(_QUERIES)}")
-            return query(self)
+            return self.queries.answer(key)
         if type(key) is str and key.startswith(PROPERTY_PREFIX):
-            return self.properties.get(key.removeprefix(PROPERTY_PREFIX), key)
+            name = key.removeprefix(PROPERTY_PREFIX)
+            if name not in self.properties and name.startswith(JVM_PROPERTIES):
+                hint = f"`comitia-tlc {key}=VALUE` sets it"
+                raise EvaluationError(f"TLCGet({show(key)}) has no value without Java", hint=hint)
+            return self.properties.get(name, key)
         if key not in self.values:
             _require_index("TLCGet", key)
             raise EvaluationError(f"TLCGet({show(key)}) has no value", hint="TLCSet gives a register its value")
@@ -244,7 +246,7 @@ class Registers:
 
     def set(self, key: Value, value: Value) -> Value:
         if type(key) is str and key.startswith(PROPERTY_PREFIX):
-            self.properties[key.removeprefix(PROPERTY_PREFIX)] = value if type(value) is str else show(value)
+            self.properties[key.removeprefix(PROPERTY_PREFIX)] = show(value)  # a string keeps its quotes, as in TLC
         elif key == "exit":
             self.is_exiting = self.is_exiting or value is TRUE
         elif key != "pause":
@@ -256,6 +258,12 @@ class Registers:
         old = self.get_or_default(key, default)
         self.set(key, op(old, value))
         return old
+
+    def defer(self, effect: Callable[[], Value]) -> Value:
+        """Keep the argument of TLCDefer until a simulation chooses the successor. A search never evaluates it."""
+        if self.is_simulation and self.run is not None and not self.is_muted:
+            self.schedule.deferred = effect, self.run.examining, self.in_step
+        return TRUE
 
     # --- the counts of _POSSIBLE --------------------------------------------------------------------------------------
 
@@ -287,121 +295,25 @@ class Registers:
         """Return the length of the behaviour up to the current state, or 0 in constants and in Init."""
         if self.shown is not None:
             return len(self.shown)
-        if self.in_temporal and not self.is_muted:  # when muted, the level is only output, which is discarded
-            raise EvaluationError('TLCGet("level") has no value in a temporal property')
+        if self.found_then is not None:
+            return self.found_then[2]
         if self.run is None or not self.is_searching:
             return 0
         return self.run.level + (self.run.examining and not self.in_step)
 
-    def _current(self) -> Run:
-        if self.run is None:
-            raise EvaluationError(
-                "TLCGet has no statistics before the search starts", hint="assumptions are evaluated before the search"
-            )
-        return self.run
-
-    def _distinct(self) -> int:
-        return self._current().stats.distinct if self.found_then is None else self.found_then[0]
-
-    def _generated(self) -> int:
-        return self._current().stats.generated
-
-    def _queue(self) -> int:
-        return self._current().waiting if self.found_then is None else self.found_then[1]
-
-    def _diameter(self) -> int:
-        run = self._current()
-        return max(1, run.stats.depth + (self.is_searching and run.is_filling))
-
-    def _duration(self) -> int:
+    def duration(self) -> int:
         elapsed = self._elapsed = time.monotonic() - self.started
         return self.journal.read_clock("duration", int(elapsed))
 
     def java_time(self) -> Value:
         return self.journal.read_clock("time", int(time.time()) & MAX_INT)
 
-    def _all(self) -> Value:
-        """Return TLCGet("all"), which maps each numbered register to its value in each worker. There is one worker."""
-        return function({key: sequence([value]) for key, value in self.values.items() if type(key) is int})
-
-    def _all_named(self) -> Value:
-        return function({key: sequence([value]) for key, value in self.values.items() if type(key) is str})
-
-    def _stats(self) -> Value:
-        stats = self._current().stats
-        fields: dict[str, Value] = {
-            "duration": self._duration(),
-            "generated": stats.generated,
-            "distinct": self._distinct(),
-            "worker": 0,
-        }
-        if stats.behaviours is None:
-            fields |= {"queue": self._queue(), "initial": self._current().initial_count, "diameter": self._diameter()}
-        else:
-            so_far = self._current().so_far()
-            names = Counter(step.action for step in (so_far.steps if so_far else ()) if step.action is not None)
-            behaviour = record({"id": stats.behaviours, "actions": function(dict(names))})
-            fields |= {"traces": stats.behaviours, "behavior": behaviour}
-        return record(fields)
-
-    def _config(self) -> Value:
-        checks = self.problem is None or self.problem.check_deadlock
-        fields: dict[str, Value] = {
-            "mode": "simulate" if self.is_simulation else "bfs",
-            "deadlock": boolean(checks),
-            "worker": 1,
-            "seed": str(self.seed),
-            "install": os.path.dirname(os.path.dirname(os.path.abspath(__file__))),
-        }
-        if self.is_simulation:
-            fields |= {"depth": -1, "traces": MAX_INT, "aril": "0", "sched": "random"}
-        else:
-            fields |= {"fingerprint": "0"}
-        return record(fields)
-
-    def _revision(self) -> Value:
-        from importlib.metadata import PackageNotFoundError, version  # slow to import
-
-        try:
-            release = version("comitia")
-        except PackageNotFoundError:
-            release = "0"
-        return record({"count": 0, "timestamp": 0, "date": "1970-01-01T00:00:00.0Z", "tag": release, "calver": release})
-
-    def _action(self) -> Value:
-        """Describe the action that led to the current state, or "UnnamedAction" if it is unknown."""
-        steps = self.shown if self.shown is not None else self._behaviour()
-        if not steps or steps[-1].action is None:
-            return _described("UnnamedAction", None)
-        return _described(steps[-1].action, steps[-1].span)
-
-    def _spec(self) -> Value:
-        """Return TLCGet("spec"): the name and location of each configured action, invariant and property."""
-        problem = self.problem
-        assert problem is not None
-
-        def named(items: Iterable[NamedExpr]) -> Value:
-            return frozenset(_described(item.name, item.expr.span) for item in items)
-
-        init = () if problem.init is None else [_described("Init", problem.init.span)]
-        return record(
-            {
-                "inits": frozenset(init),
-                "actions": frozenset(_described(name, span) for name, span in self.actions()),
-                "temporals": frozenset(_described("Fairness", expr.span) for expr in problem.fairness),
-                "invariants": named(problem.invariants),
-                "impliedinits": named(problem.initial_properties),
-                "impliedactions": named(problem.action_properties),
-                "impliedtemporals": named(problem.temporal_properties),
-                "variables": frozenset(_described(item.name, item.span) for item in problem.module.variables),
-                "actionconstraints": named(problem.action_constraints),
-                "constraints": named(problem.constraints),
-            }
-        )
-
     # --- behaviours ---------------------------------------------------------------------------------------------------
 
-    def _behaviour(self) -> Sequence[Step]:
+    def steps(self) -> Sequence[Step]:
+        """Return the behaviour up to the current state."""
+        if self.shown is not None:
+            return self.shown
         if self.run is None or not self.is_searching:
             return ()
         found = self.run.so_far()
@@ -410,23 +322,22 @@ class Registers:
 
     def trace(self) -> Value:
         """Return the states from the initial one to the current one, as a sequence of records."""
-        steps = self.shown if self.shown is not None else self._behaviour()
+        steps = self.steps()
         if not steps:
             raise EvaluationError("Trace outside of a behaviour: there is no current state")
         return sequence(record(dict(step.state)) for step in steps)
 
     def counterexample_value(self) -> Value:
         """Return the counterexample as a graph of numbered states and the actions between them."""
-        found = self.counterexample
-        states = (
-            []
-            if found is None
-            else [sequence((number, record(dict(step.state)))) for number, step in enumerate(found.steps, 1)]
-        )
-        actions: list[Value] = []
-        if found is not None:
-            for (before, after), step in zip(itertools.pairwise(states), found.steps[1:], strict=True):
-                actions.append(sequence((before, _described(step.action or "UnnamedAction", step.span), after)))
+        found = self.counterexample or Counterexample(())
+        states = [sequence((number, record(dict(step.state)))) for number, step in enumerate(found.steps, 1)]
+        targets = list(zip(found.steps, states, strict=True))[1:]
+        if found.loop is not None and found.closing_step is not None:
+            targets.append((found.closing_step, states[found.loop]))
+        actions = [
+            sequence((before, described(step.action, step.span, step.arguments), after))
+            for before, (step, after) in zip(states, targets, strict=False)
+        ]
         return record({"state": frozenset(states), "action": frozenset(actions)})
 
     # --- output -------------------------------------------------------------------------------------------------------
@@ -507,11 +418,9 @@ class Registers:
 
 
 def root_folder(problem: Problem) -> Path | None:
-    """Return the root module's directory, or None. Take it from the first declaration that has a source file."""
-    for item in (*problem.module.variables, *problem.module.constants.values(), *problem.module.assumptions):
-        if item.span is not None and item.span.source.path is not None:
-            return item.span.source.path.parent
-    return None
+    """Return the folder in which data files are sought after the working directory, if there is one."""
+    path = problem.module.sources[0].path if problem.module.sources else None
+    return problem.data_folder or (path and path.parent)
 
 
 def is_register(key: Value) -> bool:
@@ -526,33 +435,3 @@ def _require_index(operator: str, key: Value) -> None:
         f"{operator}({show(key)}{', …' if operator == 'TLCSet' else ''}) is not a register",
         expected=f"a natural number, or a string that begins with {NAMED_PREFIX}",
     )
-
-
-def _described(name: str, span: Span | None) -> Value:
-    """Return a record with a name and a location, in TLC's format for actions and properties."""
-    if span is None:
-        numbers, module = (0, 0, 0, 0), "--unknown--"
-    else:
-        numbers = (span.line, span.column, span.end_line, span.end_column)
-        module = span.source.path.stem if span.source.path is not None else span.source.name
-    names = ("beginLine", "beginColumn", "endLine", "endColumn")
-    location = record({**dict(zip(names, numbers, strict=True)), "module": module})
-    return record({"name": name, "location": location})
-
-
-_QUERIES: dict[str, Callable[[Registers], Value]] = {
-    "level": Registers.level,
-    "diameter": Registers._diameter,
-    "distinct": Registers._distinct,
-    "generated": Registers._generated,
-    "queue": Registers._queue,
-    "duration": Registers._duration,
-    "stats": Registers._stats,
-    "config": Registers._config,
-    "spec": Registers._spec,
-    "revision": Registers._revision,
-    "action": Registers._action,
-    "all": Registers._all,
-    "all:named": Registers._all_named,
-}
-"""The queries that TLCGet supports (tlc2/module/TLCGetSet.java)."""

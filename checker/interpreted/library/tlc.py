@@ -113,11 +113,6 @@ def check_assert(condition: Value, message: Value) -> Value:
     return TRUE
 
 
-def done(_value: Value) -> Value:
-    """Implement TLCDefer: return TRUE. The caller has already evaluated the argument, so nothing is deferred."""
-    return TRUE
-
-
 def fingerprint(value: Value) -> Value:
     """Return a 32-bit hash of a value (TLCFP). It does not match TLC's, which varies between runs."""
     import hashlib

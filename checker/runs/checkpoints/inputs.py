@@ -58,6 +58,8 @@ def _settings(problem: Problem) -> dict[str, str]:
     texts = {name: repr([one.text for one in problem.sources if one.name == name]) for name in EXPRESSION_OPTIONS}
     if problem.seed:
         texts["--seed"] = str(problem.seed)
+    if prefixes := tuple(text for text in problem.strings if text.startswith("-D")):
+        texts |= {f"-D{name}": text for name, text in problem.properties.items() if f"-D{name}".startswith(prefixes)}
     if any("IOEnv" in source.text for source in problem.sources):
         texts |= {
             f"the environment variable {name}": os.environ[name] for name in problem.strings if name in os.environ

@@ -39,7 +39,7 @@ Can == []<>(ENABLED Rest) \\/ <>[](ENABLED <<\\E p \\in P : Step(p)>>_vars)
 Bad == <>(LET n == CHOOSE n \\in 1..2 : \\A p \\in P : turns[p] > n IN n = 1)
 Told == []<>(TLCGet("distinct") > 0 /\\ at \\in P)
 Begins == <>(\\A p \\in P : turns[p] = 0)
-Deep == <>(TLCGet("level") > 3)
+Deep == <>(TLCGet("level") > TLCGet(3))
 Sum == []<><<turns' # turns>>_<<at, turns[CHOOSE p \\in P : TRUE]>>
 Perms == Permutations(P)
 Shown == turns

@@ -46,7 +46,7 @@ Back == []<>(x = 0)
 Gone == <>[](x # 0)
 Low == x # 3
 Lower == x # 4
-Lost == []<>(x + TLCGet("level") = 3)
+Lost == []<>(x + TLCGet(9) = 3)
 Spec == x \\in 0..2 /\\ y = "" /\\ [][Again]_<<x, y>> /\\ WF_<<x, y>>(Again)
 Late == TLCGet("level") < 3 \\/ ToJsonArray(x) = "1"
 Wrong == x < 3 \\/ x + ToJson(x) = 1
@@ -70,7 +70,7 @@ Exported == JsonSerialize("trace.json", Trace)
 StepRows == CSVWrite("%1$s", <<<<TLCGet("level"), x, x', y'>>>>, "rows.csv")
 StepOrder == [][TLCGetAndSet(5, Mix, x' + TLCGet("level"), 1) >= 0]_<<x, y>>
 Few == TLCGet(1) < 20
-Post == CSVWrite("%1$s", <<<<TLCGet("all"), TLCGet("distinct"), TLCGet("generated"), TLCGet("queue")>>>>, "post.csv")
+Post == CSVWrite("%1$s", <<<<TLCGet("all"), [TLCGet("stats") EXCEPT !.duration = 0]>>>>, "post.csv")
 Exit == TLCGet("distinct") < 15 \\/ TLCSet("exit", TRUE)
 Back == []<>(x = 2)
 Spec == Init /\\ [][Next]_<<x, y>>
@@ -220,7 +220,7 @@ def test_temporal_properties_are_left_to_the_interpreter(tmp_path: Path, both: B
 def test_a_specification_may_end_the_run(tmp_path: Path, both: Both) -> None:
     posed = problem(tmp_path, BASE + "INVARIANT Order Exit", REGISTERS)
     result, _ = both.check(posed)
-    assert result.verdict is Verdict.PASS
+    assert result.verdict is Verdict.INCOMPLETE
     assert result.stats.queue > 0
 
 
@@ -307,7 +307,7 @@ def test_an_assumption_may_end_the_run(tmp_path: Path, both: Both, more: str, fo
     posed = problem(tmp_path, BASE.replace("Next", following) + more, module)
     result, _ = both.check(posed, workers=(1, 3))
     violated = {"INVARIANT First": Verdict.INVARIANT, "PROPERTY Back": Verdict.PROPERTY}
-    assert result.verdict is violated.get(more, Verdict.PASS)
+    assert result.verdict is violated.get(more, Verdict.INCOMPLETE)
     assert (result.stats.depth, result.stats.distinct) == (1, 2 if "First" in more else 3)
     result, _ = both.simulate(posed, Simulation(20, 10, 3))
     assert result.stats.behaviours == 0

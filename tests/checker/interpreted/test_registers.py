@@ -115,7 +115,7 @@ Post == /\\ Names("invariants") = {{"Inv"}}
 def test_the_specification_may_end_the_run(tmp_path: Path) -> None:
     body = f'{COUNTER}Stop == IF x = 2 THEN TLCSet("exit", TRUE) ELSE TRUE'
     result = check(tmp_path, body, "INIT Init NEXT Next INVARIANT Stop")
-    assert (result.verdict, result.stats.distinct) == (Verdict.PASS, 3)
+    assert (result.verdict, result.stats.distinct) == (Verdict.INCOMPLETE, 3)
 
 
 def test_an_error_that_depends_on_the_level_has_a_location(tmp_path: Path) -> None:

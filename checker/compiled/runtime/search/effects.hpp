@@ -1,7 +1,8 @@
 // The operators with effects that generated code calls.
 #pragma once
 
-#include "../values/value.hpp"
+#include "../values/closures.hpp"
+#include "../values/sets.hpp"
 
 V print_value(V v);              // Evaluate `PrintT(v)`.
 V print_and_return(V out, V v);  // Evaluate `Print(out, v)`.
@@ -36,6 +37,12 @@ V json_serialize(const HostCall& call);
 V nd_json_serialize(const HostCall& call);
 V csv_write(const HostCall& call);
 V csv_write_record(const HostCall& call);
+
+// --- simulations with effects ----------------------------------------------------------------------------------------
+
+V selected_action();        // Return the number of the action that Next must evaluate, counting from 1.
+Each shuffled(V set);       // Return the elements of a set in random order.
+bool defer(Thunk* effect);  // Evaluate `TLCDefer(effect)`.
 
 // --- programs that evaluate one constant -----------------------------------------------------------------------------
 

@@ -55,7 +55,8 @@ static u64 claim_initial() {
 // running and its values are in the usual arena.
 static void check_initial(u64 chunk, u64 ordinal) {
     if (ordinal + successors.size > ORDINALS) exit_with_fault(TOO_MANY_INITIAL);
-    note_output(0, Stage::ENUMERATION);
+    rank_of_buffer += successors.size;
+    note_output(rank_of_buffer, Stage::ENUMERATION);
     static __thread Arena scratch;
     std::swap(arena, scratch);
     reset(arena);
@@ -66,7 +67,7 @@ static void check_initial(u64 chunk, u64 ordinal) {
 }
 
 static void finish_initial(u64 chunk, u64 found) {
-    note_output(0, Stage::ENUMERATION);
+    note_output(rank_of_buffer, Stage::ENUMERATION);
     initial_shares[worker_index].finished.push_back({chunk, found});
     add_progress(found, 0);
 }
@@ -79,7 +80,10 @@ static void expand_initial(u32) {
                                   finish_initial, is_limit_reached};
     join_round();
     initial_shares[worker_index].next = initial_shares[worker_index].end = 0;
+    rank_of_buffer = 0;  // an Init that prints is not divided
+    places_output = true;
     if (!share_initial(work)) __atomic_store_n(&was_cut, true, __ATOMIC_RELAXED);
+    places_output = false;
     end_logging();
     merge_hits();
 }

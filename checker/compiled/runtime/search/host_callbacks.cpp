@@ -40,6 +40,7 @@ static void add_search_position(Text& text, bool sends_trace) {
     add_number_field(text, "initial", now.initial);
     add_number_field(text, "behaviours", now.behaviours);
     add_number_field(text, "longest", now.longest);
+    if (current_run.write_more != nullptr) current_run.write_more(text, sends_trace);
     if (!sends_trace) return;
     text.add(",\"path\":[");
     current_run.write_behaviour(text);
@@ -136,6 +137,14 @@ static thread_local std::unordered_map<std::string, HostAnswer> host_answers;
 static __thread u64 file_writes;
 
 void forget_file_answers() { file_writes++; }
+
+void begin_worker(u64 number) {
+    if (!is_ordered()) return;
+    update_host();
+    std::printf("{\"worker\":%llu}\n", (unsigned long long)number);
+    forget_registers();
+    host_answers.clear();
+}
 
 static bool is_valid(const HostAnswer& answer) {
     if (answer.validity == BRIEFLY) return Clock::now() - answer.received < BRIEF;

@@ -30,6 +30,8 @@ V or_host(const HostCall& call, F fast_path) {
     return is_unset(value) ? call_host(call) : value;
 }
 
+void begin_worker(u64 number);                   // Switch to the registers of one of TLC's workers.
+void forget_registers();
 void forget_file_answers();                      // Drop the cached answers that depend on the contents of files.
 void write_changed_registers(Text& text);        // Write the key and value of each register set since the last call.
 std::vector<u32> fetch_random_words(u64 count);  // Return the generator's next words, without advancing it.
@@ -41,6 +43,8 @@ struct Statistics {
     u64 generated, distinct, waiting;
     bool is_filling;
     u64 initial, behaviours, longest;
+    bool is_simulation = false;
+    u64 own_behaviours = 0;  // the behaviours that the current one of TLC's workers has begun
 };
 
 // Functions through which a host callback inspects the running search. One returns its statistics. The other writes the
@@ -48,6 +52,7 @@ struct Statistics {
 struct RunAccess {
     Statistics (*statistics)();
     void (*write_behaviour)(Text& text);
+    void (*write_more)(Text& text, bool sends_trace) = nullptr;  // adds further fields to a request
 };
 
 void start_host_callbacks(const RunAccess& run, bool is_ending);

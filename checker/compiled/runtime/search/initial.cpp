@@ -9,6 +9,7 @@
 
 #include "../values/closures.hpp"
 #include "checkpoint.hpp"
+#include "successor_checks.hpp"
 
 __thread InitialPass initial_pass;
 
@@ -41,6 +42,13 @@ static void end_chunk() {
     check_generated();
     current_work->finish(initial_pass.chunk, initial_pass.found);
     initial_pass.found = 0;
+}
+
+static void check_at_once() {
+    check_generated();
+    if (in_order.noted == 0) return;
+    end_chunk();
+    throw StopEnumeration{};
 }
 
 static void claim() {
@@ -135,13 +143,16 @@ bool share_initial(const InitialWork& work) {
     Fault met{FaultKind::EVALUATION, nullptr};
     try {
         initial_pass = InitialPass{InitialMode::SHARED, 0, divided_nesting, 0, 0, chunk, 0, 0};
+        if (is_ordered()) on_found = check_at_once;
         enumerate(nullptr);
     } catch (const StopEnumeration&) {
+        on_found = nullptr;
         initial_pass.mode = InitialMode::WHOLE;
         return false;
     } catch (const Fault& fault) {
         met = fault;
     }
+    on_found = nullptr;
     initial_pass.mode = InitialMode::WHOLE;
     // Every worker reaches the end of Init, and so meets the same evaluation error if there is one. Only the worker
     // that claimed the last chunk of work reports that error and checks the remaining states.

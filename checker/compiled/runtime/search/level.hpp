@@ -11,6 +11,10 @@ extern u64 generated_before;             // the number of states generated befor
 extern Rows<u32> generated_from;         // the number of successors of each state of the level, or NOT_EXPANDED
 extern std::vector<u64> initial_before;  // for each chunk of Init, how many initial states the earlier chunks generated
 
+// The rank of the state at index 0 of the buffer `successors`, while what Init or Next prints must be placed.
+extern __thread u64 rank_of_buffer;
+extern __thread bool places_output;
+
 void add_progress(u64 generated, u64 expanded);
 bool is_limit_reached();
 bool is_expanded(u64 position);

@@ -14,7 +14,7 @@ void send_output(const std::string& output);
 void flush_output();
 void stop_holding_output();  // Send all further output as it arises.
 
-// The evaluations for one successor, in the interpreter's order. Next counts towards its first successor.
+// The evaluations for one successor, in the interpreter's order. Next counts towards the successor that follows.
 enum class Stage : u8 { ENUMERATION, CONSTRAINTS, STATE, STEP };
 
 // Give the held output its place. With a fingerprint, the output counts only if that state is first found at `rank`.

@@ -95,8 +95,9 @@ V get_register_or_default(const HostCall& call) {
 // Return the statistic with this name, or `otherwise` if the search does not count it.
 static V statistic_named(std::string_view name, V otherwise) {
     Statistics now = current_statistics();
-    if (name == "distinct") return integer(now.distinct);
     if (name == "generated") return integer(now.generated);
+    if (now.is_simulation) return name == "diameter" ? integer(now.own_behaviours) : otherwise;
+    if (name == "distinct") return integer(now.distinct);
     if (name == "queue") return integer(now.waiting);
     if (name == "diameter") return integer(std::max<u64>(1, now.longest + now.is_filling));
     return otherwise;
@@ -115,6 +116,8 @@ V get_register(const HostCall& call) {
     }
     return value;
 }
+
+void forget_registers() { written_registers.clear(); }
 
 void write_changed_registers(Text& text) {
     for (V key : std::exchange(unreported_registers, {})) {

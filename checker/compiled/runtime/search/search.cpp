@@ -22,6 +22,9 @@
 
 __thread Successors successors;
 __thread u32 composed;
+__thread void (*on_found)();
+__thread u64 rank_of_buffer;
+__thread bool places_output;
 static __thread bool is_hashing;  // true if successors are hashed as they are generated
 
 COLD static void grow_successors() {
@@ -34,6 +37,7 @@ COLD static void grow_successors() {
     if (successors.states == nullptr || successors.labels == nullptr || successors.fingerprints == nullptr)
         throw Fault{FaultKind::MEMORY, "out of memory"};
     successors.capacity = capacity;
+    epoch++;  // memo tables may point into the old buffer
 }
 
 FLATTENED void found(const V* state, const u32* step, V* values) {
@@ -48,6 +52,8 @@ FLATTENED void found(const V* state, const u32* step, V* values) {
     if (is_hashing) begin_fingerprint(index, values, words, count);
     successors.labels[index] = step[0];
     successors.size = index + 1;
+    if (UNLIKELY(holds_output) && places_output) place_output(rank_of_buffer + index, Stage::ENUMERATION, 0);
+    if (UNLIKELY(on_found != nullptr)) on_found();
 }
 
 // --- search state ----------------------------------------------------------------------------------------------------
@@ -86,23 +92,57 @@ void enumerate(const V* state) {
     enumerate_more(state);
 }
 
-u32 expand(u64 position, const V* queued) {
-    V* state = room_for_pending();
-    copy_values(state, queued, SPECIFICATION.words);
-    if (UNLIKELY(probes_mutants)) probe_mutants(state);
+Fault enumerate_checking(const V* state, bool (*check)()) {
+    struct Stopped {};
+    static __thread bool (*current_check)();
+    current_check = check;
+    on_found = [] {
+        bool goes_on = true;
+        run_or_exit([&] { goes_on = current_check(); });  // a failure of the search is no error in Next
+        if (!goes_on) throw Stopped{};
+    };
+    Fault met{FaultKind::EVALUATION, nullptr};
+    try {
+        enumerate(state);
+    } catch (const Fault& fault) {
+        met = fault;
+    } catch (const Stopped&) {
+        depth = 0;
+    }
+    on_found = nullptr;
+    return met;
+}
+
+static Fault expand_in_order(u64 position, const V* state) {
+    add_pending(Expanded{state, position, 0, 0, 0});
+    return enumerate_checking(state, check_newest);
+}
+
+INLINED static Fault expand_into_batch(u64 position, const V* state) {
     u64 first = successors.size;
     Fault met{FaultKind::EVALUATION, nullptr};
     defers_interning = interns_new_states_only || tests_constraints_first;
     is_hashing = hashes_steps;
     if (is_hashing) note_expanded(position, fingerprint(state));
+    rank_of_buffer = rank_of_state(position, 0) - first;
+    places_output = true;
     try {
         enumerate_more(state);
     } catch (const Fault& fault) {
         met = fault;
     }
-    defers_interning = is_hashing = false;
-    note_output(rank_of_state(position, 0), Stage::ENUMERATION);
+    defers_interning = is_hashing = places_output = false;
+    note_output(rank_of_buffer + successors.size, Stage::ENUMERATION);
     add_pending(Expanded{state, position, 0, first, successors.size});
+    return met;
+}
+
+u32 expand(u64 position, const V* queued) {
+    V* state = room_for_pending();
+    copy_values(state, queued, SPECIFICATION.words);
+    if (UNLIKELY(probes_mutants)) probe_mutants(state);
+    u64 first = successors.size;
+    Fault met = is_ordered() ? expand_in_order(position, state) : expand_into_batch(position, state);
     u64 count = successors.size - first;
     if (met.what != nullptr)
         note_enumeration(Found::ENUMERATION_FAULT, position, count, met);
@@ -439,6 +479,7 @@ Result search() {
         if (is_initial_cut(finding)) return initial_cut_short();
         if (finding.what != Found::NONE) return result_of(finding);
         generated_before = initial_before.back();
+        begin_worker(0);
         advance(~u64(0));
     }
     while (level_count > 0) {

@@ -29,6 +29,8 @@ extern __thread u32 composed;
 // `values`. `step` describes the action as the array [action label, coverage counter number, n, index of word 1, ...,
 // index of word n]. The coverage counter is set if the step changes the state.
 void found(const V* state, const u32* step, V* values);
+// If set, `found` calls this, so that a state is checked before the next one is generated.
+extern __thread void (*on_found)();
 // Replace the action label of the most recent successor.
 inline void relabel(V label) { successors.labels[successors.size - 1] = u32(int_of(label)); }
 
@@ -94,6 +96,9 @@ u64* no_hits();        // Allocate zeroed coverage counters.
 void start_constants();
 // Fill `successors` with the successors of `state`, or the initial states if it is null.
 void enumerate(const V* state);
+// Do the same, and call `check` after each successor until it returns false. Return the error of the enumeration, whose
+// `what` is null if there is none.
+Fault enumerate_checking(const V* state, bool (*check)());
 void merge_hits();                // Add the calling worker's coverage counters to `all_hits`.
 void start_helpers(u32 workers);  // Start all worker threads except worker 0.
 const char* name_of_fault(FaultKind kind);

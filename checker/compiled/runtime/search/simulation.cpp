@@ -14,6 +14,7 @@
 #include <cstdio>
 #include <cstdlib>
 #include <ctime>
+#include <numeric>
 #include <utility>
 #include <vector>
 
@@ -24,7 +25,7 @@
 #include "host_callbacks.hpp"
 #include "output.hpp"
 #include "run.hpp"
-#include "violations.hpp"
+#include "single_state.hpp"
 
 static u64 behaviours_of_round() { return is_ordered() ? 1 : 256; }
 constexpr u64 MAX_BYTES = u64(1) << 30;  // the limit on permanent memory per worker
@@ -51,6 +52,7 @@ struct Visit {
     // The state's index among its parent's successors; if evaluation order matters, the action label instead.
     u64 ordinal;
     std::vector<V> state;
+    u32 action;  // the selected action, if actions are tried one at a time
 };
 
 struct Behaviour {
@@ -61,9 +63,16 @@ struct Behaviour {
     Fault fault;
     std::vector<Visit> path;  // the behaviour's states, kept only if it ends in a violation or error
     std::string output;
+    u64 last_level = 0;  // the number of states, at most the depth limit; 0 if the behaviour was cut short
 };
 
 static u64 first_behaviour, behaviour_count, most_steps, seed;
+static u64 behaviours_of_worker;  // the share of each of TLC's workers, which have their own registers
+static bool needs_inside;         // true if a state is a deadlock unless a successor satisfies the constraints
+// If evaluation order matters, the actions are tried one at a time, in random order. Otherwise `action_order` is empty.
+static std::vector<u32> action_order;
+static u32 current_action;
+static bool stops_at_first;  // true if a step ends at its first successor that satisfies the constraints
 static std::vector<Visit> initial_states;
 static std::vector<Behaviour> behaviours;  // the batch of behaviours that the workers are simulating
 static u64 round_start, next_in_round, stop_in_round;
@@ -77,7 +86,8 @@ static std::vector<V> copy_of(const V* state) { return std::vector<V>(state, sta
 static const V* found_state(u64 ordinal) { return successors.states + ordinal * SPECIFICATION.words; }
 
 static Visit visit_of(u64 ordinal) {
-    return Visit{is_ordered() ? successors.labels[ordinal] : ordinal, copy_of(found_state(ordinal))};
+    return Visit{is_ordered() ? successors.labels[ordinal] : ordinal, copy_of(found_state(ordinal)),
+                 current_action};
 }
 
 struct Verdict {
@@ -85,24 +95,12 @@ struct Verdict {
     int index;
 };
 
-// Check a successor, or an initial state if `before` is null, and return the first violated predicate.
-static Verdict examine(const V* before, const V* state, bool& is_inside) {
-    is_inside = SPECIFICATION.constraints(state, skipped_predicates(CONSTRAINTS, 0)) < 0;
-    if (is_inside && before != nullptr) {
-        in_step = true;
-        is_inside = SPECIFICATION.step_constraints(before, state, skipped_predicates(STEP_CONSTRAINTS, 0)) < 0;
-        in_step = false;
+static Verdict first_violation(const V* before, const V* state) {
+    for (PredicateKind kind : {INVARIANTS, before == nullptr ? INITIAL : STEPS}) {
+        int broken = first_false(kind, before, state, skipped_predicates(kind, 0));
+        if (broken >= 0) return {violation_of(kind), broken};
     }
-    int broken = SPECIFICATION.invariants(state, skipped_predicates(INVARIANTS, 0));
-    if (broken >= 0) return {Found::INVARIANT, broken};
-    if (before == nullptr) {
-        broken = SPECIFICATION.initial(state, skipped_predicates(INITIAL, 0));
-        return {broken >= 0 ? Found::INITIAL : Found::NONE, broken};
-    }
-    in_step = true;
-    broken = SPECIFICATION.steps(before, state, skipped_predicates(STEPS, 0));
-    in_step = false;
-    return {broken >= 0 ? Found::ACTION : Found::NONE, broken};
+    return {Found::NONE, 0};
 }
 
 // End a behaviour with a violation or error. If `has_state` is true, first append successor number `ordinal` of the
@@ -114,49 +112,113 @@ static void end_with(Behaviour& behaviour, Verdict verdict, const Fault& fault, 
     if (has_state) behaviour.path.push_back(visit_of(ordinal));
 }
 
-static u64 current_ordinal;  // the index of the successor being checked; set only if evaluation order matters
-
-// A scope guard that marks this worker as checking the predicates of a successor (`is_checking_successor`).
-struct CheckingScope {
-    explicit CheckingScope(u64 ordinal) {
-        is_checking_successor = true;
-        if (is_ordered()) current_ordinal = ordinal;
-    }
-    ~CheckingScope() { is_checking_successor = in_step = false; }
+// The argument of a TLCDefer, and the flags that determine TLCGet("level") in it.
+struct Deferred {
+    Thunk* effect;
+    bool is_checking, in_step;
 };
 
-// Generate and check all successors of a state. Return true if there is no violation or error. `inside` receives the
-// indices of the successors that satisfy the constraints.
-static bool check_found(Behaviour& behaviour, const V* before, std::vector<u64>& inside) {
-    Fault met{FaultKind::EVALUATION, nullptr};
-    level_of_state = behaviour.path.size();
-    if (probes_mutants && before != nullptr) probe_mutants(before);
+// The step that a worker is choosing.
+struct Choosing {
+    Behaviour& behaviour;
+    SplitMix64 generator;
+    const V* before = nullptr;
+    u64 ordinal = 0;                    // the index of the successor being checked
+    std::vector<u64> inside = {};       // the indices of the successors that satisfy the constraints
+    Deferred latest = {};               // it belongs to the next successor, or to the one being checked
+    std::vector<Deferred> effects = {};  // for each successor
+};
+
+static __thread Choosing* choosing;
+
+V selected_action() { return integer(current_action + 1); }
+
+Each shuffled(V set) {
+    Object* elements = explicit_set(set);
+    V *items = static_cast<V*>(allocate((elements->size + 1) * sizeof(V))), *end = items;
+    Each each(value_of(elements));
+    while (each.next()) *end++ = each.value;
+    for (V* item = items; item != end; item++) std::swap(*item, item[choosing->generator.below(u64(end - item))]);
+    each.at = items;
+    each.end = end;
+    return each;
+}
+
+bool defer(Thunk* effect) {
+    if (choosing != nullptr) choosing->latest = Deferred{effect, is_checking_successor, in_step};
+    return true;
+}
+
+// Check a successor or an initial state. Return false after a violation or error.
+static bool check_generated_state(u64 ordinal) {
+    Choosing& step = *choosing;
+    Behaviour& behaviour = step.behaviour;
+    const V* state = found_state(step.ordinal = ordinal);
+    const bool may_defer = is_ordered() && step.before != nullptr;
+    if (may_defer) {  // the buffer may move before a deferred effect reads the state
+        V* copy = static_cast<V*>(allocate(SPECIFICATION.words * sizeof(V)));
+        copy_values(copy, state, SPECIFICATION.words);
+        state = copy;
+    }
     try {
-        enumerate(before);
+        CheckingScope checking;
+        if (Verdict verdict = first_violation(step.before, state); verdict.found != Found::NONE)
+            end_with(behaviour, verdict, Fault{FaultKind::EVALUATION, ""}, ordinal, true);
+        else if (meets_constraints(step.before, state))
+            step.inside.push_back(ordinal);
     } catch (const Fault& fault) {
-        met = fault;
+        end_with(behaviour, {Found::EXAMINATION_FAULT, 0}, fault, ordinal, true);
     }
-    u64 size = successors.size;
-    for (u64 i = 0; i < size; i++) {
-        behaviour.generated++;
-        if (before != nullptr) behaviour.length = std::max<u64>(behaviour.length, behaviour.path.size() + 1);
-        try {
-            bool is_inside;
-            CheckingScope checking(i);
-            Verdict verdict = examine(before, found_state(i), is_inside);
-            if (is_inside) inside.push_back(i);
-            if (verdict.found == Found::NONE) continue;
-            end_with(behaviour, verdict, Fault{FaultKind::EVALUATION, ""}, i, true);
-        } catch (const Fault& fault) {
-            end_with(behaviour, {Found::EXAMINATION_FAULT, 0}, fault, i, true);
-        }
-        return false;
+    if (may_defer) step.effects.push_back(std::exchange(step.latest, {}));
+    return behaviour.found == Found::NONE;
+}
+
+static bool check_newest_successor() {
+    Behaviour& behaviour = choosing->behaviour;
+    behaviour.generated++;
+    behaviour.length = std::max<u64>(behaviour.length, behaviour.path.size() + 1);
+    return check_generated_state(successors.size - 1) && (!stops_at_first || choosing->inside.empty());
+}
+
+static void evaluate_next(Choosing& step) {
+    step.latest = {};
+    step.effects.clear();
+    Fault met = enumerate_checking(step.before, check_newest_successor);
+    if (met.what != nullptr) end_with(step.behaviour, {Found::ENUMERATION_FAULT, 0}, met, 0, false);
+}
+
+// Generate and check the successors from which the next state is chosen. Return false after a violation or error.
+static bool find_successors(Choosing& step) {
+    Behaviour& behaviour = step.behaviour;
+    const u64 generated = behaviour.generated;
+    level_of_state = behaviour.path.size();
+    step.inside.clear();
+    if (probes_mutants) probe_mutants(step.before);
+    if (action_order.empty()) evaluate_next(step);
+    for (u64 i = 0; i < action_order.size() && step.inside.empty() && behaviour.found == Found::NONE; i++) {
+        std::swap(action_order[i], action_order[i + step.generator.below(action_order.size() - i)]);
+        current_action = action_order[i];
+        evaluate_next(step);
     }
-    if (met.what != nullptr)
-        end_with(behaviour, {Found::ENUMERATION_FAULT, 0}, met, 0, false);
-    else if (before != nullptr && size == 0 && options.check_deadlock)
+    bool is_stuck = needs_inside ? step.inside.empty() : behaviour.generated == generated;
+    if (behaviour.found == Found::NONE && is_stuck && options.check_deadlock)
         end_with(behaviour, {Found::DEADLOCK, 0}, Fault{FaultKind::EVALUATION, ""}, 0, false);
     return behaviour.found == Found::NONE;
+}
+
+// Evaluate what was deferred for the chosen successor. Return false after an error.
+static bool run_deferred(Choosing& step) {
+    if (step.effects.empty() || step.effects[step.ordinal].effect == nullptr) return true;
+    const Deferred chosen = step.effects[step.ordinal];
+    CheckingScope checking;
+    is_checking_successor = chosen.is_checking;
+    in_step = chosen.in_step;
+    try {
+        chosen.effect->get();
+    } catch (const Fault& fault) {
+        end_with(step.behaviour, {Found::ENUMERATION_FAULT, 0}, fault, 0, false);
+    }
+    return step.behaviour.found == Found::NONE;
 }
 
 // --- one behaviour ---------------------------------------------------------------------------------------------------
@@ -180,37 +242,48 @@ static Behaviour nothing_yet() {
     return Behaviour{0, 0, Found::NONE, 0, Fault{FaultKind::EVALUATION, ""}, {}, {}};
 }
 
-// The behaviour being simulated; used only if evaluation order matters (`is_ordered`).
-static Behaviour* current_behaviour;
+static void take_steps(Choosing& step) {
+    std::vector<Visit>& path = step.behaviour.path;
+    std::iota(action_order.begin(), action_order.end(), 0u);
+    path.push_back(initial_states[step.generator.below(initial_states.size())]);
+    while (path.size() <= most_steps && !is_exiting()) {
+        step.before = path.back().state.data();
+        if (!find_successors(step)) return;
+        if (step.inside.empty()) break;
+        step.ordinal = draw_successor(step.generator, step.inside);
+        if (!run_deferred(step)) return;
+        path.push_back(visit_of(step.ordinal));
+    }
+    if (!is_exiting()) step.behaviour.last_level = std::min<u64>(path.size(), most_steps);
+    path.clear();
+}
 
 static Behaviour simulate(u64 number) {
+    if (number % behaviours_of_worker == 0) begin_worker(number / behaviours_of_worker);
     Behaviour behaviour = nothing_yet();
-    if (is_ordered()) current_behaviour = &behaviour;
-    SplitMix64 generator(seed, number);
     behaviour.length = 1;
-    behaviour.path.push_back(initial_states[generator.below(initial_states.size())]);
-    std::vector<u64> inside;
-    for (u64 step = 0; step < most_steps; step++) {
-        std::vector<V> before = behaviour.path.back().state;
-        inside.clear();
-        if (!check_found(behaviour, before.data(), inside)) return behaviour;
-        if (inside.empty()) break;
-        u64 ordinal = draw_successor(generator, inside);
-        behaviour.path.push_back(visit_of(ordinal));
-    }
-    behaviour.path.clear();
+    Choosing step{behaviour, SplitMix64(seed, number)};
+    choosing = &step;
+    take_steps(step);
+    choosing = nullptr;
     return behaviour;
 }
 
-// Check the initial states, and collect the distinct ones that satisfy the constraints.
+// Generate all initial states, check them, and collect the distinct ones that satisfy the constraints.
 static Behaviour find_initial_states() {
     Behaviour behaviour = nothing_yet();
-    if (is_ordered()) current_behaviour = &behaviour;
-    std::vector<u64> inside;
-    check_found(behaviour, nullptr, inside);
+    Choosing step{behaviour, SplitMix64(seed, 0)};
+    choosing = &step;
+    Fault met = enumerate_checking(nullptr, [] { return true; });
+    if (met.what != nullptr)
+        end_with(behaviour, {Found::ENUMERATION_FAULT, 0}, met, 0, false);
+    else
+        behaviour.generated = successors.size;
+    for (u64 i = 0; i < behaviour.generated && check_generated_state(i); i++) reset(arena);
+    choosing = nullptr;
     behaviour.output = take_output();
     Numbering known(SPECIFICATION.words);
-    for (u64 ordinal : inside)
+    for (u64 ordinal : step.inside)
         if (known.number(reinterpret_cast<const u64*>(found_state(ordinal))) == initial_states.size())
             initial_states.push_back(visit_of(ordinal));
     return behaviour;
@@ -256,6 +329,7 @@ struct Total {
     u64 generated;
     u64 begun;
     u64 longest;
+    u64 lengths[3];  // the number of finished behaviours, the sum of their lengths, and that of the squares
 };
 static Total statistics;
 
@@ -275,6 +349,9 @@ static void take(const Behaviour& behaviour) {
     send_output(behaviour.output);
     statistics.generated += behaviour.generated;
     statistics.longest = std::max(statistics.longest, behaviour.length);
+    statistics.lengths[0] += behaviour.last_level != 0;
+    statistics.lengths[1] += behaviour.last_level;
+    statistics.lengths[2] += behaviour.last_level * behaviour.last_level;
 }
 
 // Simulate until all behaviours are done, one has a violation or error, or the memory limit is reached.
@@ -291,7 +368,6 @@ static Behaviour simulate_all() {
             take(behaviour);
             if (behaviour.found != Found::NONE) return std::move(behaviour);
         }
-        current_behaviour = nullptr;
         print_simulation_progress();
         // At the memory limit, stop so that a new process can continue the simulation. Keep going if evaluation has
         // side effects, because a new process would evaluate Init again and repeat them.
@@ -303,16 +379,37 @@ static Behaviour simulate_all() {
 // --- statistics and traces for TLCGet --------------------------------------------------------------------------------
 
 static Statistics simulation_statistics() {
-    const Behaviour* now = current_behaviour;
+    const Behaviour* now = choosing == nullptr ? nullptr : &choosing->behaviour;
     u64 generated = now == nullptr ? 0 : now->generated, length = now == nullptr ? 0 : now->length;
     bool is_behaviour = now != nullptr && !now->path.empty();
     return Statistics{statistics.generated + generated,       0, 0, false, 0, statistics.begun + is_behaviour,
-                   std::max(statistics.longest, length)};
+                   std::max(statistics.longest, length), true,
+                   is_behaviour ? statistics.begun % behaviours_of_worker + 1 : 0};
 }
 
 static void write_behaviour_of_simulation(Text& text) {
-    for (const Visit& visit : current_behaviour->path) write_step(text, visit.ordinal, visit.state.data());
-    if (is_checking_successor) write_step(text, successors.labels[current_ordinal], found_state(current_ordinal));
+    for (const Visit& visit : choosing->behaviour.path) write_step(text, visit.ordinal, visit.state.data());
+    if (is_checking_successor) write_step(text, successors.labels[choosing->ordinal], found_state(choosing->ordinal));
+}
+
+static void add_list_field(Text& text, const char* name, const std::vector<u64>& numbers) {
+    text.add(",\"");
+    text.add(name);
+    text.add("\":[");
+    for (u64 i = 0; i < numbers.size(); i++) {
+        if (i > 0) text.add(",");
+        text.add(numbers[i]);
+    }
+    text.add("]");
+}
+
+static void write_history(Text& text, bool sends_trace) {
+    add_list_field(text, "lengths", {statistics.lengths, statistics.lengths + 3});
+    if (!sends_trace) return;
+    std::vector<u64> taken;
+    for (u64 i = 1; i < choosing->behaviour.path.size(); i++) taken.push_back(choosing->behaviour.path[i].action);
+    taken.push_back(current_action);
+    add_list_field(text, "taken", taken);
 }
 
 // --- the result ------------------------------------------------------------------------------------------------------
@@ -327,6 +424,7 @@ static void write_simulation(Text& text, const Behaviour& last) {
     add_number_field(text, "generated", statistics.generated);
     add_number_field(text, "behaviours", statistics.begun);
     add_number_field(text, "depth", statistics.longest);
+    write_history(text, false);
     write_hits(text);
     if (last.found != Found::NONE) {
         add_string_field(text, "found", name_of_finding(last.found));
@@ -355,7 +453,11 @@ int simulation_main() {
     behaviour_count = number_argument("behaviours");
     most_steps = number_argument("depth");
     seed = number_argument("seed");
-    const RunAccess access{simulation_statistics, write_behaviour_of_simulation};
+    behaviours_of_worker = number_argument("behaviours_of_worker");
+    needs_inside = number_argument("needs_inside");
+    action_order.resize(number_argument("actions"));
+    stops_at_first = number_argument("generates") && !action_order.empty();
+    const RunAccess access{simulation_statistics, write_behaviour_of_simulation, write_history};
     start_host_callbacks(access, number_argument("is_exiting"));
     for (u64 i = 1; i < options.workers; i++) start_thread(simulation_helper, nullptr);
     pthread_join(start_thread(first_simulator, nullptr), nullptr);

@@ -298,7 +298,7 @@ INLINED static void fingerprint_candidate(Candidate& candidate) {
             StateKey known = key_of_view(candidate.state);
             candidate.fingerprint = known.fingerprint;
             candidate.words = known.words;
-        } else if (candidate.before == nullptr) {
+        } else if (candidate.before == nullptr || is_ordered()) {
             candidate.fingerprint = fingerprint(candidate.state);
         } else {
             candidate.fingerprint = fingerprint_of_symmetric_successor(candidate.before, candidate.state);
@@ -314,13 +314,19 @@ INLINED static void fingerprint_candidate(Candidate& candidate) {
     }
 }
 
+static void extend(u32*& column) {
+    u32* longer = static_cast<u32*>(new_rows(nullptr, successors.capacity, sizeof(u32)));
+    std::copy_n(column, pending.capacity, longer);
+    std::free(std::exchange(column, longer));
+}
+
 static void start_pending() {
     if (pending.befores == nullptr)
         pending.befores = static_cast<V*>(new_rows(nullptr, BATCH, SPECIFICATION.words * sizeof(V) + 1));
     if (pending.capacity >= successors.capacity) return;
     pending.candidates = static_cast<Candidate*>(new_rows(pending.candidates, successors.capacity, sizeof(Candidate)));
-    pending.ids = static_cast<StateId*>(new_rows(pending.ids, successors.capacity, sizeof(StateId)));
-    pending.recent_slots = static_cast<u32*>(new_rows(pending.recent_slots, successors.capacity, sizeof(u32)));
+    extend(pending.ids);
+    extend(pending.recent_slots);
     pending.capacity = successors.capacity;
 }
 
@@ -329,7 +335,7 @@ static void start_pending() {
 static void expect_ids() {
     const u64 count = successors.size;
     // True if every successor will be looked up in the cache of recent fingerprints (by `filter_recent`).
-    const bool passes_recent = only_new_states_count && !is_ordered();
+    const bool passes_recent = only_new_states_count;
     std::fill_n(pending.ids, count, passes_recent ? AS_RECENT : NO_ID);
     if (passes_recent)
         std::transform(successors.fingerprints, successors.fingerprints + count, pending.recent_slots,
@@ -509,32 +515,40 @@ V* room_for_pending() {
 void add_pending(const Expanded& expanded) { pending.states[pending.size++] = expanded; }
 u64 pending_count() { return pending.size; }
 
-// Check each successor completely before starting on the next.
-static void check_in_order(const Expanded& from) {
-    expect_successors();
+static void check_in_order(const Expanded& from, u64 index) {
     in_order.noted = 0;
-    for (u64 i = from.first; i < from.end && in_order.noted == 0; i++) {
-        in_order.generated++;
-        in_order.state = successors.states + i * SPECIFICATION.words;
-        in_order.label = successors.labels[i];
-        Candidate* candidate = pending.candidates;
-        if (identify_one(from, i, *candidate)) {
-            if (!candidate->is_known) check_candidates(candidate, candidate + 1);
-            if (in_order.noted == 0) check_step_once(*candidate);
-        }
-        in_order.state = nullptr;
-        in_order.held = 0;
+    in_order.generated++;
+    in_order.state = successors.states + index * SPECIFICATION.words;
+    in_order.label = successors.labels[index];
+    pending.ids[index] = NO_ID;
+    pending.recent_slots[index] = Recent::SIZE;
+    Candidate* candidate = pending.candidates;
+    if (identify_one(from, index, *candidate)) {
+        if (!candidate->is_known) check_candidates(candidate, candidate + 1);
+        if (in_order.noted == 0) check_step_once(*candidate);
     }
+    in_order.state = nullptr;
+    in_order.held = 0;
+}
+
+bool check_newest() {
+    start_pending();
+    Expanded& from = pending.states[0];
+    is_checking_successor = true;
+    check_in_order(from, from.end++);
+    is_checking_successor = false;
+    return in_order.noted == 0;
 }
 
 void check_pending() {
     start_pending();
     bool are_steps = pending.size != 0 && pending.states[0].before != nullptr;
     if (hashes_steps && are_steps) finish_fingerprints();
-    if (is_recorded && are_steps) expect_ids();
+    if (is_recorded && are_steps && !is_ordered()) expect_ids();
     is_checking_successor = true;
     if (is_ordered()) {
-        for (u64 i = 0; i < pending.size; i++) check_in_order(pending.states[i]);
+        // Steps have been checked already, and initial states come one at a time.
+        if (pending.size != 0 && !are_steps) check_in_order(pending.states[0], 0);
     } else {
         Candidate* end = pending.candidates;
         for (u64 i = 0; i < pending.size; i++) end = identify(pending.states[i], end);
@@ -550,7 +564,7 @@ void check_pending() {
 // --- rounds ----------------------------------------------------------------------------------------------------------
 
 void start_successor_checks() {
-    hashes_steps = SPECIFICATION.view == nullptr && SPECIFICATION.permutation_count <= 1;
+    hashes_steps = SPECIFICATION.view == nullptr && SPECIFICATION.permutation_count <= 1 && !is_ordered();
     bool tests_each_step = has_any(STEP_CONSTRAINTS) || SPECIFICATION.counts_all ||
                            (has_any(CONSTRAINTS) && (keeps_going || !SPECIFICATION.has_pure_predicates));
     only_new_states_count = hashes_steps && identity == Identity::WORD && !tests_each_step;

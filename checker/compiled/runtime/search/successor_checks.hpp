@@ -76,6 +76,8 @@ V* room_for_pending();  // Return space for a copy of the state that is about to
 void add_pending(const Expanded& expanded);
 u64 pending_count();
 void check_pending();  // Check all pending successors in order, and empty the batch.
+// In an ordered search, check the newest successor of the one pending state. Return false after a finding.
+bool check_newest();
 void settle_output(u64 last_rank);  // Send what was printed in this level, up to a position in the search order.
 
 // The progress of a search in which evaluation order matters (`is_ordered`). Such a search checks successors one at a

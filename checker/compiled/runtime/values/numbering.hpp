@@ -19,6 +19,7 @@ public:
         return number_at(table(width).place(key), key);
     }
     u32 number(u64 key) { return number(&key); }
+    u64 bytes() const { return keys.size() * sizeof(u64) + slots.size() * sizeof(u32); }
 
     // Give consecutive numbers to a batch of keys. The table first grows as if all of them were new.
     void add_all(const std::vector<u64>& added) {

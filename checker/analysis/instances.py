@@ -1,0 +1,111 @@
+r"""Lists the instances of Next's actions, such as `Send(1)` and `Send(2)`, as TLC does before it starts.
+
+TLC splits Next over `\/`, over `\E` with constant sets, and through calls with constant arguments (getActions in
+tlc2/tool/impl/Tool.java). A formula whose sets or arguments cannot be evaluated remains one action.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterator, Sequence
+from itertools import product
+
+from ...model.semantics import ir
+from ...model.source import Span
+from ...model.structs import Struct
+from ...model.values.core import Value
+from ..operators import native_of
+from .problem import AnalysedProblem
+
+UNNAMED = "UnnamedAction"
+Values = dict[ir.Local, Value]
+Evaluate = Callable[[ir.Expr | ir.Bound, Values], Value | None]
+"""Returns the value of an expression, or all rows of values for the names of a bound. It returns None if that fails."""
+
+
+class Part(Struct, frozen=False):
+    """A subformula of Next, with its disjuncts or its body. It has no `parts` if it is an action."""
+
+    node: ir.Expr
+    parts: Sequence[Part] = ()
+
+
+class Instance(Struct):
+    name: str
+    span: Span | None
+    arguments: dict[str, Value]
+    choices: tuple[Value, ...] = ()
+    """The number of each disjunct and the value of each bound variable on the way from Next to this action."""
+
+
+class SplitNext:
+    """The tree of Next's subformulas, `root`, and the instances of its leaves, `actions`."""
+
+    def __init__(self, program: AnalysedProblem, action: ir.Expr, evaluate: Evaluate) -> None:
+        self._program, self._evaluate = program, evaluate
+        program.analysis.facts(action)  # registers the LET definitions
+        self.root = self._part(action, frozenset())
+        self.actions: list[Instance] = []
+        self._is_stale = True
+        while self._is_stale:
+            self._is_stale = False
+            self.actions = list(self._instances(self.root, {}, None, ()))
+
+    def _part(self, node: ir.Expr, known: frozenset[object]) -> Part:
+        def is_constant(arg: ir.Argument) -> bool:
+            facts = self._program.analysis.facts(arg)
+            return isinstance(arg, ir.Expr) and not (facts.reads or facts.primed or facts.impure or facts.free - known)
+
+        match node:
+            case ir.Junction(is_and=False):
+                return Part(node, [self._part(item, known) for item in node.items])
+            case ir.Let():
+                return Part(node, [self._part(node.body, known)])
+            case ir.Quantifier(is_forall=False) if all(is_constant(bound.set) for bound in node.bounds):
+                return Part(node, [self._part(node.body, known.union(*(bound.locals for bound in node.bounds)))])
+            case ir.Call() if all(map(is_constant, node.args)) and (called := self._called(node)):
+                if called.is_recursive or native_of(called) or self._program.analysis.is_let_bound(called):
+                    return Part(node)
+                is_whole = called.is_instanced
+                return Part(
+                    node, [Part(called.body) if is_whole else self._part(called.body, frozenset(called.params))]
+                )
+            case _:
+                return Part(node)
+
+    def _called(self, node: ir.Expr) -> ir.Definition | None:
+        found = self._program.resolve(node.target) if isinstance(node, ir.Call) else None
+        return found if isinstance(found, ir.Definition) else None
+
+    def _values(self, part: Part, nodes: Sequence[ir.Node], values: Values) -> list[Value] | None:
+        """Evaluate the sets or arguments of a part. If one fails, make the part an action, and return None."""
+        found = [self._evaluate(node, values) for node in nodes if isinstance(node, ir.Expr | ir.Bound)]
+        if any(value is None for value in found):
+            part.parts, self._is_stale = (), True
+            return None
+        return found
+
+    def _instances(
+        self, part: Part, values: Values, action: ir.Definition | None, choices: tuple[Value, ...]
+    ) -> Iterator[Instance]:
+        inner = part.parts
+        match part.node if inner else None:
+            case ir.Junction():
+                for number, item in enumerate(inner):
+                    yield from self._instances(item, values, action, (*choices, number))
+            case ir.Let():
+                yield from self._instances(inner[0], values, action, choices)
+            case ir.Quantifier(bounds=bounds):
+                names = [name for bound in bounds for name in bound.locals]
+                for rows in product(*self._values(part, bounds, values) or [()]):
+                    row = sum(rows, ())
+                    bound_values = values | dict(zip(names, row, strict=True))
+                    yield from self._instances(inner[0], bound_values, action, choices + row)
+            case ir.Call(args=args):
+                called, given = self._called(part.node), self._values(part, args, values)
+                if called is not None and given is not None:
+                    yield from self._instances(inner[0], dict(zip(called.params, given, strict=True)), called, choices)
+            case _:
+                if action is None or not action.is_instanced:
+                    action = self._called(part.node) or action
+                arguments = {one.name: values[one] for one in (action.params if action else ()) if one in values}
+                yield Instance(action.name if action else UNNAMED, part.node.span, arguments, choices)

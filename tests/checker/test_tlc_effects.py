@@ -1,0 +1,274 @@
+"""Registers, statistics and simulation have TLC's meaning in both engines.
+
+The exit codes and printed lines are those of TLC (April 2026). Each case prints tuples. TLC may print more when it
+rebuilds a counterexample.
+"""
+
+from __future__ import annotations
+
+import sys
+from pathlib import Path
+from typing import NamedTuple
+
+import pytest
+from comitia.checker import api
+from comitia.checker.commands.compat import check
+from comitia.checker.commands.compat.main import main
+from comitia.checker.engine.interface import Checkpointing, Limits, Options
+from comitia.checker.targets.catalog import find_target
+from comitia.model.structs import replace
+
+HEAD = "EXTENDS Integers, Sequences, FiniteSets, TLC, TLCExt, Randomization\nVARIABLE x\n"
+DEQUE = "-Dtlc2.tool.queue.IStateQueue=StateDeque"
+
+
+class Case(NamedTuple):
+    body: str
+    config: str
+    code: int
+    command: str = "tlc2.TLC -deadlock"
+    printed: str = ""
+
+    def write(self, folder: Path) -> None:
+        init = "" if "Init ==" in self.body else "Init == x = 0\n"
+        (folder / "M.tla").write_text(f"---- MODULE M ----\n{HEAD}{init}{self.body}\n====\n")
+        (folder / "M.cfg").write_text(self.config if "SPEC" in self.config else f"INIT Init NEXT Next {self.config}")
+        dice = "EXTENDS Integers, TLC\nCONSTANT N\nRoll == RandomElement(1..N)\nRollAt(i) == Roll"
+        (folder / "Dice.tla").write_text(f"---- MODULE Dice ----\n{dice}\n====\n")
+
+
+CASES = {
+    "last-action": Case(
+        r"""ASSUME TLCSet(1, "none")
+Next == (x >= 0 /\ x' = x - 1 /\ TLCSet(1, "sell")) \/ (x \in 0..2 /\ x' = x + 1 /\ TLCSet(1, "buy"))
+Inv == TLCGet(1) = "sell" => x >= 0""",
+        "INVARIANT Inv",
+        12,
+    ),
+    "counts-within-a-step": Case(
+        r"""ASSUME PrintT(<<TLCGet("stats").distinct, TLCGet("diameter")>>)
+Init == x \in 0..1 /\ TLCSet(1, x)
+Next == x < 2 /\ x' \in 2..400 /\ TLCSet(1, x') /\ (x' = 300 => PrintT(<<TLCGet("distinct"), TLCGet("queue")>>))
+Inv == TLCGet(1) = x
+Spec == Init /\ [][Next]_x /\ WF_x(x < 2 /\ x' = 3)
+Live == <>(x > 1)""",
+        "SPECIFICATION Spec INVARIANT Inv PROPERTY Live",
+        0,
+        printed="<<0, 1>> <<300, 299>> <<401, 399>>",
+    ),
+    "order-of-output": Case(
+        r"""Init == x \in 0..1 /\ PrintT(<<x>>)
+Next == x' \in 2..4 /\ PrintT(<<x'>>)
+Inv == PrintT(<<x, x>>) /\ x < 3""",
+        "INVARIANT Inv",
+        12,
+        printed="<<0>> <<0, 0>> <<1>> <<1, 1>> <<2>> <<2, 2>> <<3>> <<3, 3>>",
+    ),
+    "violation-ends-init": Case(
+        "Init == x \\in 0..9 /\\ TLCSet(1, x) /\\ PrintT(<<x>>)\nNext == x' = x\nInv == TLCGet(1) # 1",
+        "INVARIANT Inv",
+        12,
+        printed="<<0>> <<1>>",
+    ),
+    "java-property": Case(
+        r"""ASSUME TLCSet("-Da", "b") /\ PrintT(<<Len(TLCGet("-Da")), TLCGet("-Dunset")>>)
+Next == TLCGet("-Dlossy") = "true" /\ x' = 1
+Inv == x = 0""",
+        "INVARIANT Inv",
+        12,
+        "-Dlossy=true tlc2.TLC",
+        '<<3, "-Dunset">>',
+    ),
+    "at-last-step": Case(
+        r"""ASSUME LET c == TLCGet("config") IN PrintT(<<c.mode, c.depth, c.traces, c.worker, c.seed>>)
+Next == x' \in {x + 1, x + 2}
+Inv == TLCGet("level") = TLCGet("config").depth => x < 3""",
+        "INVARIANT Inv",
+        12,
+        "tlc2.TLC -simulate num=5 -depth 10 -workers 2 -seed -7",
+        '<<"simulate", 10, 10, 2, "-7">>',
+    ),
+    "exit-within-a-behaviour": Case(
+        r"""ASSUME PrintT(<<TLCGet("config").depth, TLCGet("config").traces, TLCGet("diameter")>>)
+Next == x < 5 /\ x' = x + 1 /\ TLCSet("exit", TLCGet("diameter") = 3 /\ x = 1)
+Post == LET s == TLCGet("stats") IN PrintT(<<s.traces, s.generated, s.distinct, s.levelmean, s.levelvariance>>)""",
+        "POSTCONDITION Post",
+        0,
+        "tlc2.TLC -deadlock -simulate -depth -1",
+        "<<-1, -1, 0>> <<3, 13, -1, 6, 0>>",
+    ),
+    "deferred-count": Case(
+        r"""ASSUME \A i \in 1..3 : TLCSet(i, 0)
+Add(n) == /\ Assert(x = 0 \/ x = TLCGet(3), "chosen") /\ TLCSet(2, TLCGet(2) + 1)
+          /\ x' \in (x + n)..(x + 3) /\ TLCDefer(TLCSet(1, TLCGet(1) + 1) /\ TLCSet(3, x'))
+Next == Add(1) \/ \E <<a, b>> \in {<<1, 1>>, <<1, 2>>}, c \in 0..1 : LET d == 0 IN Add(a + b - c)
+Post == PrintT(<<TLCGet(1), TLCGet("all")[1], TLCGet("all")[2]>>)""",
+        "POSTCONDITION Post",
+        0,
+        "tlc2.TLC -simulate num=10 -depth 10 -workers 2",
+        "<<100, <<100, 100>>, <<100, 100>>>>",
+    ),
+    "deferred-in-a-constraint": Case(
+        'Next == x\' \\in 1..300\nShow == TLCDefer(PrintT(<<x > 0, TLCGet("level")>>))',
+        "CONSTRAINT Show",
+        0,
+        "tlc2.TLC -simulate num=1 -depth 2",
+        "<<TRUE, 2>> <<TRUE, 3>>",
+    ),
+    "deferred-in-a-search": Case(r"Next == x' = 1 /\ TLCDefer(PrintT(<<x>>))", "", 0),
+    "generate": Case(
+        r"""ASSUME TLCGet("config").mode = "generate" /\ TLCSet(1, 0) /\ TLCSet(2, {})
+Init == x = {}
+Next == /\ x' \in {{3}, {4}} \/ x' \subseteq {1, 2} \/ \E a, b \in 5..6, <<c>> \in {<<7>>} : x' = {a, b, c}
+        /\ TLCSet(1, TLCGet(1) + 1) /\ TLCSet(2, TLCGet(2) \cup {x'})
+Post == PrintT(<<TLCGet(1), Cardinality(TLCGet(2))>>)""",
+        "POSTCONDITION Post",
+        0,
+        "tlc2.TLC -generate num=5 -seed 1",
+        "<<500, 9>>",
+    ),
+    "actions": Case(
+        r"""ASSUME PrintT(<<{a.context.n : a \in TLCGet("spec").actions}>>)
+Go(n) == x = n /\ x' = n + 1
+Next == \E i \in 0..1 : Go(i)
+Inv == LET a == TLCGet("action") IN PrintT(IF x = 0 THEN <<a.name>>
+    ELSE <<a.context.n, a.parameters, a.location.beginColumn, TLCGet("stats").behavior.actions.Go>>)""",
+        "INVARIANT Inv",
+        11,
+        "tlc2.TLC -simulate num=1",
+        '<<{0, 1}>> <<"Init">> <<0, <<"n">>, 10, 1>> <<1, <<"n">>, 10, 2>>',
+    ),
+    "constraint-deadlock": Case("Next == x' = x + 1\nLow == x < 3", "CONSTRAINT Low", 11, "tlc2.TLC -simulate num=1"),
+    "sampled-delays": Case(
+        r"""CONSTANT C
+D == INSTANCE Dice WITH N <- 1000000
+Old == 1
+New == RandomElement(1..1000000)
+Varies(Op(_)) == Cardinality({Op(i) : i \in x..5}) > 1
+Next == x' = x /\ PrintT(<<Varies(LAMBDA i : New), Varies(LAMBDA i : Old), Varies(LAMBDA i : C),
+                           Varies(LAMBDA i : D!Roll), Varies(LAMBDA i : D!RollAt(i))>>)""",
+        "CONSTANT Old <- New C <- New",
+        0,
+        printed="<<FALSE, TRUE, TRUE, FALSE, TRUE>>",
+    ),
+    "budgeted": Case(
+        'Next == x\' = x + 1\nBudget == TLCSet("exit", TLCGet("distinct") > 4)\nInv == x < 9',
+        "CONSTRAINT Budget INVARIANT Inv",
+        0,
+    ),
+    "fair-level": Case(
+        r"""Next == TLCGet("level") < 5 /\ x' = x + 1
+Spec == Init /\ [][Next]_x /\ WF_x(Next)
+Live == <>(x = 4)""",
+        "SPECIFICATION Spec PROPERTY Live",
+        0,
+    ),
+    "fair-level-violated": Case(
+        r"""Next == TLCGet("level") < 5 /\ x' = x + 1
+Spec == Init /\ [][Next]_x /\ WF_x(Next)
+Live == <>(x = 5)
+Post == PrintT(<<{<<edge[1][1], edge[3][1]>> : edge \in CounterExample.action}>>)""",
+        "SPECIFICATION Spec PROPERTY Live POSTCONDITION Post",
+        13,
+        printed="<<{<<1, 2>>, <<2, 3>>, <<3, 4>>, <<4, 5>>, <<5, 5>>}>>",
+    ),
+    "depth-first": Case(
+        r"""Init == x \in 2..3
+Next == PrintT(<<x, TLCGet("level"), TLCGet("queue")>>) /\ x < 7 /\ x' \in {2 * x, 2 * x + 1} /\ TLCSet("exit", x = 2)
+Post == LET s == TLCGet("stats") IN PrintT(<<s.diameter, s.distinct, s.initial>>)""",
+        "POSTCONDITION Post",
+        0,
+        f"{DEQUE} tlc2.TLC -deadlock",
+        "<<3, 1, 1>> <<7, 2, 2>> <<6, 2, 1>> <<13, 3, 2>> <<12, 3, 1>> <<2, 1, 0>> <<3, 8, 2>>",
+    ),
+}
+INTERPRETED_CASES = {
+    "retry-view": Case(
+        "Next == x' = x + 1\nSpec == Init /\\ [][Next]_x /\\ WF_x(Next)\nPhase == x % 2\nLive == <>(x < 0)",
+        "SPECIFICATION Spec VIEW Phase PROPERTY Live",
+        13,
+        "tlc2.TLC -simulate num=10 -depth 20",
+    ),
+    "depth-first-liveness": Case(
+        r"""Next == x < 6 /\ x' \in {x + 1, x + 2}
+Spec == Init /\ [][Next]_x /\ WF_x(Next)
+Live == (x = 1) ~> (x = 6)""",
+        "SPECIFICATION Spec PROPERTY Live",
+        13,
+        f"{DEQUE} tlc2.TLC -deadlock",
+    ),
+}
+ALWAYS_COMPILED = ("counts-within-a-step", "order-of-output", "deferred-count", "generate", "depth-first")
+
+
+@pytest.fixture
+def run(tmp_path, monkeypatch, capfd):
+    """Return a function that runs a case through `comitia-tlc` in one engine, and gives the exit code and output."""
+    monkeypatch.chdir(tmp_path)
+
+    def run(case: Case, engine: str = "interpreted") -> tuple[object, str]:
+        case.write(tmp_path)
+        monkeypatch.setattr(
+            check, "run_check", lambda target, asked, *more: api.run_check(target, replace(asked, engine=engine), *more)
+        )
+        monkeypatch.setattr(sys, "argv", ["comitia-tlc", *case.command.split(), "M"])
+        with pytest.raises(SystemExit) as end:
+            main()
+        return end.value.code, capfd.readouterr().out
+
+    return run
+
+
+def tuples(output: str) -> str:
+    return " ".join(line for line in output.splitlines() if line.startswith("<<"))
+
+
+@pytest.mark.parametrize(
+    ("name", "chosen"),
+    [
+        *((name, "interpreted") for name in CASES | INTERPRETED_CASES),
+        *(
+            pytest.param(name, "compiled", marks=pytest.mark.slow if name in ALWAYS_COMPILED else pytest.mark.full)
+            for name in CASES
+        ),
+    ],
+)
+def test_the_exit_code_and_output_are_those_of_tlc(run, name, chosen):
+    case = (CASES | INTERPRETED_CASES)[name]
+    code, output = run(case, chosen)
+    assert (code, tuples(output)) == (case.code, case.printed), output
+
+
+@pytest.mark.slow
+def test_both_engines_generate_the_same_behaviours(run):
+    case = CASES["generate"]
+    case = case._replace(body=f"{case.body}\nShow == PrintT(<<x>>)", config="INVARIANT Show")
+    assert tuples(run(case)[1]) == tuples(run(case, "compiled")[1]) != ""
+
+
+def test_a_search_that_the_specification_stops_says_so(run):
+    warning = 'TLCSet("exit", TRUE) stopped the search with 1 of its states unexplored'
+    assert warning in run(CASES["budgeted"])[1]
+    result = api.check("M.tla", engine="interpreted")
+    assert (result.passed, result.exit_code, result.warnings) == (False, 3, (warning,))
+
+
+def test_a_checkpoint_is_not_resumed_with_other_properties(run):
+    case = CASES["java-property"]._replace(config="")
+    case.write(Path())
+    folder = Path("saved")
+    request = api.Request(
+        "interpreted", limits=Limits(max_states=1), options=Options(checkpointing=Checkpointing(folder))
+    )
+    api.run_check(find_target("M.tla"), request)
+    code, output = run(case._replace(command=f"{case.command} -recover {folder}"))
+    assert code == 255 and "a change in -Dlossy" in output
+
+
+def test_data_files_are_beside_the_root_module(tmp_path):
+    (tmp_path / "lib").mkdir()
+    (tmp_path / "lib/Base.tla").write_text("---- MODULE Base ----\nVARIABLE x\n====")
+    body = 'EXTENDS Base, CSV\nInit == x = CSVRecords("rows.csv")\nNext == x\' = x'
+    (tmp_path / "M.tla").write_text(f"---- MODULE M ----\n{body}\n====")
+    (tmp_path / "rows.csv").write_text("a\nb\n")
+    assert api.check(tmp_path / "M.tla", library=[tmp_path / "lib"], invariants=["x = 2"]).passed
