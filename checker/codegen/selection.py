@@ -87,6 +87,8 @@ def shuffled_witnesses(walk: PathWriter, bounds: Sequence[ir.Bound], context: Co
         for bound, values in zip(bounds, sets, strict=True):
             for name in [None] if bound.is_tuple else bound.locals:
                 element = loops.enter_context(walk.candidates(call("shuffled", values.boxed)))
-                names = _bound(walk, bound, bound.locals, element, 1) if name is None else {name: Evaluated(element)}
-                context = context.bind(names)
+                if name is None:
+                    context = context.bind(_bound(walk, bound, bound.locals, element, 1))
+                else:
+                    context = context.bind({name: Evaluated(element)})
         yield context

@@ -85,7 +85,8 @@ def _environment_properties(*variables: str) -> dict[str, str]:
     text = " ".join(os.environ.get(variable, "") for variable in variables)
     quoted = r"""(["'])(.*?)\1"""
     words = (re.sub(quoted, r"\2", word[0]) for word in re.finditer(rf"(?:{quoted}|\S)+", text))
-    return dict(word[2:].partition("=")[::2] for word in words if word.startswith("-D"))
+    parts = (word[2:].partition("=") for word in words if word.startswith("-D"))
+    return {name: value for name, _, value in parts}
 
 
 def split_jvm_options(arguments: Sequence[str]) -> tuple[Jvm, list[str]]:
