@@ -197,7 +197,7 @@ def test_steps_outside_the_constraints_are_reported(tmp_path, engine_name):
 
 def test_works_without_a_compiler(tmp_path, monkeypatch):
     monkeypatch.setattr(trial, "INTERPRETED_STATES", 0)
-    monkeypatch.setattr(build, "_version", lambda _: None)
+    monkeypatch.setattr(build, "_version", lambda *_: None)
     result = comitia.mutate(write(tmp_path, COUNTER), only=["Next:drop"])
     assert result.counts["killed"] == 1 and "no C++ compiler" in result.warnings[0]
 

@@ -99,7 +99,7 @@ def test_the_interpreter_takes_over_at_the_memory_limit(tmp_path, monkeypatch):
 
 @pytest.mark.slow
 def test_no_compiler_is_needed(tmp_path, monkeypatch):
-    monkeypatch.setattr(build, "_version", lambda _: None)
+    monkeypatch.setattr(build, "_version", lambda *_: None)
     assert outcome(posed(tmp_path)) == (Verdict.PASS, "interpreted")
 
 
