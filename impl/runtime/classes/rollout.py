@@ -8,6 +8,8 @@ has every member's signature, so no client can make a member run a version that 
 from __future__ import annotations
 
 import asyncio
+import math
+import time
 from collections.abc import Awaitable, Callable, Collection
 
 import msgspec  # pyright: ignore[reportMissingImports]
@@ -18,6 +20,7 @@ from .code import Fingerprint
 from .history import History
 from .service import SWITCH, Switch
 
+SETTLING_SECONDS = 3.0
 TURN_SECONDS = 1.0
 """Members submit the command in turns of this length, in the order of their names."""
 
@@ -41,6 +44,7 @@ class Rollout:
         switches = [Switch(number, code.fingerprint, {}) for number, code in service.codes.items()]
         self._own = {one.number: (one.fingerprint, service.faults.sign_report(one.signed_part)) for one in switches}
         self._offered = {name: self._own}
+        self._settles_at = math.inf
         self._submitting: asyncio.Task[None] | None = None
 
     @property
@@ -96,21 +100,25 @@ class Rollout:
         return Switch(number, fingerprint, {name: vote for name, (one, vote) in offers.items() if one == fingerprint})
 
     def advance(self, members: Collection[str]) -> bool:
-        """Record the history, and propose the next version. Return True if one has just taken effect.
+        """Record the history, and propose the next version. Return True once, soon after one has taken effect.
 
         Called between rounds. Raises StorageFailed.
         """
         history, number = self._history, self._service.version
-        is_new = number == self._current and number in self._own and number not in history.note.versions
-        if is_new:
+        if number == self._current and number in self._own and number not in history.note.versions:
             history.store_versions()
+            # The pause for a checkpoint must not add to that for the conversion.
+            self._settles_at = time.monotonic() + SETTLING_SECONDS * (1 + sum(name < self._name for name in members))
             self._log.info("a new version of the class is in effect", extra={"version": number})
         history.record()
         switch = self._next_switch()
         is_idle = self._submitting is None or self._submitting.done()
         if switch is not None and is_idle and self._name in members and switch.votes.keys() >= set(members):
             self._submitting = asyncio.create_task(self._propose(switch, sorted(members)))
-        return is_new
+        if time.monotonic() < self._settles_at:
+            return False
+        self._settles_at = math.inf
+        return True
 
     async def _propose(self, switch: Switch, members: list[str]) -> None:
         await asyncio.sleep(TURN_SECONDS * members.index(self._name))

@@ -22,7 +22,7 @@ from ..errors import WrongCode
 from ..faults import CrashFaults, FaultModel
 from ..keyvalue import NO_STORE_YET, KeyValueStore, is_store_command
 from ..machine import is_outcome
-from ..snapshots.objects import NESTING, RELEASED_NESTING, digest_objects, load_objects, save_objects
+from ..snapshots.objects import NESTING, RELEASED_NESTING, convert_objects, digest_objects, load_objects, save_objects
 from .code import Code, Fingerprint, versions_of
 from .guards import Guard, defaultdicts_in
 from .methods import methods_of
@@ -226,18 +226,15 @@ class Service:
             raise WrongCode(f"the cluster's version {later.number} has other commands, attributes or first values")
         try:
             if later.keeps_records:
-                self._become(later, lambda: dict(vars(self.instance)))
+                self.instance.__class__ = later.kind
+                self._become(later, dict(vars(self.instance)))
             else:
                 self.working()
-                state = b"".join(save_objects(self.instance, earlier.fields, progress=self.working))
-                self._become(later, lambda: load_objects(self.instance, state, self.working))
+                self._become(later, convert_objects(self.instance, earlier.fields, later.kind, self.working))
         except Exception as error:
             raise WrongCode(f"version {later.number} cannot take over the state: {error}") from error
 
-    def _become(self, code: Code, read_attributes: Callable[[], dict[str, Any]]) -> None:
-        if type(self.instance) is not code.kind:
-            self.instance.__class__ = code.kind
-        attributes = read_attributes()
+    def _become(self, code: Code, attributes: dict[str, Any]) -> None:
         self.has_defaults = attributes.keys() != code.fields.keys()
         if self.has_defaults:
             attributes = load_objects(self.instance, code.first_state) | attributes
@@ -289,7 +286,8 @@ class Service:
             self.progress = Progress(crc32(state))
         # Two large states need not be in memory at once.
         getattr(self.instance, "__dict__", {}).clear()
-        self._become(code, lambda: load_objects(self.instance, objects, self.working))
+        self.instance.__class__ = code.kind
+        self._become(code, load_objects(self.instance, objects, self.working))
 
 
 def _is_for_store(call: bytes) -> bool:

@@ -12,6 +12,8 @@ from typing import Any
 
 import msgspec  # pyright: ignore[reportMissingImports]
 
+from ..snapshots.classes import set_attribute
+
 _COLLECTIONS = list, tuple, set, frozenset
 _encode = msgspec.msgpack.Encoder().encode
 _decode_items = msgspec.msgpack.Decoder(list[msgspec.Raw]).decode
@@ -93,8 +95,7 @@ def _with_sent_fields(value: Any, data: Any) -> Any:
             sent = {name: given[key] for name, key in zip(names, keys, strict=True) if key in given}
         for name, raw in sent.items():
             if hasattr(kind, "__post_init__") and _encode(getattr(value, name)) != bytes(raw):
-                setter = msgspec.structs.force_setattr if is_struct else object.__setattr__
-                setter(value, name, _type_of_field(kind, name).decode(raw))
+                set_attribute(value, name, _type_of_field(kind, name).decode(raw))
             else:
                 _with_sent_fields(getattr(value, name), raw)
     elif isinstance(value, list | tuple):

@@ -226,7 +226,12 @@ def fields_of(kind: Any) -> dict[str, Callable[[], Any] | None]:
 
 def fill_record(record: Any, items: Sequence[Any]) -> Any:
     """Set the attributes of a record to those that `attributes_of` has returned, and return it."""
-    slots = getattr(record, "__struct_fields__", ())
     for name, value in pairs_in(items):
-        (msgspec.structs.force_setattr if name in slots else object.__setattr__)(record, name, value)
+        set_attribute(record, name, value)
     return record
+
+
+def set_attribute(record: Any, name: str, value: Any) -> None:
+    """Set an attribute, even of a frozen record, without running any of the record's code."""
+    is_field = name in getattr(record, "__struct_fields__", ())
+    (msgspec.structs.force_setattr if is_field else object.__setattr__)(record, name, value)

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import operator
 import sys
 from collections.abc import Callable, Collection, Iterable
 from enum import Enum, Flag
@@ -16,6 +17,7 @@ from .classes import (
     fields_of,
     immutable_of,
     is_abstract,
+    set_attribute,
 )
 
 SERVICE = ""
@@ -42,7 +44,6 @@ class Classes:
         }
         # The fields of each record that the adopted layouts lack, with the functions that make their defaults.
         self._new_fields: dict[str, dict[str, Callable[[], Any]]] = {}
-        # For a class and its saved attributes: all attributes, each with its place among the new and saved values.
         self._orders: dict[tuple[str, tuple[str, ...]], dict[str, int]] = {}
 
     def layouts(self, used: Collection[type]) -> list[Layout]:
@@ -109,16 +110,34 @@ class Classes:
         """Return the saved names and values of an instance of the class `name`, with the defaults of new fields."""
         if name not in self._new_fields:
             return items
-        defaults, half = self._new_fields[name], len(items) // 2
-        saved = tuple(items[:half])
-        if (name, saved) not in self._orders:
-            # The order is that of a new instance, so that members save the same bytes however they got the instance.
-            places = {field: place for place, field in enumerate([*defaults, *saved])}
-            self._orders[name, saved] = {
-                one: places[one] for one in fields_of(self._by_name[name]) if one in places
-            } | places
-        order, values = self._orders[name, saved], [make() for make in defaults.values()] + items[half:]
+        half = len(items) // 2
+        order = self._order(name, tuple(items[:half]))
+        values = items[half:] + [make() for make in self._new_fields[name].values()]
         return [*order, *map(values.__getitem__, order.values())]
+
+    def filler(self, name: str, saved: list[str]) -> Callable[[Any, list[Any]], None]:
+        """Return a function that gives a mutable record the values of the attributes `saved`, and any new defaults."""
+        kind: Any = self.find(name)
+        places = [(sys.intern(field), place) for field, place in self._order(name, tuple(saved)).items()]
+        makers = list(self._new_fields.get(name, {}).values())
+        assign = setattr if kind.__setattr__ is object.__setattr__ else set_attribute
+
+        def fill(record: Any, values: list[Any]) -> None:
+            values += map(operator.call, makers)
+            for field, place in places:
+                assign(record, field, values[place])
+
+        return fill
+
+    def _order(self, name: str, saved: tuple[str, ...]) -> dict[str, int]:
+        """Return the attributes of a record, each with its place among the saved values and then the new defaults."""
+        if (name, saved) not in self._orders:
+            new = self._new_fields.get(name, {})
+            places = {field: place for place, field in [*enumerate(new, len(saved)), *enumerate(saved)]}
+            # The order is that of a new instance, so that members save the same bytes however they got the instance.
+            first = fields_of(self._by_name[name]) if new else ()
+            self._orders[name, saved] = {field: places[field] for field in first if field in places} | places
+        return self._orders[name, saved]
 
     def _form(self, kind: type) -> str:
         if issubclass(kind, Enum):

@@ -19,7 +19,7 @@ import gc
 import hashlib
 import math
 from collections import defaultdict, deque
-from collections.abc import Callable, Collection, Generator, Iterator
+from collections.abc import Callable, Collection, Generator, Iterator, Sequence
 from contextlib import contextmanager
 from enum import Enum
 from typing import Any
@@ -32,7 +32,6 @@ from .classes import (
     MAPPINGS,
     SUPPORTED,
     attributes_of,
-    fill_record,
     maker_of,
     pairs_in,
 )
@@ -85,6 +84,17 @@ def load_objects(
         return _Builder(service, progress).build(msgspec.msgpack.decode(state, type=list))
 
 
+def convert_objects(
+    service: object, fields: Collection[str], kind: type, progress: Callable[[], None]
+) -> dict[str, Any]:
+    """Give `service` the class `kind`, and return its attributes as that class would load them."""
+    with _without_collection():
+        flat = _Flattener(service, NESTING, progress).flatten(fields)
+        service.__class__ = kind
+        vars(service).clear()
+        return _Builder(service, progress).build(flat)
+
+
 def _parts(flat: list[Any]) -> Iterator[bytes]:
     return merge_slices(encode_slices(flat, _encode), len(flat), is_map=False)
 
@@ -126,17 +136,30 @@ class _Flattener(Classes):
             for name in fields:
                 self._place = f"{self._service.__name__}.{name}"
                 flat += self._items([getattr(self._instance, name)])
-            while self._pending:
-                value, self._place = self._pending.popleft()
-                items = self._content(value)
-                flat += self.names[type(value)], len(items)
-                flat += items
+            self._add_nodes(flat)
         if self._table:
             entries = sorted((height, digest, item) for digest, (height, item) in self._table.items())
             flat[0] = FORMAT_WITH_TABLE
             flat += _SHARED, len(entries), *[entry[1:] for entry in entries]
         flat[1] = self.layouts(self._used)
         return flat
+
+    def _add_nodes(self, flat: list[Any]) -> None:
+        """Add the pending objects. Most are records of plain values, so those take a short way."""
+        pending, names, are_atoms = self._pending, self.names, ATOMS.issuperset
+        records = {kind for kind in names if kind not in CONTAINERS and not hasattr(kind, "__slots__")}
+        while pending:
+            value, self._place = pending.popleft()
+            kind = type(value)
+            if kind in records and are_atoms(map(type, (found := value.__dict__).values())):
+                self._count(size := 2 * len(found))
+                flat += names[kind], size
+                flat += found
+                flat += found.values()
+            else:
+                items = self._content(value)
+                flat += names[kind], len(items)
+                flat += items
 
     def _content(self, value: Any) -> list[Any]:
         kind = type(value)
@@ -229,7 +252,8 @@ class _Flattener(Classes):
         self._mentions += 1
         reference = self._references.get(id(value))
         if reference is None:
-            self._name(type(value))
+            if type(value) not in self._used:
+                self._name(type(value))
             reference = self._references[id(value)] = (len(self._references),)
             self._pending.append((value, self._place))
         return reference
@@ -283,11 +307,17 @@ class _Builder(Classes):
         makers = {name: maker_of(self.find(name)) for name in dict.fromkeys(name for name, _ in nodes[1:])}
         self._objects += [makers[name]() for name, _ in nodes[1:]]
         containers: list[tuple[Any, slice]] = []
+        # For each class: the saved names of the last instance, and the function that fills an instance with these.
+        fillers: dict[str, tuple[list[Any], Callable[[Any, list[Any]], None]]] = {}
         for value, (name, items) in zip(self._objects[1:], nodes[1:], strict=True):
             if type(value) in CONTAINERS:
                 containers.append((value, items))
-            else:
-                fill_record(value, self.complete(name, self._values(flat[items])))
+                continue
+            middle = (items.start + items.stop) // 2
+            saved = flat[items.start : middle]
+            if name not in fillers or fillers[name][0] != saved:
+                fillers[name] = saved, self.filler(name, self._values(saved))
+            fillers[name][1](value, self._values(flat[middle : items.stop]))
         # A record that is a key must have its attributes before it is hashed.
         for value, items in containers:
             _fill(value, self._values(flat[items]))
@@ -297,11 +327,11 @@ class _Builder(Classes):
         self._built += 1
         if not self._built % PROGRESS_OBJECTS:
             self._progress()
-        if list not in map(type, items):
+        if ATOMS.issuperset(map(type, items)):
             return items
-        return [self._value(item) if type(item) is list else item for item in items]
+        return [item if type(item) in ATOMS else self._value(item) for item in items]
 
-    def _value(self, item: list[Any]) -> Any:
+    def _value(self, item: Sequence[Any]) -> Any:
         if len(item) == 1:
             return self._objects[item[0]]
         _, name, *items = item

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import asyncio
 import itertools
 import signal
 import sys
@@ -14,6 +15,8 @@ from typing import Any, ClassVar
 
 import msgspec
 import pytest
+from click.testing import CliRunner
+from comitia.checker.commands.cli import main as comitia
 from comitia.impl.runtime import (
     CommandFailed,
     Context,
@@ -28,8 +31,9 @@ from comitia.impl.runtime import (
 from comitia.impl.runtime.classes.methods import methods_of
 from comitia.impl.runtime.classes.service import SWITCH, Service, Switch
 from comitia.impl.runtime.classes.values import ValueType
-from comitia.impl.runtime.cluster import PROTOCOLS
+from comitia.impl.runtime.cluster import PROTOCOLS, make_cluster
 from comitia.impl.runtime.members.sessions import NEW_SESSION, Sessions, apply_command, envelope
+from comitia.impl.runtime.processes import Processes, free_addresses
 
 from .deployment import PATIENCE_SECONDS, deployed
 from .harness import run, until
@@ -276,3 +280,57 @@ def test_a_backup_has_the_index_and_the_store_beside_the_class(tmp_path, protoco
                 assert later > token and await store.get("key") == "value"
 
     run(main)
+
+
+SLOW_MODULE = """
+import os, time
+from dataclasses import dataclass
+from comitia.impl.runtime import query
+from comitia.impl.runtime.snapshots import objects
+objects.PROGRESS_OBJECTS = 1
+@dataclass
+class Shelf:
+    def __getattribute__(self, name):
+        time.sleep(name == "__dict__" and os.path.exists("slow"))
+        return object.__getattribute__(self, name)
+class Archive:
+    ballast: list[int] = [0] * 2**18
+    shelves: list[Shelf] = [Shelf() for _ in range(14)]
+    @query
+    def size(self) -> int: ...
+"""
+
+
+@pytest.mark.full
+def test_a_save_that_outlasts_all_timeouts_causes_no_election(tmp_path, monkeypatch):
+    monkeypatch.chdir(tmp_path)
+    (tmp_path / "archive.py").write_text(SLOW_MODULE, encoding="utf-8")
+    nodes = dict(zip(("n1", "n2", "n3"), free_addresses(3), strict=True))
+    processes = Processes(tmp_path, make_cluster(tmp_path, "raft", nodes), ["--machine", "archive:Archive"])
+
+    async def main():
+        async with connect_async("cluster.json", timeout=PATIENCE_SECONDS) as store:
+            while (before := await store.client.status(await store.client.find_leader())).get("not_upgraded"):
+                await asyncio.sleep(0.1)
+            await store.put("key", "before")
+            (tmp_path / "slow").touch()
+            await back_up("cluster.json", "backup")
+            (tmp_path / "slow").unlink()
+            await asyncio.sleep(2)
+            await store.put("key", "after")
+            assert (await store.client.status(await store.client.find_leader()))["term"] == before["term"]
+
+    processes.start()
+    try:
+        run(main)
+    finally:
+        for name in nodes:
+            processes.kill(name)
+
+
+@pytest.mark.parametrize("words", [("node", "n1"), ("cluster", "raft")])
+def test_a_wrong_machine_is_a_usage_error(tmp_path, monkeypatch, words):
+    monkeypatch.chdir(tmp_path)
+    monkeypatch.setattr(sys, "path", [*sys.path])
+    result = CliRunner().invoke(comitia, [*words, "--machine", "nowhere:Queue"])
+    assert result.exit_code == 2 and "No module named 'nowhere'" in result.output and not any(tmp_path.iterdir())
