@@ -1,12 +1,16 @@
-// Runs TLC many times in one JVM. Each input line names a folder that holds Main.tla and Main.cfg.
-// The answer is TLC's output, followed by a line with "@@EXIT" and the exit code.
+// Runs TLC many times in one JVM. Each input line holds -D options, tlc2.TLC or pcal.trans, and their arguments,
+// separated by tabs. The answer is the output, followed by a line with "@@EXIT" and the exit code.
+// The arguments of the server name further classes whose static fields hold interned strings.
 
 import java.io.BufferedReader;
 import java.io.InputStreamReader;
 import java.lang.reflect.Field;
+import java.util.Arrays;
+import java.util.Properties;
 import tlc2.TLC;
 import tlc2.TLCGlobals;
 import tlc2.output.EC;
+import util.FileUtil;
 import util.SimpleFilenameToStream;
 import util.UniqueString;
 
@@ -21,6 +25,10 @@ public class TlcServer {
         for (String name : PRELOADED) {
             Class.forName(name);
         }
+        for (String name : arguments) {
+            Class.forName(name);
+        }
+        Properties properties = System.getProperties();
         UniqueString.uniqueStringOf("level"); // TLCGet compares it by identity with a static field
         Object strings = UniqueString.internTbl;
         UniqueString[] table = ((UniqueString[]) field("util.InternTable", "table").get(strings)).clone();
@@ -30,7 +38,7 @@ public class TlcServer {
             counts[i] = field("util.InternTable", counters[i]).getInt(strings);
         }
         BufferedReader input = new BufferedReader(new InputStreamReader(System.in));
-        for (String folder = input.readLine(); folder != null; folder = input.readLine()) {
+        for (String line = input.readLine(); line != null; line = input.readLine()) {
             // TLC orders strings by when it interned them, so each run starts from the same table.
             field("util.InternTable", "table").set(strings, table.clone());
             for (int i = 0; i < counters.length; i++) {
@@ -44,21 +52,35 @@ public class TlcServer {
             UniqueString.setVariableCount(0);
             field("tlc2.tool.liveness.LiveWorker", "errFoundByThread").setInt(null, -1);
             TLCGlobals.mainChecker = null;
-            int code = check(folder);
+            TLCGlobals.simulator = null;
+            tlc2.util.IdThread.resetCurrentState();
+            System.setProperties((Properties) properties.clone());
+            int code = run(line.split("\t"));
             System.out.println("\n@@EXIT " + code);
             System.out.flush();
         }
         System.exit(0);
     }
 
-    private static int check(String folder) {
+    private static int run(String[] words) {
+        int at = 0;
+        for (; words[at].startsWith("-D"); at++) {
+            String[] property = words[at].substring(2).split("=", 2);
+            System.setProperty(property[0], property[1]);
+        }
+        String[] options = Arrays.copyOfRange(words, at + 1, words.length);
+        if (words[at].equals("pcal.trans")) {
+            util.ToolIO.setMode(util.ToolIO.TOOL); // otherwise the translator ends the JVM
+            int status = pcal.trans.runMe(options);
+            util.ToolIO.setMode(util.ToolIO.SYSTEM);
+            return status;
+        }
         TLC tlc = new TLC();
-        String[] options = {"-tool", "-workers", "1", "-fp", "0", "-noGenerateSpecTE", "-metadir", folder + "/states",
-                            folder + "/Main"};
         if (!tlc.handleParameters(options)) {
             return 1;
         }
-        tlc.setResolver(new SimpleFilenameToStream(folder));
+        String folder = FileUtil.parseDirname(tlc.getMainFile());
+        tlc.setResolver(folder.isEmpty() ? new SimpleFilenameToStream() : new SimpleFilenameToStream(folder));
         return EC.ExitStatus.errorConstantToExitStatus(tlc.process());
     }
 

@@ -38,6 +38,8 @@ JAVA_OPTIONS = (
     "-Dtlc2.tool.impl.Tool.cdot=true",
 )
 IN_MEMORY = ("-Dtlc2.tool.fp.FPSet.impl=tlc2.tool.fp.MemFPSet", "-Dtlc2.tool.queue.IStateQueue=MemStateQueue")
+CHECK = ("tlc2.TLC", "-tool", "-workers", "1", "-fp", "0", "-noGenerateSpecTE")
+TIMED_OUT = ("", -1)
 RUNS_PER_PROCESS = 1000
 """Restart a checker process after this many runs, since TLC leaks files and threads whenever a run ends in an error."""
 
@@ -45,8 +47,8 @@ RUNS_PER_PROCESS = 1000
 class Server:
     """A long-lived child process that answers each input line with some text, then the marker END and a number."""
 
-    def __init__(self, command: list[str], environment: dict[str, str | None]) -> None:
-        self._command = command
+    def __init__(self, command: list[str], environment: dict[str, str | None], folder: Path | None = None) -> None:
+        self._command, self._folder = command, folder
         self._environment = {name: value for name, value in (os.environ | environment).items() if value is not None}
         self._process: subprocess.Popen[bytes] | None = None
         self._runs = 0
@@ -62,7 +64,7 @@ class Server:
         if self._process is None:
             pipes = {"stdin": subprocess.PIPE, "stdout": subprocess.PIPE, "stderr": subprocess.STDOUT}
             self._process = subprocess.Popen(
-                self._command, env=self._environment, bufsize=0, start_new_session=True, **pipes
+                self._command, cwd=self._folder, env=self._environment, bufsize=0, start_new_session=True, **pipes
             )
         process = self._process
         assert process.stdin is not None and process.stdout is not None
@@ -96,33 +98,55 @@ class Server:
 class Tlc:
     """Runs TLC in a long-lived JVM. $TLA2TOOLS_JAR must name a version of 2025 or later.
 
-    A JDK is required, because the Java program that drives TLC is run from its source file.
+    A JDK is required, because the Java program that drives TLC is run from its source file. The JVM works in
+    `folder`, and loads the classes `preloaded` first. `modules` is a further jar.
     """
 
-    def __init__(self, scratch: Path, seconds: float = TLC_SECONDS) -> None:
-        self._seconds = seconds
+    def __init__(
+        self,
+        scratch: Path,
+        seconds: float = TLC_SECONDS,
+        folder: Path | None = None,
+        preloaded: tuple[str, ...] = (),
+        modules: Path | None = None,
+    ) -> None:
+        self._seconds, self._folder = seconds, folder
         installed, java = tlc.installation(), shutil.which("java")
         if installed.is_old or java is None or shutil.which("javac") is None:
             raise InputError("this needs a JDK on the PATH, and a current tla2tools.jar in $TLA2TOOLS_JAR")
-        self._java = [java, *JAVA_OPTIONS, f"-Djava.io.tmpdir={scratch}", "-cp", str(installed.jar)]
-        self._server = Server([*self._java, *IN_MEMORY, str(HERE / "TlcServer.java")], {})
+        (scratch / ".tlaplus").mkdir(exist_ok=True)
+        (scratch / ".tlaplus" / "esc.txt").write_text("NO_STATISTICS\n")  # otherwise TLC may report each run
+        class_path = os.pathsep.join(str(jar.absolute()) for jar in (installed.jar, modules) if jar)
+        places = [f"-Djava.io.tmpdir={scratch}", f"-Duser.home={scratch}"]
+        self._java = [java, *JAVA_OPTIONS, *places, "-cp", class_path]
+        self._server = Server([*self._java, *IN_MEMORY, str(HERE / "TlcServer.java"), *preloaded], {}, folder)
+
+    def run(self, line: list[str]) -> tuple[str, int]:
+        """Run a Java command line in the long-lived JVM. Return its output and its exit code, or TIMED_OUT."""
+        return self._server.ask("\t".join(line), self._seconds) or TIMED_OUT
+
+    def run_alone(self, line: list[str], folder: Path | None = None) -> tuple[str, int]:
+        """Run a Java command line in a new JVM."""
+        try:
+            done = subprocess.run(
+                [*self._java, *line],
+                cwd=folder or self._folder,
+                capture_output=True,
+                text=True,
+                timeout=self._seconds,
+                check=False,
+            )
+        except subprocess.TimeoutExpired:
+            return TIMED_OUT
+        return done.stdout + done.stderr, done.returncode
 
     def check(self, folder: Path) -> Outcome:
         """Check the spec in `folder` with TLC, in the long-lived JVM that all checks share."""
-        answer = self._server.ask(str(folder), self._seconds)
-        return Outcome(TIMEOUT) if answer is None else _tlc_outcome(*answer)
+        return _tlc_outcome(*self.run([*CHECK, "-metadir", str(folder / "states"), str(folder / "Main")]))
 
     def check_alone(self, folder: Path) -> Outcome:
         """Check a spec with TLC's own main class in a new JVM."""
-        options = ["-tool", "-workers", "1", "-fp", "0", "-fpmem", "0.01", "-noGenerateSpecTE", "-metadir", "alone"]
-        command = [*self._java, "tlc2.TLC", *options, "Main"]
-        try:
-            done = subprocess.run(
-                command, cwd=folder, capture_output=True, text=True, timeout=self._seconds, check=False
-            )
-        except subprocess.TimeoutExpired:
-            return Outcome(TIMEOUT)
-        return _tlc_outcome(done.stdout + done.stderr, done.returncode)
+        return _tlc_outcome(*self.run_alone([*CHECK, "-fpmem", "0.01", "-metadir", "alone", "Main"], folder))
 
     def close(self) -> None:
         """Stop the JVM."""
@@ -130,6 +154,8 @@ class Tlc:
 
 
 def _tlc_outcome(output: str, code: int) -> Outcome:
+    if (output, code) == TIMED_OUT:
+        return Outcome(TIMEOUT)
     result = tlc.parse_output(output, code, 0.0)
     message = result.message
     if code == 150:
