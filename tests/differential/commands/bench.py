@@ -21,23 +21,35 @@ Result = dict[str, Any]
 Command = Callable[[list[str]], tuple[str, int]]
 """Runs a Java command line in the folder `models`, and returns its output and exit code."""
 
-PRINTED = re.compile(r'<<\s*"seen",[-\d\s,]*>>')
+PRINTED = re.compile(r'<<\s*"(?:seen|last)",[-\d\s,]*>>')
 QUEUE = re.compile(r"([\d,]+) states left on queue")
 COUNTS = ("generated", "distinct", "depth")
 TRANSLATE = ["pcal.trans", "-nocfg", "Main.tla"]
 CURRENT, EARLIER = "x + Stride", "x + Skip  "
 """A text of every root module, and that of its earlier version."""
 PLAIN = {DISABLE_VARIABLE: "choice_pruning"}
-ABOUT_STRATEGY = re.compile("^interpreted,")
+ABOUT_STRATEGY = re.compile("^interpreted, which|^the checkpoint does not record the files")
 """Matches the warnings that tell how the search was run."""
 PRELOADED = ("tlc2.module.TLCGetSet", "tlc2.value.impl.CounterExample", "tlc2.tool.Action", "tlc2.overrides.Graphs")
 """The classes that compare strings by identity with their static fields."""
 TLC_SECONDS = 60
-INPUT_ERROR, TEMPORAL_VIOLATION = 2, 13
+INCOMPLETE = 3
+EXIT_CODES = {"2110": 12, "2112": 13, "2114": 11}
+"""The exit code for each of TLC's messages that announces a counterexample."""
+VIOLATION = re.compile(f"STARTMSG ({'|'.join(EXIT_CODES)}):")
 
 
-def printed_in(output: str) -> list[str]:
-    return ["".join(one.split()) for one in PRINTED.findall(output)]
+def _result(case: Case, output: str, code: int) -> Result:
+    """Return the exit code, and what the search printed. docs/differences-from-tlc.md has the two adjustments.
+
+    After a violation TLC evaluates the actions of the counterexample again. That repeats their effects, and fails if
+    they take other steps now.
+    """
+    if violation := VIOLATION.search(output):
+        code = EXIT_CODES[violation[1]] if "Failed to recover" in output else code
+        output = output[: violation.start()]
+    printed = ["".join(one.split()) for one in PRINTED.findall(output) if "seen" in one or code in (0, INCOMPLETE)]
+    return {"exit code": 13 if code == 12 and "liveness" in case.features else code, "printed": printed}
 
 
 def difference(expected: Result, found: Result) -> str | None:
@@ -94,7 +106,7 @@ class Bench:
         for line in [*[TRANSLATE] * ("pluscal" in case.features), case.tlc_line]:
             output, code = command(line)
             self.log.append(f"$ {command.__name__} {' '.join(line)}\n{output}\nexit code {code}")
-        result: Result = {"exit code": _exit_code(case, code), "printed": printed_in(output)}
+        result = _result(case, output, code)
         if case.mode != "simulation" and code == 0:
             parsed = parse_output(output, code, 0.0)
             result |= {name: getattr(parsed, name) for name in COUNTS}
@@ -120,7 +132,8 @@ class Bench:
         settings = ({}, PLAIN) if is_plain else (case.thresholds, {})
         output, code = self.comitia(line, self.work if is_above else self.models, *settings)
         self.log.append(f"$ {' '.join(line)}  # {settings}\n{output}\nexit code {code}")
-        result: Result = {"exit code": _exit_code(case, code), "printed": printed_in(output)}
+        result = _result(case, output, code)
+        result["is refused"] = "input error: the checkpoint" in output
         if report.exists():
             fields = json.loads(report.read_text(encoding="utf-8"))
             warnings = [re.sub(r"[\w./-]*/(?=\w+\.tla)", "", one) for one in fields["warnings"]]
@@ -154,7 +167,7 @@ class Bench:
         del result["printed"]  # a resumed search may repeat a level
         if is_stale:
             result.pop("warnings", None)  # the translation in the file shifts their lines
-        return {} if case.is_edited and result["exit code"] == INPUT_ERROR else result
+        return {} if case.is_edited and result["is refused"] else result
 
     def differences(self, case: Case, of_tlc: Result) -> dict[str, str]:
         """Run Comitia's commands, and return how each differs from TLC or from a plain interpreted check."""
@@ -166,11 +179,6 @@ class Bench:
         varied = self._interrupted(case) if case.stop_at else self._check(case, "--engine", case.engines[0])
         found["thresholds"] = difference(plain, varied)
         return {name: text for name, text in found.items() if text}
-
-
-def _exit_code(case: Case, code: int) -> int:
-    """Merge the two exit codes that a violated temporal property may have (docs/differences-from-tlc.md)."""
-    return TEMPORAL_VIOLATION if code == 12 and "liveness" in case.features else code
 
 
 def _as_check(of_tlc: Result) -> Result:

@@ -270,7 +270,7 @@ class _Generator:
             found["VIEW Shown"] = f"<<{', '.join(shown)}HAS_PC>>"
         if self.chance(0.6) and not is_live:
             values = ", ".join(self.constants + ["TLCGet(1)", "TLCGet(2)"] * ("registers" in self.has))
-            found["POSTCONDITION After"] = f'PrintT(<<"seen", {values}>>)'
+            found["POSTCONDITION After"] = f'TLCGet("generated") >= 0 /\\ PrintT(<<"last", {values}>>)'
         self.config += found
         return [f"{key.split()[1]} == {text}" for key, text in found.items()]
 
@@ -319,9 +319,11 @@ class _Generator:
 
     def strategy(self) -> None:
         case = self.case
-        limits = {"handover": 6, "early_check": 12, "integer_bits": 2, "disk": 1, "constant_steps": 20}
-        case.thresholds = {name: self.random.randint(1, most) for name, most in limits.items() if self.chance(0.5)}
+        limits = {"handover": 3, "early_check": 12, "integer_bits": 2, "disk": 1, "constant_steps": 20}
+        case.thresholds = {name: self.random.randint(1, most) for name, most in limits.items() if self.chance(0.7)}
         case.engines = [self.one_of("auto", "auto", "auto", "compiled")]
+        if self.simulates and "liveness" in self.has:
+            case.engines = ["auto"]  # `--engine compiled` skips temporal properties, and says so
         case.starts_above = self.chance(0.5)
         if not self.simulates and self.chance(0.4):
             case.engines.insert(0, self.one_of(case.engines[0], "interpreted"))

@@ -5,6 +5,7 @@
 import java.io.BufferedReader;
 import java.io.InputStreamReader;
 import java.lang.reflect.Field;
+import java.lang.reflect.Method;
 import java.util.Arrays;
 import java.util.Properties;
 import tlc2.TLC;
@@ -62,7 +63,7 @@ public class TlcServer {
         System.exit(0);
     }
 
-    private static int run(String[] words) {
+    private static int run(String[] words) throws ReflectiveOperationException {
         int at = 0;
         for (; words[at].startsWith("-D"); at++) {
             String[] property = words[at].substring(2).split("=", 2);
@@ -71,7 +72,9 @@ public class TlcServer {
         String[] options = Arrays.copyOfRange(words, at + 1, words.length);
         if (words[at].equals("pcal.trans")) {
             util.ToolIO.setMode(util.ToolIO.TOOL); // otherwise the translator ends the JVM
-            int status = pcal.trans.runMe(options);
+            Method translate = Class.forName("pcal.trans").getMethod("runMe", String[].class);
+            translate.setAccessible(true);
+            int status = (Integer) translate.invoke(null, (Object) options);
             util.ToolIO.setMode(util.ToolIO.SYSTEM);
             return status;
         }
