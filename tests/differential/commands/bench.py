@@ -28,7 +28,7 @@ TRANSLATE = ["pcal.trans", "-nocfg", "Main.tla"]
 CURRENT, EARLIER = "x + Stride", "x + Skip  "
 """A text of every root module, and that of its earlier version."""
 PLAIN = {DISABLE_VARIABLE: "choice_pruning"}
-ABOUT_STRATEGY = re.compile("^interpreted, which|^the checkpoint does not record the files")
+ABOUT_STRATEGY = re.compile("^interpreted, which|^the checkpoint does not record the (files|content)")
 """Matches the warnings that tell how the search was run."""
 PRELOADED = ("tlc2.module.TLCGetSet", "tlc2.value.impl.CounterExample", "tlc2.tool.Action", "tlc2.overrides.Graphs")
 """The classes that compare strings by identity with their static fields."""
@@ -171,7 +171,13 @@ class Bench:
 
     def differences(self, case: Case, of_tlc: Result) -> dict[str, str]:
         """Run Comitia's commands, and return how each differs from TLC or from a plain interpreted check."""
-        found = {"comitia-tlc": difference(of_tlc, self.as_tlc(case, self.comitia_tlc))}
+        ours = self.as_tlc(case, self.comitia_tlc)
+        if ours["exit code"] < 0:  # the other commands would use up their time too
+            return {"comitia-tlc": f"ended by signal {-ours['exit code']}"}
+        if case.mode == "simulation" and of_tlc["exit code"] and ours["printed"]:
+            # TLC's worker starts further behaviours until another thread has reported the violation.
+            of_tlc = of_tlc | {"printed": of_tlc["printed"][: len(ours["printed"])]}
+        found = {"comitia-tlc": difference(of_tlc, ours)}
         self.write(case)
         plain = self._check(case, "--engine", "interpreted", is_plain=True)
         if "properties" not in case.features and case.mode != "simulation":

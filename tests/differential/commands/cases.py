@@ -82,9 +82,11 @@ class _Generator:
         self.simulates = mode == "simulation"
         if "liveness" in self.has:
             # TLC evaluates fair actions again, on other steps than Comitia (docs/differences-from-tlc.md).
-            self.has -= {"registers", "statistics", "printing", "exit", "random"}
+            # It also evaluates the constants of a temporal property without their guards.
+            self.has -= {"registers", "statistics", "printing", "exit", "random", "guarded"}
         if self.simulates:
-            self.has -= {"subsets"}
+            # A simulation skips a property whose fair action reads the level (docs/differences-from-tlc.md).
+            self.has -= {"subsets", "level"} if "liveness" in self.has else {"subsets"}
         self.case = Case(mode, self.has)
         self.grammars = [grammar.PLAIN, *[grammar.GUARDED] * ("guarded" in self.has)]
         self.grammars += [grammar.LIBRARY] * ("library" in self.has)
@@ -270,7 +272,7 @@ class _Generator:
             found["VIEW Shown"] = f"<<{', '.join(shown)}HAS_PC>>"
         if self.chance(0.6) and not is_live:
             values = ", ".join(self.constants + ["TLCGet(1)", "TLCGet(2)"] * ("registers" in self.has))
-            found["POSTCONDITION After"] = f'TLCGet("generated") >= 0 /\\ PrintT(<<"last", {values}>>)'
+            found["POSTCONDITION After"] = f'TLCGet("stats").generated >= 0 /\\ PrintT(<<"last", {values}>>)'
         self.config += found
         return [f"{key.split()[1]} == {text}" for key, text in found.items()]
 
@@ -325,7 +327,7 @@ class _Generator:
         if self.simulates and "liveness" in self.has:
             case.engines = ["auto"]  # `--engine compiled` skips temporal properties, and says so
         case.starts_above = self.chance(0.5)
-        if not self.simulates and self.chance(0.4):
+        if case.mode == "exhaustive" and self.chance(0.4):  # the other modes refuse checkpoints
             case.engines.insert(0, self.one_of(case.engines[0], "interpreted"))
             case.engines[1] = self.one_of("auto", case.engines[0])
             case.stop_at, case.is_edited = self.random.randint(2, 16), self.chance(0.3)

@@ -23,6 +23,8 @@ public class TlcServer {
     };
 
     public static void main(String[] arguments) throws Exception {
+        // A search that never ends must not outlive the program that asked for it.
+        ProcessHandle.current().parent().ifPresent(one -> one.onExit().thenRun(() -> Runtime.getRuntime().halt(1)));
         for (String name : PRELOADED) {
             Class.forName(name);
         }
