@@ -324,8 +324,8 @@ class _Generator:
         limits = {"handover": 3, "early_check": 12, "integer_bits": 2, "disk": 1, "constant_steps": 20}
         case.thresholds = {name: self.random.randint(1, most) for name, most in limits.items() if self.chance(0.7)}
         case.engines = [self.one_of("auto", "auto", "auto", "compiled")]
-        if self.simulates and "liveness" in self.has:
-            case.engines = ["auto"]  # `--engine compiled` skips temporal properties, and says so
+        if case.mode != "exhaustive" and "liveness" in self.has:
+            case.engines = ["auto"]  # `--engine compiled` skips or refuses temporal properties in these modes
         case.starts_above = self.chance(0.5)
         if case.mode == "exhaustive" and self.chance(0.4):  # the other modes refuse checkpoints
             case.engines.insert(0, self.one_of(case.engines[0], "interpreted"))
