@@ -15,7 +15,7 @@ from pathlib import Path
 import msgspec
 from comitia.impl.runtime.cluster import PROTOCOLS
 
-from ...impl.runtime.virtual.releases import PREVIOUS_COMMIT, load, load_previous
+from ...impl.runtime.virtual.releases import PREVIOUS_COMMITS, load, load_previous
 from ...impl.runtime.virtual.reverted import REVERTS
 from ...impl.runtime.virtual.run import Outcome, Settings, run_seed
 from ..runner import log_of, parser_of, seeds_of
@@ -25,7 +25,10 @@ def _parse() -> argparse.Namespace:
     parser = parser_of(__doc__, count=1, is_parallel=True)
     parser.add_argument("protocols", nargs="*", metavar="PROTOCOL", help=f"{', '.join(PROTOCOLS)} (all eight)")
     parser.add_argument("--revert", choices=REVERTS, default="", help="take this fix out")
-    parser.add_argument("--no-upgrade", action="store_true", help=f"do not load the release {PREVIOUS_COMMIT}")
+    upgrades = parser.add_mutually_exclusive_group()
+    upgrades.add_argument("--no-upgrade", action="store_true", help="do not load the earlier releases")
+    upgrades.add_argument("--upgrade", choices=PREVIOUS_COMMITS, help="begin every run with this release")
+    parser.add_argument("--promises", action="store_true", help="run the cases of promises.py")
     parser.add_argument("--replacements", action="store_true", help="run the cases of replacements.py; not for Raft")
     parser.add_argument("--until-failure", action="store_true", help="stop at the first seed that fails")
     parser.add_argument("--verbose", action="store_true", help="print every fault, log record and operation")
@@ -37,6 +40,7 @@ def _parse() -> argparse.Namespace:
             parser.error("--replacements is for the protocols with fixed members")
         arguments.protocols = arguments.protocols or [name for name in PROTOCOLS if name != "raft"]
         arguments.no_upgrade = True
+    arguments.no_upgrade |= arguments.promises
     return arguments
 
 
@@ -68,10 +72,18 @@ def main() -> int:
     log = log_of("services", arguments, may_differ=("protocols", "until_failure", "verbose"))
     outcomes: list[Outcome] = []
     with tempfile.TemporaryDirectory() as folder:
-        previous = None if arguments.no_upgrade else load_previous(Path(folder))
-        if previous is None and not arguments.no_upgrade:
-            sys.exit(f"the history of this repository lacks the commit {PREVIOUS_COMMIT}; pass --no-upgrade")
-        settings = Settings(load(), previous, arguments.revert, arguments.replacements)
+        commits = [one for one in PREVIOUS_COMMITS if not arguments.no_upgrade and arguments.upgrade in (None, one)]
+        previous = tuple(load_previous(Path(folder), commit) for commit in commits)
+        if None in previous:
+            sys.exit(f"the history of this repository lacks {' or '.join(commits)}; pass --no-upgrade")
+        settings = Settings(
+            load(),
+            previous,
+            arguments.revert,
+            arguments.replacements,
+            checks_promise=arguments.promises,
+            always_upgrades=bool(arguments.upgrade),
+        )
         gc.freeze()
         cases = {
             f"{name} {seed}": partial(_run, name, seed, settings, arguments.verbose)

@@ -1,4 +1,4 @@
-"""Faults of the network, of processes and of disks. They are drawn in the background, whatever the operator does."""
+"""Faults of the network, processes, clocks and disks. They are drawn in the background, whatever the operator does."""
 
 from __future__ import annotations
 
@@ -17,12 +17,15 @@ class Accidents:
         self._world = cluster.world
         self._draw = cluster.world.draw
         kinds = [self._crash, self._crash_in_write, self._crash_all, self._pause, self._fill_disk, self._reset]
+        # Earlier releases do not survive these.
+        later = [self._step_clocks, self._fork, self._slow_down] if cluster.is_upgraded else []
         # Each run has only some kinds, so that these happen often enough to meet each other.
         self._kinds = [
             self._partition,
             self._partition,
             self._heal,
             *self._draw.sample(kinds, self._draw.randint(0, 4)),
+            *[kind for kind in later if self._draw.random() < 0.5],
         ]
 
     async def run(self) -> None:
@@ -96,6 +99,23 @@ class Accidents:
             self._world.count("pause", host.name)
             process.is_paused = True
             self._later(2.5, lambda: self._world.loop.resume(process))
+
+    def _step_clocks(self) -> None:
+        members = list(self._cluster.hosts)
+        names = self._draw.choice((members, members, self._draw.sample([*members, *CLIENTS], 2)))
+        seconds = self._draw.choice((-3600, -5, 5, 90, 7200))
+        for name in names:
+            self._world.clocks.offsets[name] += seconds
+        self._world.count("clock step", (names, seconds))
+
+    def _fork(self) -> None:
+        self._cluster.workload.fork()
+
+    def _slow_down(self) -> None:
+        """Make the next command slow, on one member or on all."""
+        seconds = self._draw.uniform(0.2, 2.5)
+        for host in self._draw.choice(([self.victim()], list(self._cluster.hosts.values()))):
+            host.next_command_seconds = seconds
 
     def _restart_later(self, host: Host) -> None:
         self._later(1.5, lambda: self._restart(host))

@@ -4,12 +4,12 @@ from __future__ import annotations
 
 import shutil
 from collections.abc import Awaitable, Callable
-from functools import partial
 from pathlib import Path
 
 from comitia.impl.protocols import BYZANTINE
 from comitia.impl.runtime import ServiceError, open_client
 
+from .clocks import MAX_RATE
 from .hosts import Failure, Host, addresses, until
 from .releases import Release
 from .workload import OWN_PREFIX, PATIENCE_SECONDS, SHARED_KEYS, Workload
@@ -17,7 +17,7 @@ from .world import World
 
 CLIENTS = "c1", "c2", "c3"
 MAX_LAST_WRITES = 130
-COUNTING_SHARE = 0.25
+COUNTING_SHARE = 0.5
 """The share of runs with locks, transactions and a watch."""
 
 
@@ -58,6 +58,10 @@ class Deployment:
         """Start a new cluster and its clients."""
         size = self.world.draw.choice((4, 4, 4, 4, 5) if self.is_byzantine else (3, 3, 3, 5))
         names = [f"n{number + 1}" for number in range(size)]
+        for name in (*names, *CLIENTS):
+            if self.world.draw.random() < 0.4:
+                self.world.clocks.rates[name] = MAX_RATE
+                self.world.count("fast clock", name)
         self._first.runtime.create_cluster(self.file, self.protocol, addresses(names))
         self.hosts = {name: Host(self.world, name, self.file, self._first, self.options) for name in names}
         await self.launch(self._first)
@@ -76,8 +80,10 @@ class Deployment:
         for name, one in zip(CLIENTS, (release, self.current), strict=False):
             self.workload.start(name, self._client_file(), one)
         if self.world.draw.random() < COUNTING_SHARE:
-            clients = [partial(open_client, self._client_file(), timeout=1.5) for _ in CLIENTS]
-            self.workload.start_counting(CLIENTS, clients)
+            # The first release has no locks.
+            releases = self.current, self.current, release if hasattr(release.runtime, "AsyncStore") else self.current
+            programs = [(name, self._client_file(), one) for name, one in zip(CLIENTS, releases, strict=True)]
+            self.workload.start_counting(programs, has_timers=self._first is self.current)
 
     def _client_file(self) -> Path:
         """Return a copy of the cluster file, with a signing key that no other client has used."""

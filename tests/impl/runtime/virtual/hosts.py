@@ -10,6 +10,7 @@ from pathlib import Path
 
 from .loop import Process
 from .releases import Release
+from .traces import around
 from .world import World
 
 PORT = 7000
@@ -57,6 +58,7 @@ class Host:
         self.replica = self.machine = None
         self.error: Exception | None = None
         self.may_refuse = False
+        self.next_command_seconds = 0.0
         self._world = world
         self._must_stop = asyncio.Event()
 
@@ -109,7 +111,9 @@ class Host:
         runtime, process = self.release.runtime, self.process
         try:
             self.machine = self.release.keyvalue.KeyValueStore()
+            around(self.machine, "apply", self._apply)
             replica = runtime.open_replica(self.file, self.name, self.machine, **self.options)
+            process.cluster = replica.cluster
             await replica.start()
             self.replica = replica
             stopping = asyncio.create_task(self._close_on_demand(replica))
@@ -124,6 +128,13 @@ class Host:
         except Exception as error:
             self._world.loop.errors.append(error)
         process.kill()
+
+    def _apply(self, apply, *arguments, **options) -> bytes:
+        if self.next_command_seconds:
+            self._world.count("slow command", self.next_command_seconds)
+            self._world.loop.block(self.next_command_seconds)
+            self.next_command_seconds = 0.0
+        return apply(*arguments, **options)
 
     async def _close_on_demand(self, replica) -> None:
         await self._must_stop.wait()

@@ -27,13 +27,19 @@ class Killed(BaseException):
 
 @dataclass(eq=False)
 class Process:
-    """A process on the computer `host`. `on_exit` has the callbacks that release its files and sockets."""
+    """A process on the computer `host`. `on_exit` has the callbacks that release its files and sockets.
+
+    `cluster` is the name of the cluster of which it runs a member. While it is blocked, its writes wait in `unsent`.
+    """
 
     host: str
     is_dead: bool = False
     is_paused: bool = False
     backlog: list[asyncio.Handle] = field(default_factory=list)
     on_exit: list[Callable[[bool], None]] = field(default_factory=list)
+    pid: int = field(default_factory=itertools.count(1).__next__)
+    cluster: str = ""
+    unsent: list[Callable[[], None]] | None = None
 
     def __post_init__(self) -> None:
         self.context = contextvars.Context()
@@ -113,9 +119,17 @@ class VirtualLoop(asyncio.BaseEventLoop):
         """Run `work` as a task of `process`."""
         return self.create_task(work, context=process.context.copy())
 
+    def block(self, seconds: float) -> None:
+        """Make the current callback take `seconds`: its process is silent from here on, and then continues."""
+        process = CURRENT.get()
+        process.is_paused, process.unsent = True, process.unsent or []
+        self.call_later(seconds, self.resume, process, context=Process("kernel").context)
+
     def resume(self, process: Process) -> None:
         """Continue a paused process."""
-        process.is_paused = False
+        process.is_paused, unsent, process.unsent = False, process.unsent, None
+        for write in unsent or ():
+            write()
         self._due.extend(process.backlog)
         process.backlog.clear()
 

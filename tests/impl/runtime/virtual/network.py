@@ -47,6 +47,9 @@ class Socket(asyncio.Transport):
     def write(self, data) -> None:
         if self.is_closed:
             return
+        if self.process.unsent is not None:
+            self.process.unsent.append(lambda: self.write(data))
+            return
         if self.peer.is_closed and self._network.connects(self.process.host, self.peer.process.host):
             self.expect(_RESET)
         data, draw = bytes(data), self._network.draw

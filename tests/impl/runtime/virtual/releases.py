@@ -1,4 +1,4 @@
-"""Loads an earlier release of the runtime from the repository's history, beside the current one."""
+"""Loads earlier releases of the runtime from the repository's history, beside the current one."""
 
 from __future__ import annotations
 
@@ -12,7 +12,7 @@ from importlib import import_module
 from pathlib import Path
 from types import ModuleType
 
-PREVIOUS_COMMIT = "2dbf04e"
+PREVIOUS_COMMITS = "2dbf04e", "47da3c2"
 PREVIOUS_PACKAGE = "comitia_previous"
 _ROOT = Path(__file__).parents[4]
 
@@ -38,19 +38,20 @@ def load(package: str = "comitia") -> Release:
     return Release(runtime, import_module(f"{runtime.__name__}.keyvalue"), import_module(f"{package}.impl.ed25519"))
 
 
-def load_previous(folder: Path) -> Release | None:
-    """Unpack the previous release into `folder` and import it. Return None if the history does not have it."""
+def load_previous(folder: Path, commit: str) -> Release | None:
+    """Unpack the release `commit` into `folder` and import it. Return None if the history does not have it."""
+    package = f"{PREVIOUS_PACKAGE}_{commit}"
     try:
-        command = ["git", "archive", PREVIOUS_COMMIT, "impl"]
+        command = ["git", "archive", commit, "impl"]
         archive = subprocess.run(command, cwd=_ROOT, capture_output=True, check=True).stdout
     except (OSError, subprocess.CalledProcessError):
         return None
     with tarfile.open(fileobj=io.BytesIO(archive)) as files:
         for member in files:
             if member.isfile():
-                path = folder / PREVIOUS_PACKAGE / member.name
+                path = folder / package / member.name
                 path.parent.mkdir(parents=True, exist_ok=True)
                 source = files.extractfile(member).read()
-                path.write_bytes(source.replace(b'f"comitia.impl.', f'f"{PREVIOUS_PACKAGE}.impl.'.encode()))
+                path.write_bytes(source.replace(b'f"comitia.impl.', f'f"{package}.impl.'.encode()))
     sys.path.append(str(folder))
-    return load(PREVIOUS_PACKAGE)
+    return load(package)

@@ -2,6 +2,9 @@
 
 from __future__ import annotations
 
+from comitia.impl.runtime.bundler import Bundler
+from comitia.impl.runtime.client import Client
+from comitia.impl.runtime.coordination import Coordination
 from comitia.impl.runtime.storage.lineage import Lineage
 from comitia.impl.runtime.storage.roster import Origin, Roster
 
@@ -23,4 +26,20 @@ def _trust_the_node_list() -> None:
     Origin.difference = lambda _self, _other: None
 
 
-REVERTS = {"wiped-members": _accept_any_folder, "edited-node-lists": _trust_the_node_list}
+def _trust_copies() -> None:
+    """Let a forked client keep its parent's session, and leave signed requests without names."""
+    Client._leave_parent = lambda _self: None
+    Bundler._new_name = lambda _self: b""
+
+
+def _follow_the_wall_clock() -> None:
+    """End leases by the agreed time, as release 47da3c2 does."""
+    Coordination.start_timers = lambda _self: None
+
+
+REVERTS = {
+    "forked-clients": _trust_copies,
+    "stepped-clocks": _follow_the_wall_clock,
+    "wiped-members": _accept_any_folder,
+    "edited-node-lists": _trust_the_node_list,
+}

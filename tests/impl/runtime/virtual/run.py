@@ -13,14 +13,19 @@ from dataclasses import dataclass, field
 from pathlib import Path
 
 import msgspec
+from comitia.impl.protocols import BYZANTINE
 
 from .deployment import Deployment
 from .hosts import Failure
+from .leases_trace import LeasesRecorder
 from .operator import Operator
+from .promises import check_promise
 from .releases import Release
 from .replacements import disturb_replacement
 from .reverted import REVERTS
+from .sessions_trace import SessionsRecorder
 from .thresholds import lower_thresholds
+from .traces import validate_traces
 from .world import World, use_cheap_signatures
 
 UPGRADE_SHARE = 0.15
@@ -33,9 +38,11 @@ class Settings:
     """The releases under test, and the name of a fix to revert. Without `previous`, no run has an upgrade."""
 
     current: Release
-    previous: Release | None
+    previous: tuple[Release, ...]
     revert: str = ""
     disturbs_replacement: bool = False
+    checks_promise: bool = False
+    always_upgrades: bool = False
 
 
 @dataclass
@@ -66,7 +73,10 @@ def run_seed(protocol: str, seed: int, settings: Settings, *, is_verbose: bool =
         _, status = os.waitpid(child, 0)
         if not result.exists():
             return Outcome(protocol, seed, f"the run has ended without a result, with status {status}")
-        return msgspec.json.decode(result.read_bytes(), type=Outcome)
+        outcome, began = msgspec.json.decode(result.read_bytes(), type=Outcome), time.process_time()
+        outcome.failure = outcome.failure or validate_traces(Path(folder))
+        outcome.cpu_seconds += time.process_time() - began
+        return outcome
 
 
 def _simulate(protocol: str, seed: int, settings: Settings, folder: Path, is_verbose: bool) -> Outcome:
@@ -74,8 +84,8 @@ def _simulate(protocol: str, seed: int, settings: Settings, folder: Path, is_ver
     signal.signal(signal.SIGVTALRM, _give_up)
     signal.setitimer(signal.ITIMER_VIRTUAL, MAX_CPU_SECONDS)
     world = World(f"{protocol} {seed}", folder)
-    is_upgrade = world.draw.random() < UPGRADE_SHARE and settings.previous is not None
-    first = settings.previous if is_upgrade else settings.current
+    is_upgrade = (world.draw.random() < UPGRADE_SHARE or settings.always_upgrades) and bool(settings.previous)
+    first = world.draw.choice(settings.previous) if is_upgrade else settings.current
     for release in (first, settings.current):
         use_cheap_signatures(release.ed25519)
         release.runtime.cluster.SIGNING_CLIENTS = 16
@@ -83,7 +93,9 @@ def _simulate(protocol: str, seed: int, settings: Settings, folder: Path, is_ver
         lower_thresholds(world.draw)
     if settings.revert:
         REVERTS[settings.revert]()
-    failure = ""
+    # The recorders cannot see into an earlier release.
+    is_signed, failure = protocol in BYZANTINE, ""
+    recorders = () if is_upgrade else (SessionsRecorder(world, is_signed), LeasesRecorder(world, 1 + is_signed))
     try:
         world.loop.run(world.operator, _scenario(Deployment(world, protocol, first, settings.current), seed, settings))
     except Failure as error:
@@ -92,6 +104,8 @@ def _simulate(protocol: str, seed: int, settings: Settings, folder: Path, is_ver
         place = traceback.extract_tb(error.__traceback__)[-1]
         failure = f"{error!r} at {Path(place.filename).name}:{place.lineno}"
         world.story.append(traceback.format_exc())
+    for recorder in recorders:
+        recorder.write()
     story = "\n".join(world.story)
     if is_verbose:
         print(story, flush=True)
@@ -105,5 +119,10 @@ def _give_up(_signal: int, _frame: object) -> None:
 
 async def _scenario(cluster: Deployment, seed: int, settings: Settings) -> None:
     await cluster.create()
-    await (disturb_replacement(cluster, seed) if settings.disturbs_replacement else Operator(cluster).work())
+    if settings.disturbs_replacement:
+        await disturb_replacement(cluster, seed)
+    elif settings.checks_promise:
+        await check_promise(cluster, seed)
+    else:
+        await Operator(cluster).work()
     await cluster.check()

@@ -11,6 +11,8 @@ from comitia.impl.multipaxos.core import MultiPaxosCore
 from comitia.impl.paxos.log import PaxosLog
 from comitia.impl.runtime import admission, byzantine, cluster
 from comitia.impl.runtime.members import hotstuff, tendermint
+from comitia.impl.runtime.members.commuting import CommutingSessions
+from comitia.impl.runtime.members.sessions import Sessions
 from comitia.impl.runtime.snapshots import files, transfers
 from comitia.impl.runtime.storage.disk import DiskStorage
 from comitia.impl.zab.core import ZabCore
@@ -30,5 +32,6 @@ def lower_thresholds(draw: random.Random) -> None:
     )
     threshold = draw.choice((0, 300, files.LARGE_STATE_BYTES))
     admission.StateFiles = lambda folder, _threshold: files.StateFiles(folder, threshold)
+    Sessions.__init__.__defaults__ = CommutingSessions.__init__.__defaults__ = (draw.choice((4, 10_000)),)
     transfers.PART_BYTES = 500
     hotstuff.CHECKPOINTS = tendermint.CHECKPOINTS = CheckpointPolicy(interval, 1000, 0, files.size_of)

@@ -3,20 +3,22 @@
 from __future__ import annotations
 
 import asyncio
+import copy
 import itertools
 import random
+import shutil
 from collections import defaultdict
-from collections.abc import Awaitable, Callable, Sequence
+from collections.abc import Awaitable, Sequence
 from contextlib import suppress
 from pathlib import Path
 
 from comitia.impl.linearizability import Operation, is_linearizable
-from comitia.impl.runtime import ClusterReplaced
+from comitia.impl.runtime import AsyncStore, Client, open_client
 
 from ..crashes import step
-from .coordination import Counting
+from .coordination import LOCK, Counting
 from .hosts import Failure
-from .loop import Process
+from .loop import CURRENT, Process
 from .releases import Release
 from .world import World
 
@@ -24,6 +26,18 @@ SHARED_KEYS = "a", "b"
 OWN_PREFIX = "own-"
 PATIENCE_SECONDS = 120
 """The time within which a cluster without faults must answer. Timeouts have doubled during the faults."""
+
+
+def forked(client, file: Path):
+    """Return the client as a forked process has it. One that signs gets a copy of its key instead, which is worse."""
+    if not isinstance(client, Client):
+        folder = shutil.copytree(file.parent, file.parent.with_name(f"copy-{random.getrandbits(64)}"))
+        return open_client(folder / file.name, timeout=client.timeout)
+    child = copy.copy(client)
+    child._routes, child._session, child._loop = copy.copy(client._routes), copy.copy(client._session), None
+    if child._session is not None:
+        child._session._under_way = set(child._session._under_way)
+    return child
 
 
 class Workload:
@@ -38,33 +52,45 @@ class Workload:
         self._world = world
         self._numbers = itertools.count()
         self._processes: list[Process] = []
+        self._parents: list[tuple[Process, object, Path, Release]] = []
+        self._has_locks = False
 
-    def start(self, host: str, file: Path, release: Release) -> None:
-        """Start a client program on the computer `host`."""
+    def start(self, host: str, file: Path, release: Release, inherited: object = None) -> None:
+        """Start a client program on the computer `host`. With a client `inherited` by a fork, it soon ends."""
         self._processes.append(Process(host))
         draw = random.Random(self._world.draw.random())
-        self._world.loop.spawn(self._processes[-1], self._run_client(file, release, draw))
+        self._world.loop.spawn(self._processes[-1], self._run_client(file, release, draw, inherited))
 
-    def start_counting(self, hosts: Sequence[str], clients: Sequence[Callable[[], object]]) -> None:
-        """Start a watcher on the first computer, and a contender for a lock on each other. `clients` open clients."""
-        counting = Counting(self._world)
+    def fork(self) -> None:
+        """Fork one of the client programs."""
+        if parents := [one for one in self._parents if not one[0].is_dead]:
+            process, client, file, release = self._world.draw.choice(parents)
+            self._world.count("forked client", process.host)
+            self.start(process.host, file, release, forked(client, file))
 
-        async def use(connect: Callable[[], object], draw: random.Random | None) -> None:
-            with suppress(ClusterReplaced):  # The program ends with its cluster.
-                await (counting.watch(connect()) if draw is None else counting.increment(connect(), draw))
+    def start_counting(self, programs: Sequence[tuple[str, Path, Release]], *, has_timers: bool) -> None:
+        """Start a watcher on the first computer, and a contender for a lock on each other; see `Counting`."""
+        counting, self._has_locks = Counting(self._world, has_timers), True
 
-        for host, connect in zip(hosts, clients, strict=True):
+        async def use(file: Path, runtime, draw: random.Random | None) -> None:
+            client = runtime.open_client(file, timeout=1.5)
+            with suppress(runtime.ClusterReplaced):  # The program ends with its cluster.
+                await (counting.watch(client) if draw is None else counting.increment(client, runtime, draw))
+
+        for number, (host, file, release) in enumerate(programs):
             self._processes.append(Process(host))
-            draw = None if host == hosts[0] else random.Random(self._world.draw.random())
-            self._world.loop.spawn(self._processes[-1], use(connect, draw))
+            draw = random.Random(self._world.draw.random()) if number else None
+            self._world.loop.spawn(self._processes[-1], use(file, release.runtime, draw))
 
     def stop(self) -> None:
         """Kill all clients. Their unanswered operations may still take effect."""
         for process in self._processes:
             process.kill()
 
-    async def _run_client(self, file: Path, release: Release, draw: random.Random) -> None:
-        client = release.runtime.open_client(file, timeout=draw.choice((0.4, 1.5, 5)))
+    async def _run_client(self, file: Path, release: Release, draw: random.Random, inherited) -> None:
+        client = inherited or release.runtime.open_client(file, timeout=draw.choice((0.4, 1.5, 5)))
+        if inherited is None:
+            self._parents.append((CURRENT.get(), client, file, release))
         store = release.keyvalue.KeyValueClient(client)
         errors = release.runtime.NotLeader, release.runtime.OutcomeUnknown
         seen: dict[str, bytes | None] = {}
@@ -91,9 +117,10 @@ class Workload:
             except errors:
                 self._world.counts["operation without an answer"] += 1
 
-        while True:
+        for _ in range(3) if inherited else itertools.count():
             await asyncio.gather(*[attempt() for _ in range(draw.choice((1, 1, 3)))])
             await asyncio.sleep(draw.uniform(0, 0.6))
+        await client.close()
 
     async def _record(self, key: str, operation: tuple, call: Awaitable, errors: tuple[type, ...] = ()):
         """Await `call`, and add it to the history. The first of `errors` means that it has had no effect."""
@@ -129,6 +156,11 @@ class Workload:
             for key in SHARED_KEYS:
                 await self._record(key, ("get",), store.get(key))
             lost = self.written.keys() - set(await store.keys(OWN_PREFIX, 100_000))
+            if self._has_locks:
+                async with AsyncStore(client).lock(LOCK, ttl=60, timeout=30):
+                    self._world.count("lock acquired", "after its holders have died")
+        except TimeoutError:
+            raise Failure("the lease of a dead holder does not end") from None
         except release.runtime.ServiceError as error:
             self._check_histories()
             raise Failure(f"no progress after the last fault: {error}") from None

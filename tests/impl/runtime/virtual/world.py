@@ -7,16 +7,15 @@ import hashlib
 import logging
 import os
 import random
-import time
 from collections import Counter
 from pathlib import Path
 from types import ModuleType
 
+from .clocks import Clocks
 from .disk import Disks
 from .loop import CURRENT, Process, VirtualLoop, serial_hash
 from .network import Network
 
-EPOCH_SECONDS = 1_700_000_000
 _COUNTED_RECORDS = {"fetched a state", "cannot fetch a state"}
 _STANDARD_FIELDS = {*vars(logging.makeLogRecord({})), "member", "message"}
 
@@ -41,11 +40,8 @@ class World(logging.Handler):
         self.disks = Disks(random.Random(f"{seed} disks"), self.counts)
         random.seed(f"{seed} programs")
         os.urandom = random._urandom = random.Random(f"{seed} entropy").randbytes
-        time.monotonic = time.perf_counter = loop.time
-        time.monotonic_ns = lambda: int(loop.now * 1e9)
-        time.clock_gettime = lambda _clock: loop.now
-        time.time = lambda: EPOCH_SECONDS + loop.now
-        time.time_ns = lambda: EPOCH_SECONDS * 10**9 + int(loop.now * 1e9)
+        self.clocks = Clocks(loop)
+        os.getpid = lambda: CURRENT.get(self.operator).pid
         asyncio.BaseProtocol.__hash__ = serial_hash
         logger = logging.getLogger("comitia.runtime")
         logger.addHandler(self)

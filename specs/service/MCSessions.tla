@@ -1,0 +1,5 @@
+----------------------------- MODULE MCSessions -----------------------------
+EXTENDS Sessions, TLC
+
+Symmetry == Permutations(Process) \cup Permutations(Call) \cup Permutations(Session)
+=============================================================================

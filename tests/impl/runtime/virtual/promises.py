@@ -1,0 +1,233 @@
+"""Fixed cases for the promises of sessions, leases and watches. The seed selects the case, and decides the rest."""
+
+from __future__ import annotations
+
+import asyncio
+import time
+from collections.abc import Awaitable
+from contextlib import AsyncExitStack, suppress
+
+from comitia.impl.runtime import AsyncStore, LeaseExpired, NotLeader, OutcomeUnknown, open_client
+from comitia.impl.runtime.keyvalue import KeyValueStore
+from comitia.impl.runtime.machine import CheckedMachine
+
+from .coordination import LOCK
+from .deployment import Deployment
+from .hosts import Host
+from .loop import CURRENT, Process
+from .traces import around
+from .workload import forked
+
+DAY_SECONDS = 86_400
+
+
+class Promises:
+    """The cases, on a `cluster` without other faults. Each has its own clients, and raises AssertionError."""
+
+    def __init__(self, cluster: Deployment) -> None:
+        self._cluster, self._world, self._loop = cluster, cluster.world, cluster.world.loop
+        self._hosts = list(cluster.hosts.values())
+
+    async def _store(self, timeout: float = 30) -> AsyncStore:
+        store = AsyncStore(open_client(self._cluster._client_file(), timeout=timeout))
+        await store.revision()
+        return store
+
+    async def _seconds_of(self, call: Awaitable, *errors: type[BaseException]) -> float:
+        """Return the duration of a call, which must raise one of `errors` if there are any."""
+        began = self._loop.now
+        with suppress(*errors):
+            await call
+            assert not errors, f"no {errors[0].__name__}"
+        return self._loop.now - began
+
+    def _pause(self, hosts: list[Host], seconds: float) -> None:
+        for host in hosts:
+            host.process.is_paused = True
+            self._loop.call_later(seconds, self._loop.resume, host.process)
+
+    def _step(self, hosts: list[Host], seconds: float) -> None:
+        for host in hosts:
+            self._world.clocks.offsets[host.name] += seconds
+
+    async def _restart(self) -> None:
+        for host in self._hosts:
+            host.kill()
+        self._cluster.end_faults()
+        await self._cluster.await_contact()
+
+    # Sessions --------------------------------------------------------------------------------------------------------
+
+    async def copies_of_a_client_lose_no_write(self) -> None:
+        file, written = self._cluster._client_file(), set()
+        parent = open_client(file, timeout=1.5)
+        await AsyncStore(parent).revision()
+
+        async def write(client, name: str) -> None:
+            for key in [f"{name}{number}" for number in range(6)]:
+                with suppress(OutcomeUnknown):
+                    await AsyncStore(client).put(key, "")
+                    written.add(key)
+
+        copies = [forked(parent, file) for _ in range(3)]
+        await asyncio.gather(*[self._loop.spawn(Process("c1"), write(one, f"k{n}")) for n, one in enumerate(copies)])
+        assert written and written <= set(await (await self._store()).keys("k"))
+        assert self._cluster.is_byzantine or len(written) == 18
+
+    async def slow_work_runs_once(self) -> None:
+        runs = []
+
+        def slowly(work, *arguments):
+            runs.append(CURRENT.get().host)
+            self._loop.block(12)
+            return work(*arguments)
+
+        # A machine with a `read` of its own is not known to be quick.
+        def with_slow_query(initialise, checked, *arguments, **options) -> None:
+            initialise(checked, *arguments, **options)
+            around(checked, "read", lambda read, query: slowly(read, query) if b"report" in query else read(query))
+
+        around(CheckedMachine, "__init__", with_slow_query)
+        await self._restart()
+        store = await self._store(60)
+        for host in self._hosts:
+            around(host.replica._router._exports, "_capture", slowly)
+        for call in (store.get("report"), store._service.export()):
+            runs.clear()
+            assert await self._seconds_of(call) >= 12
+            assert self._cluster.is_byzantine or len(runs) == 1, runs
+            await asyncio.sleep(15)
+
+    async def a_hung_member_costs_no_lock(self) -> None:
+        stores = [await self._store() for _ in range(4)]
+        async with AsyncExitStack() as stack:
+            for number, store in enumerate(stores):
+                await stack.enter_async_context(store.lock(f"shard {number}", 10 if self._cluster.is_byzantine else 5))
+            self._pause([self._cluster.leader() or self._hosts[0]], 12)
+            await asyncio.sleep(11)
+
+    async def new_clients_pass_a_hung_follower(self) -> None:
+        await (await self._store()).put("k", "v")
+        self._pause([host for host in self._hosts if host is not self._cluster.leader()][:1], 20)
+        await asyncio.sleep(3)
+        timeout = 8 if self._cluster.is_byzantine else 2
+        stores = [AsyncStore(open_client(self._cluster._client_file(), timeout=timeout)) for _ in range(10)]
+        assert await asyncio.gather(*[store.get("k") for store in stores]) == ["v"] * len(stores)
+
+    async def close_ends_the_session(self) -> None:
+        store = await self._store()
+        await asyncio.sleep(2)
+        before = self._hosts[0].status().get("sessions", 1)
+        await store._service.close()
+        await asyncio.sleep(2)
+        assert {host.status().get("sessions", 0) for host in self._hosts} == {before - 1}
+
+    # Leases and locks ------------------------------------------------------------------------------------------------
+
+    async def clock_steps_give_no_lock_away(self) -> None:
+        self._step(self._hosts[:1], -300)
+        first, second = await self._store(), await self._store()
+        async with first.lock(LOCK, 20) as token:
+            for hosts in (self._hosts[:1], self._hosts[1:], self._hosts):
+                self._step(hosts, 600)
+                await self._seconds_of(second.lock(LOCK, timeout=1).__aenter__(), TimeoutError)
+                assert first.holds(token, 5) and not first.holds(token, 20)
+        assert not first.holds(token)
+
+    async def a_lease_ends_although_the_clocks_are_set_back(self) -> None:
+        self._step(self._hosts, DAY_SECONDS)
+        store = await self._store()
+        await store.put("agent", "", lease=await store.grant(3))
+        self._step(self._hosts, -DAY_SECONDS)
+        await self._restart()
+        assert await store.get("agent") == ""
+        await asyncio.sleep(4)
+        assert await store.get("agent") is None
+
+    async def a_restart_does_not_renew_a_long_lease(self) -> None:
+        store = await self._store()
+        await store.put("agent", "", lease=await store.grant(68))
+        await asyncio.sleep(62)
+        assert await store.get("agent") == ""
+        await self._restart()
+        await store.revision()
+        await asyncio.sleep(8)
+        assert await store.get("agent") is None
+
+    async def a_command_gets_no_old_time(self) -> None:
+        store, times = await self._store(), []
+
+        def note(apply, machine, state, context) -> None:
+            times.append(context.time)
+            apply(machine, state, context)
+
+        await asyncio.sleep(12)
+        around(KeyValueStore, "_begin", note)
+        self._step(self._hosts, 100)
+        await asyncio.sleep(1)
+        self._pause(self._hosts, 1.5)
+        called_at = time.time() + 100
+        await store.renew(await store.grant(10))
+        assert min(times) > called_at - 0.2, called_at - min(times)
+
+    async def a_late_answer_opens_no_block(self) -> None:
+        store = await self._store()
+        cut = Process("c1")
+
+        async def submit(send, command: bytes, timeout):
+            answer = await send(command, timeout)
+            if LOCK.encode() in command:
+                self._loop.block(5)
+                await asyncio.sleep(0)
+            return answer
+
+        around(store._service, "submit", submit)
+        cut.pid = CURRENT.get().pid
+        await self._seconds_of(self._loop.spawn(cut, store.lock(LOCK, 2).__aenter__()), LeaseExpired)
+
+    async def an_outage_keeps_the_time_limits(self) -> None:
+        store = await self._store()
+        changes, block = await store.watch("k", timeout=1), store.lock(LOCK, 6)
+        token = await block.__aenter__()
+        for host in self._hosts:
+            host.kill()
+        assert await self._seconds_of(anext(changes), TimeoutError) < 2.1
+        assert await self._seconds_of(store.lock("other", timeout=1).__aenter__(), NotLeader, OutcomeUnknown) < 2.1
+        await asyncio.sleep(2.1)
+        assert not store.holds(token)
+        assert await self._seconds_of(block.__aexit__(GeneratorExit, GeneratorExit(), None)) < 1.1
+        assert await self._seconds_of(store._service.close()) < 0.5
+
+    # Watches ---------------------------------------------------------------------------------------------------------
+
+    async def a_shared_watch_gives_each_change_once(self) -> None:
+        store = await self._store()
+        changes = await store.watch("job")
+        taking = asyncio.gather(*[anext(changes) for _ in range(9)])
+        for number in range(9):
+            await store.put(f"job {number}", "")
+        assert len({change.key for change in await taking}) == 9
+
+    async def waiting_clients_are_woken(self) -> None:
+        first, second = await self._store(), await self._store()
+        changes, block, requests = await second.watch("k"), second.lock(LOCK, 60), []
+        around(second._service, "submit", lambda submit, *arguments: requests.append(1) or submit(*arguments))
+        async with first.lock(LOCK, 60):
+            waiting = asyncio.gather(anext(changes), block.__aenter__())
+            await asyncio.sleep(4.8)
+            await first.put("k", "")
+        seconds = await self._seconds_of(waiting)
+        assert self._cluster.is_byzantine or (seconds < 0.3 and len(requests) <= 4), (seconds, len(requests))
+        await block.__aexit__(None, None, None)
+
+
+PROMISES = [name for name in vars(Promises) if not name.startswith("_")]
+
+
+async def check_promise(cluster: Deployment, seed: int) -> None:
+    """Run the case that `seed` selects."""
+    name = PROMISES[seed % len(PROMISES)]
+    cluster.world.note(name)
+    cluster.workload.stop()
+    await getattr(Promises(cluster), name)()
+    cluster.end_faults()
