@@ -115,12 +115,15 @@ class Etcd(Programs):
         return [self.program, *(f"--{option}={value}" for option, value in options.items())]
 
     async def connect(self) -> Put:
+        return self.putting(await self.reach_leader())
+
+    async def reach_leader(self) -> tuple[asyncio.StreamReader, asyncio.StreamWriter]:
         while True:
             for address in self.clients.values():
                 connection = await self.reach(address)
                 status = await self.post(connection, "maintenance/status", {})
                 if status.get("leader") == status.get("header", {}).get("member_id"):
-                    return self.putting(connection)
+                    return connection
                 connection[1].close()
             await asyncio.sleep(0.1)
 

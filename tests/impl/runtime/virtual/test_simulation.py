@@ -10,6 +10,8 @@ import pytest
 from comitia.impl.runtime.cluster import PROTOCOLS
 
 from ....tools.runner import read_log
+from .promises import PROMISES
+from .releases import PREVIOUS_COMMITS
 from .replacements import CASES
 
 ROOT = Path(__file__).parents[4]
@@ -17,8 +19,11 @@ ROOT = Path(__file__).parents[4]
 
 def simulate(out: Path, *words: str) -> list[dict]:
     """Run seeds, and return all outcomes in the file `out`."""
-    command = [sys.executable, "-m", "tests.tools.campaigns.services", "--no-upgrade", "--out", str(out), *words]
+    words = words if "--upgrade" in words else ("--no-upgrade", *words)
+    command = [sys.executable, "-m", "tests.tools.campaigns.services", "--out", str(out), *words]
     done = subprocess.run(command, cwd=ROOT, capture_output=True, text=True, check=False)
+    if "the history of this repository lacks" in done.stderr:
+        pytest.skip(f"the commit {words[words.index('--upgrade') + 1]} is not in this checkout")
     assert "failed runs" in done.stdout, done.stderr
     outcomes = list(read_log(out)[1].values())
     assert done.returncode == any(outcome["failure"] for outcome in outcomes)
@@ -56,3 +61,30 @@ def test_the_bug_behind_a_reverted_fix_is_found(tmp_path, fix):
     """The search ends at the first failure, so a change that moves the seeds does not break this test."""
     (*_, last) = simulate(tmp_path / "out", "raft", "multipaxos", "--count", "300", "--revert", fix, "--until-failure")
     assert any(words in last["failure"] for words in ("are lost", "not linearizable", "diverged", "same state")), last
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(
+    ("fix", "symptoms"),
+    [
+        ("forked-clients", ("are lost", "not linearizable", "Sessions.ndjson", "ValidationError")),
+        pytest.param("stepped-clocks", ("before its holder thinks so", "dead holder"), marks=pytest.mark.full),
+    ],
+)
+def test_the_earlier_designs_of_sessions_and_leases_fail(tmp_path, fix, symptoms):
+    (*_, last) = simulate(tmp_path / "out", "raft", "--count", "300", "--revert", fix, "--until-failure")
+    assert any(words in last["failure"] for words in symptoms), last
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("protocol", ["raft", "pbft", pytest.param("epaxos", marks=pytest.mark.full)])
+def test_the_promises_of_sessions_and_leases(tmp_path, protocol):
+    outcomes = simulate(tmp_path / "out", protocol, "--promises", "--count", str(len(PROMISES)))
+    assert {PROMISES[one["seed"]]: one["failure"] for one in outcomes} == dict.fromkeys(PROMISES, "")
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("commit", PREVIOUS_COMMITS)
+def test_a_rolling_upgrade_loses_nothing(tmp_path, commit):
+    outcomes = simulate(tmp_path / "out", "raft", "pbft", "--upgrade", commit)
+    assert [(one["failure"], one["counts"]["upgrade"] >= 3) for one in outcomes] == [("", True)] * 2

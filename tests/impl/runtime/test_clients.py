@@ -1,0 +1,90 @@
+"""The promises of clients and leases that need real processes or no cluster. virtual/promises.py has the others."""
+
+from __future__ import annotations
+
+import asyncio
+import pickle
+import sys
+from pathlib import Path
+
+import msgspec
+import pytest
+from comitia.impl.runtime import Context, connect_async, coordination, errors
+from comitia.impl.runtime.keyvalue import KeyValueStore
+from comitia.impl.runtime.table import Table
+
+from .deployment import deployed
+from .harness import run
+
+encode, decode = msgspec.msgpack.encode, msgspec.msgpack.decode
+FORKING = """
+import asyncio, os, sys
+from comitia.impl.runtime import connect_async
+
+store = connect_async(sys.argv[1], timeout=50)
+asyncio.run(store.put("before", ""))
+for key in "xy":
+    if os.fork() == 0:
+        asyncio.run(store.put(key, ""))
+        asyncio.run(store.close())
+        os._exit(0)
+    os.wait()
+asyncio.run(store.put("after", ""))
+"""
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("protocol", ["raft", "pbft"])
+def test_forked_workers_lose_no_write(tmp_path, protocol):
+    async def main():
+        async with deployed(tmp_path, protocol, machine=KeyValueStore) as cluster:
+            program = await asyncio.create_subprocess_exec(sys.executable, "-c", FORKING, cluster.file)
+            assert await program.wait() == 0
+            async with connect_async(cluster.file, timeout=50) as store:
+                assert await store.keys() == ["after", "before", "x", "y"]
+
+    run(main)
+
+
+def test_errors_cross_process_boundaries():
+    for error in (
+        errors.NotLeader("n1", "busy"),
+        errors.ClusterReplaced("gone"),
+        errors.CommandFailed.described(b"KeyError: 1"),
+        errors.StorageDamaged(Path("log-1"), 7, "a wrong checksum"),
+    ):
+        copy = pickle.loads(pickle.dumps(error))
+        assert (type(copy), str(copy), vars(copy)) == (type(error), str(error), vars(error))
+
+
+@pytest.mark.parametrize("is_current", [False, True])
+def test_one_command_ends_watches_only_in_old_logs(monkeypatch, is_current):
+    monkeypatch.setattr(coordination, "MAX_HISTORY_CHANGES", 2)
+    store = KeyValueStore()
+    store.is_current = is_current
+    has_history = []
+    for keys in ("abc", "d", "e"):
+        store.apply(encode(coordination.Transaction({}, dict.fromkeys(keys, b""), [], [], None, None)), Context(1, 1))
+        store.load(store.save())
+        has_history.append(decode(store.read(encode(coordination.Changes("d", 0)))) is not None)
+    assert has_history == [is_current, is_current, False]
+
+
+def test_an_old_lease_gets_a_timer():
+    store = KeyValueStore()
+    store.apply(encode(coordination.Grant(5)), Context(1, 100))
+    store.is_current = True
+    store.apply(encode(coordination.Advance()), Context(2, 10**6))
+    for ages, count in (({1: 4000}, 1), ({1: 9000}, 1), ({2: 1000}, 0)):
+        store.load(store.save())
+        store.elapse(ages, 10**6)
+        assert store.lease_count == count
+
+
+def test_the_index_follows_the_keys():
+    table = Table(dict.fromkeys(["c", "b2", "a", "b"], b""))
+    for key in ("b1", "b1", "b\0"):
+        table.put(key, b"")
+    assert table.delete("b2") and not table.delete("b2")
+    assert list(table.keys("b", "a")) == ["b", "b\0", "b1"]
+    assert list(table.keys("b", "b")) == ["b\0", "b1"]
