@@ -113,7 +113,7 @@ class Host:
             self.machine = self.release.keyvalue.KeyValueStore()
             around(self.machine, "apply", self._apply)
             replica = runtime.open_replica(self.file, self.name, self.machine, **self.options)
-            process.cluster = replica.cluster
+            process.cluster = json.loads(self.file.read_bytes())["cluster"]
             await replica.start()
             self.replica = replica
             stopping = asyncio.create_task(self._close_on_demand(replica))

@@ -74,7 +74,8 @@ def run_seed(protocol: str, seed: int, settings: Settings, *, is_verbose: bool =
         if not result.exists():
             return Outcome(protocol, seed, f"the run has ended without a result, with status {status}")
         outcome, began = msgspec.json.decode(result.read_bytes(), type=Outcome), time.process_time()
-        outcome.failure = outcome.failure or validate_traces(Path(folder))
+        if not (outcome.failure or settings.revert):  # A reverted fix must show in what the clients see.
+            outcome.failure = validate_traces(Path(folder))
         outcome.cpu_seconds += time.process_time() - began
         return outcome
 

@@ -56,10 +56,10 @@ def test_a_seed_repeats_its_run_and_a_campaign_resumes(tmp_path):
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("fix", ["wiped-members", "edited-node-lists"])
-def test_the_bug_behind_a_reverted_fix_is_found(tmp_path, fix):
+@pytest.mark.parametrize(("fix", "protocol"), [("wiped-members", "multipaxos"), ("edited-node-lists", "raft")])
+def test_the_bug_behind_a_reverted_fix_is_found(tmp_path, fix, protocol):
     """The search ends at the first failure, so a change that moves the seeds does not break this test."""
-    (*_, last) = simulate(tmp_path / "out", "raft", "multipaxos", "--count", "300", "--revert", fix, "--until-failure")
+    (*_, last) = simulate(tmp_path / "out", protocol, "--count", "300", "--revert", fix, "--until-failure")
     assert any(words in last["failure"] for words in ("are lost", "not linearizable", "diverged", "same state")), last
 
 
@@ -67,7 +67,7 @@ def test_the_bug_behind_a_reverted_fix_is_found(tmp_path, fix):
 @pytest.mark.parametrize(
     ("fix", "symptoms"),
     [
-        ("forked-clients", ("are lost", "not linearizable", "Sessions.ndjson", "ValidationError")),
+        ("forked-clients", ("are lost", "not linearizable", "ValidationError")),
         pytest.param("stepped-clocks", ("before its holder thinks so", "dead holder"), marks=pytest.mark.full),
     ],
 )
