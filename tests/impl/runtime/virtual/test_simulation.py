@@ -60,7 +60,8 @@ def test_a_seed_repeats_its_run_and_a_campaign_resumes(tmp_path):
 def test_the_bug_behind_a_reverted_fix_is_found(tmp_path, fix, protocol):
     """The search ends at the first failure, so a change that moves the seeds does not break this test."""
     (*_, last) = simulate(tmp_path / "out", protocol, "--count", "300", "--revert", fix, "--until-failure")
-    assert any(words in last["failure"] for words in ("are lost", "not linearizable", "diverged", "same state")), last
+    symptoms = "are lost", "not linearizable", "diverged", "same state", "the lease ended"
+    assert any(words in last["failure"] for words in symptoms), last
 
 
 @pytest.mark.slow

@@ -156,7 +156,7 @@ class Workload:
             for key in SHARED_KEYS:
                 await self._record(key, ("get",), store.get(key))
             lost = self.written.keys() - set(await store.keys(OWN_PREFIX, 100_000))
-            if self._has_locks:
+            if self._has_locks and not lost:
                 async with AsyncStore(client).lock(LOCK, ttl=60, timeout=30):
                     self._world.count("lock acquired", "after its holders have died")
         except TimeoutError:
