@@ -11,17 +11,16 @@ from __future__ import annotations
 import io
 import itertools
 import os
-import sys
 import time
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
-from contextlib import ExitStack, contextmanager
+from contextlib import ExitStack
 from pathlib import Path
 
 from ..model.diagnostics import InputError
 from ..model.files import is_folder
 from ..model.problem import Problem
 from ..model.structs import Struct, replace
-from ..model.values.order import ORDER_LOCK, StringOrder
+from ..model.values.order import ORDER_LOCK, isolated
 from .engine.interface import BREADTH_FIRST, DEPTH_FIRST, SEARCHES, SYMBOLIC, Limits, Observer, Options, Simulation
 from .engine.workers import AUTO, processors
 from .results.api_result import InferredProof, Proof, Result, Sweep, Validation, plain_result, plain_step
@@ -206,7 +205,7 @@ def prove_inductive(
     invariants = () if invariant is None else (invariant,)
     request = ProofRequest(invariants, tuple(implies), tuple(assume), any_size=any_size, keep=tuple(keep), **given)
     found, text = _target(target, config, constants, (), (), library, cinit), io.StringIO()
-    with _isolated():
+    with isolated():
         problems: list[Problem] = []
         proof = run_proof(found, request, problems.append)
         print_proof(text, proof, found.name)
@@ -255,7 +254,7 @@ def prove_infer(
         raise ValueError("quantifiers have no effect without atoms")
     given = _proof_limits(stop_after, max_length=max_length, max_size=max_size, max_integer=max_integer, seed=seed)
     found, text = _target(target, config, constants, (), (), library), io.StringIO()
-    with _isolated():
+    with isolated():
         problems: list[Problem] = []
         result = run_inference(found, ProofRequest((invariant,), **given), quantifiers, atoms, problems.append)
         print_inference(text, result, found.name)
@@ -292,8 +291,7 @@ def load(
     from .interactive.session import Session
 
     session = Session.open(_target(target, config, constants, invariants, (), library))
-    with session.active():
-        session.require_assumptions()
+    session.require_assumptions()
     return Model(session)
 
 
@@ -340,7 +338,7 @@ def mutate(
     selection = Selection(module, _require_integer("sample", sample), _require_integer("seed", seed, 0), tuple(only))
     states = None if budget is None else _require_integer("budget", budget)
     resources = Resources(engine, _request(engine, workers, True, ()).workers, states)
-    with _isolated():
+    with isolated():
         return run_campaign([os.fspath(one) for one in targets], _folders(library), selection, resources)
 
 
@@ -359,7 +357,7 @@ def validate(
 
     limit = MAX_STEPS if max_steps is None else _require_integer("max_steps", max_steps)
     judge = Judge(os.fspath(spec), None if mapping is None else Path(mapping), _folders(library), limit, strict)
-    with _isolated():
+    with isolated():
         found = judge(Path(trace))
     return Validation(str(found.verdict), found.text, found.warnings, found.data, found.exit_code)
 
@@ -383,7 +381,7 @@ def linearize(
 
     limit = MAX_STEPS if max_steps is None else _require_integer("max_steps", max_steps)
     file, folders = None if mapping is None else Path(mapping), _folders(library)
-    with ORDER_LOCK:
+    with isolated():
         checker = HistoryChecker(os.fspath(spec), file, folders, dict(constants or {}), independent, strict, limit)
         return checker.check(Path(history))
 
@@ -583,7 +581,7 @@ def _run_plain(target: Target, request: Request) -> Result:
     from .report.explanation_json import explanation_object
     from .report.terminal import print_result
 
-    with _isolated():
+    with isolated():
         problem = _load(target, request)
         result, text = _run(problem, target, request, None), io.StringIO()
         print_result(text, result, target.name)
@@ -592,17 +590,6 @@ def _run_plain(target: Target, request: Request) -> Result:
             explanation=None if result.explanation is None else explanation_object(result.explanation),
             report=text.getvalue() + ("" if result.error is None else f"{result.error}\n"),
         )
-
-
-@contextmanager
-def _isolated() -> Iterator[None]:
-    """Run the block with its own order of strings, and restore the recursion limit, which loading a module raises."""
-    with StringOrder().installed():
-        recursion_limit = sys.getrecursionlimit()
-        try:
-            yield
-        finally:
-            sys.setrecursionlimit(recursion_limit)
 
 
 # --- arguments from Python --------------------------------------------------------------------------------------------

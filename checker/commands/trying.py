@@ -35,11 +35,14 @@ def _spec_options(command: click.decorators.FC) -> click.decorators.FC:
 
 
 def _open(spec: str | None, config: Path | None, library: Folders, constants: tuple[str, ...]) -> Session:
-    if spec is not None:
-        return Session.open(find_target(spec, config, library, Settings(constants)))
-    if config or library or constants:
-        raise click.UsageError("--config, --library and --constant cannot be used without --spec")
-    return Session.empty()
+    if spec is None:
+        if config or library or constants:
+            raise click.UsageError("--config, --library and --constant cannot be used without --spec")
+        return Session.empty()
+    session = Session.open(find_target(spec, config, library, Settings(constants)))
+    for warning in session.assumption_warnings():
+        click.echo(f"warning: {warning}", err=True)
+    return session
 
 
 @click.command(name="eval", short_help="Evaluate an expression.", context_settings={"ignore_unknown_options": True})
@@ -118,7 +121,7 @@ def replay_saved(
     The exit code is 12 if a state violates an invariant, or else 1 if the model does not allow a step, which may be the
     one that closes a loop. Fairness, action properties and temporal properties are not checked.
     """
-    session, trace = _open(target, config, library, constants), read_trace(file)
+    session, trace = Session.open(find_target(target, config, library, Settings(constants))), read_trace(file)
     with session.active():
         session.require_assumptions()
         add_watches(session.problem, watch)

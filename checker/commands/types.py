@@ -7,9 +7,7 @@ from pathlib import Path
 import click
 
 from ...model.types import infer_types
-from ...model.values import set_string_order
-from ..interpreted.program import Program
-from ..interpreted.startup import create_startup_strings
+from ..interpreted.open_model import OpenModel
 from ..report.types import types_lines, types_object
 from ..targets.catalog import find_target
 from ..targets.loading import load_problem
@@ -30,10 +28,10 @@ def show_types(
     require_output(json_file)
     found = find_target(target, config, library)
     problem = load_problem(found)
-    set_string_order(problem.strings)
-    program = Program(problem)
-    create_startup_strings(program)
-    types = infer_types(problem, program.constant_value, resolve=program.resolve)
+    model = OpenModel(problem).start()
+    for warning in model.assumption_warnings():
+        click.echo(f"warning: {warning}", err=True)
+    types = infer_types(problem, model.program.constant_value, resolve=model.program.resolve)
     if json_file != STANDARD_OUTPUT:
         for line in types_lines(problem, types, definitions=definitions):
             click.echo(line)

@@ -57,6 +57,7 @@ class Follower:
                 self._binder = Binder(validator.subject_for(trace), trace)
                 self._absent = list(validator.mapping.events)
             binder = self._binder
+            binder.subject.order.select()
             binder.trace = trace
             absent = absent_events(validator.mapping, trace)
             self._absent = [name for name in self._absent if name in absent]

@@ -20,7 +20,7 @@ from ...model.files import is_file
 from ...model.modules.loader import load_module
 from ...model.semantics.ir import Level
 from ...model.semantics.resolved import ResolvedModule
-from ...model.values import Domain, domain_of
+from ...model.values.order import ORDER_LOCK
 from ..interpreted.failures import prepared_interpreter
 from ..interpreted.program import State
 from .binding.events import Binder
@@ -152,7 +152,6 @@ class Validator:
         self._invariants: Invariants | None = None
         self._recorder: Recorder | None = None
         self._constants = ""
-        self._token: Domain | None = None
 
     def read(self, path: Path) -> Trace:
         """Read a trace file or log folder, as the mapping specifies. Raises InputError or TraceError."""
@@ -199,8 +198,8 @@ class Validator:
         """
         started = time.perf_counter()
         trace = self.prepared(trace, is_beginning=initial is None)
-        with prepared_interpreter():
-            subject = self.subject_for(trace)
+        subject = self.subject_for(trace)
+        with subject.active():
             binder = Binder(subject, trace)
             events = binder.events()
             warnings = binder.finish()
@@ -282,23 +281,16 @@ class Validator:
     def subject_for(self, trace: Trace) -> Subject:
         """Return the specification compiled with the trace's constants, reusing the previous compilation if possible.
 
-        Compiled values depend on the sort order of strings. That order is global to the process, and loading any model
-        resets it. So the specification is compiled again if another model was loaded since the previous call.
+        Its order of strings becomes the current one, so that the caller can report the values of a result.
         """
         is_legacy = self.mapping.legacy_for(trace.header.observed) is not None
         constants = json.dumps([trace.header.spec, trace.header.constants, is_legacy], sort_keys=True)
-        if self._subject is None or constants != self._constants or self._token is not string_order_token():
-            self._subject = Subject(self.module, self.mapping, trace)
-            self._constants, self._token = constants, string_order_token()
+        if self._subject is None or constants != self._constants:
+            with ORDER_LOCK, prepared_interpreter():
+                self._subject = Subject(self.module, self.mapping, trace)
+            self._constants = constants
+        self._subject.order.select()
         return self._subject
-
-
-def string_order_token() -> Domain:
-    """Return a marker object that is replaced whenever the process-wide sort order of strings is reset.
-
-    Comparing the results of two calls with `is` shows whether a reset happened between them.
-    """
-    return domain_of(frozenset(("",)))
 
 
 def _searched(search: Search, trace: Trace) -> Result:

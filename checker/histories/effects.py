@@ -288,6 +288,6 @@ class Effects:
             program = self._subject.program
             checked = checked_program(program)
             steps = self._subject.compiled(checked, step.action, step.given)
-            error = reproduced(failure, program, checked, lambda: [steps(state, step.values) for state in states])
+            error = reproduced(failure, program, lambda _: [steps(state, step.values) for state in states], checked)
             error.notes.append((f"in the step {step.title}", None if event is None else event.event.place()))
             raise error from failure

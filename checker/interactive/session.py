@@ -7,13 +7,12 @@ from __future__ import annotations
 
 from collections import deque
 from collections.abc import Callable, Hashable, Iterable, Iterator, Sequence
-from contextlib import contextmanager
 from functools import partial
 from typing import Any, TypeVar
 
 from ...model.build import build_problem, define
 from ...model.config import Expression, read_config
-from ...model.diagnostics import ConfigError, EvaluationError, InputError
+from ...model.diagnostics import EvaluationError, InputError
 from ...model.problem import NamedExpr, Problem
 from ...model.semantics import ir
 from ...model.semantics.ir import Level
@@ -24,12 +23,12 @@ from ...model.structs import Struct
 from ...model.syntax import tree
 from ...model.syntax.parser import parse_expression, parse_module
 from ...model.values.core import Value, written_out
-from ...model.values.order import StringOrder, rank_of, require_comparable, set_string_order
-from ..interpreted.failures import checked_program, false_assumption, prepared_interpreter, reproduced
+from ...model.values.order import isolated, rank_of, require_comparable
+from ..interpreted.failures import checked_program, prepared_interpreter, reproduced
+from ..interpreted.open_model import OpenModel
 from ..interpreted.program import Program, State
 from ..interpreted.runtime import EVALUATION_FAILURES
 from ..interpreted.search import UNNAMED_ACTION
-from ..interpreted.startup import create_startup_strings
 from ..results.check_result import Step
 from ..targets.catalog import Target
 from ..targets.loading import load_problem
@@ -58,7 +57,7 @@ class Reached(Struct):
     distinct: int
 
 
-class Session:
+class Session(OpenModel):
     """An open model. Call its methods, and work with its values, only inside `with session.active()`.
 
     States are passed with the steps that lead to them. Methods raise SpecError, with a place, if an evaluation fails.
@@ -66,16 +65,13 @@ class Session:
 
     def __init__(self, name: str, load: Callable[[], Problem]) -> None:
         self.name = name
-        self._order = StringOrder()
         self._compiled: dict[tuple[Hashable, bool], Callable[..., Any]] = {}
         self._expressions: dict[str, ir.Expr] = {}
         self._definitions: list[ir.Definition] = []
         """Keeps every resolved expression alive, because analyses cache their results by the `id` of a node."""
-        with self.active():
-            self.problem = load()
-            set_string_order(self.problem.strings)
-            self.program = Program(self.problem)
-            create_startup_strings(self.program)
+        with isolated(), prepared_interpreter():
+            super().__init__(load())
+            self.start()
             self._checked = checked_program(self.program)
         self.variables = tuple(variable.name for variable in self.problem.module.variables)
 
@@ -91,17 +87,6 @@ class Session:
         config = Source(EXPRESSION, "")
         return Session("Scratch", lambda: build_problem(resolve(root, {"Scratch": root}), read_config(config)))
 
-    @contextmanager
-    def active(self) -> Iterator[None]:
-        """Inside the block, use this model's order of strings, and make other threads wait. Blocks may be nested."""
-        with self._order.installed(), prepared_interpreter():
-            yield
-
-    def require_assumptions(self) -> None:
-        """Raise SpecError if an ASSUME is FALSE."""
-        if (assumption := false_assumption(self.program)) is not None:
-            raise ConfigError("this assumption is FALSE", assumption.span, hint="check the values of the constants")
-
     def _run(self, key: Hashable, compile_in: Callable[[Program], Callable[..., Any]], use: Callable[[Any], T]) -> T:
         """Compile a function once, and `use` it. After a failure, repeat both in checked code to locate the error."""
 
@@ -113,7 +98,7 @@ class Session:
         try:
             return run(self.program)
         except EVALUATION_FAILURES as failure:
-            raise reproduced(failure, self.program, self._checked, lambda: run(self._checked)) from None
+            raise reproduced(failure, self.program, run, self._checked) from None
 
     # --- expressions --------------------------------------------------------------------------------------------------
 

@@ -10,12 +10,11 @@ from __future__ import annotations
 
 from itertools import pairwise
 
-from ...model.diagnostics import SpecError
 from ...model.semantics import ir
 from ...model.structs import replace
 from ...model.values import is_function
 from ..results.check_result import Counterexample, Step
-from .failures import checked_program, reproduced
+from .failures import reproduced
 from .program import Program, State
 from .runtime import EVALUATION_FAILURES
 
@@ -46,13 +45,8 @@ class Alias:
         try:
             value = self._value(state, successor)
         except EVALUATION_FAILURES as failure:
-            return {**step.state, ERROR_FIELD: self._explained(failure, state, successor).message}
+            again = lambda checked: checked.compile_value(self.expr, action=True)(state, successor)  # noqa: E731
+            return {**step.state, ERROR_FIELD: reproduced(failure, self.program, again).message}
         if not is_function(value) or not all(type(key) is str for key in value[0]):
             return step.state
         return {name: value[position] for name, position in value[0].items()} or step.state
-
-    def _explained(self, failure: Exception, state: State, successor: State) -> SpecError:
-        checked = checked_program(self.program)
-        return reproduced(
-            failure, self.program, checked, lambda: checked.compile_value(self.expr, action=True)(state, successor)
-        )

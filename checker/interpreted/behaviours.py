@@ -252,7 +252,7 @@ class Behaviours:
                 self.failed_at = int(self.graph.sources[item]) if on_steps else item
                 test(item)
 
-        return reproduced(failure, self.program, checked, again)
+        return reproduced(failure, self.program, lambda _: again(), checked)
 
     # --- components of states -----------------------------------------------------------------------------------------
 

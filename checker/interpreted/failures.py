@@ -43,15 +43,18 @@ def checked_program(program: Program) -> Program:
     return Program(program.problem, checked=True, registers=program.registers)
 
 
-def reproduced(failure: Exception, program: Program, checked: Program, again: Callable[[], object]) -> SpecError:
+def reproduced(
+    failure: Exception, program: Program, again: Callable[[Program], object], checked: Program | None = None
+) -> SpecError:
     """Explain an exception of generated code: return an error that has a location in the specification.
 
-    `program` raised `failure`. `checked` is the same model, compiled with run-time checks on every operation. The
-    callback `again` repeats the failed evaluation in `checked`.
+    `program` raised `failure`. The callback `again` repeats the failed evaluation in the program that it gets: one with
+    run-time checks on every operation, which is new unless `checked` is given.
     """
+    checked = checked or checked_program(program)
     try:
         with program.registers.journal.silenced(repeats_files=True):
-            again()
+            again(checked)
     except SpecError as error:
         return _with_location(error, checked)
     except RecursionError as error:
@@ -84,8 +87,7 @@ def constant_value(program: Program, expr: ir.Expr) -> Value:
     try:
         return program.run_constant(expr, program.compile_value(expr, state=False), may_create_strings=True)
     except EVALUATION_FAILURES as failure:
-        checked = checked_program(program)
-        raise reproduced(failure, program, checked, lambda: checked.evaluate(expr)) from failure
+        raise reproduced(failure, program, lambda checked: checked.evaluate(expr)) from failure
 
 
 def false_assumption(program: Program, assumptions: Iterable[ir.Assumption] | None = None) -> ir.Assumption | None:

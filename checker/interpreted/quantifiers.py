@@ -9,7 +9,7 @@ from ...model.semantics import ir
 from ...model.values.core import Bool, Value
 from ...model.values.order import NewString, frozen_strings, ordered
 from ...model.values.sets import loops_in_order
-from .failures import checked_program, reproduced
+from .failures import reproduced
 from .program import Program, Values
 from .runtime import EVALUATION_FAILURES, components
 
@@ -52,7 +52,6 @@ def _elements(program: Program, expr: ir.Expr, values: Values) -> Sequence[Value
         found = program.evaluate(expr, values)
         return ordered(found) if loops_in_order(found) else tuple(found.loop_elements())
     except EVALUATION_FAILURES as failure:
-        checked = checked_program(program)
-        raise reproduced(failure, program, checked, lambda: ordered(checked.evaluate(expr, values))).located(
+        raise reproduced(failure, program, lambda checked: ordered(checked.evaluate(expr, values))).located(
             expr.span
         ) from failure

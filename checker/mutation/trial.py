@@ -17,7 +17,6 @@ from ..compiled.driver.budget import budget_of
 from ..compiled.driver.process import SearchFailed
 from ..compiled.driver.replay import EngineLimit, NotReplayable
 from ..engine.interface import Limits, Options, Simulation
-from ..interpreted.failures import prepared_interpreter
 from ..report.summary import Summary, summary_of
 from ..results.check_result import CheckResult, Verdict
 from ..runs.attempts import Attempts
@@ -89,10 +88,10 @@ class Trial:
         Raise SpecError if the original does not pass.
         """
         registers = self._run.program.registers
-        with prepared_interpreter(), registers.journal.restartable(), TemporaryDirectory(prefix="comitia-") as scratch:
+        with self._run.active(), registers.journal.restartable(), TemporaryDirectory(prefix="comitia-") as scratch:
             registers.files = ScratchFiles(registers.files, Path(scratch))
-            if self._run.check_assumptions() is not None:
-                raise InputError("an assumption is FALSE")
+            if (refused := self._run.check_assumptions()) is not None:
+                raise InputError("an assumption is FALSE", refused.violated_at)
             original, seconds = self._check_original(generated)
             if original is None or not self._has_passed(original):
                 raise InputError(f"it does not pass without a mutation: {_failure(original)}")

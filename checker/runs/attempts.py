@@ -42,7 +42,7 @@ class Attempts(EngineSearch):
                 from .checkpoints.compiled import adopt_string_order
 
                 self.name = COMPILED
-                adopt_string_order(self._run.program, checkpointing.resume)
+                adopt_string_order(self._run, checkpointing.resume)
 
     def false_assumption(self) -> ir.Assumption | None:
         violated = self._offloading.false_assumption()

@@ -36,11 +36,11 @@ def locate_failure(failure: Exception, program: Program, traversal: Search | Ran
     """
     checked = checked_program(program)
     if traversal is None:
-        return reproduced(failure, program, checked, lambda: compile_predicates(checked))
+        return reproduced(failure, program, compile_predicates, checked)
     program.registers.in_step = False
     with program.registers.searching(traversal):
         if traversal.pending is None or not traversal.examining:
-            return reproduced(failure, program, checked, lambda: _enumerate(checked, traversal.current_state))
+            return reproduced(failure, program, lambda _: _enumerate(checked, traversal.current_state), checked)
         return _locate_in_predicates(failure, program, checked, traversal, traversal.pending[0])
 
 
@@ -88,7 +88,7 @@ def _locate_in_predicates(
             in_property = False
             constraints()
 
-    error = reproduced(failure, program, checked, evaluate)
+    error = reproduced(failure, program, lambda _: evaluate(), checked)
     if isinstance(error, EvaluationError) and in_property:
         # If a property fails to evaluate on an initial state, TLC exits with the same code as for an error in Init.
         error.exit_code = EvaluationError.exit_code if state is None else PROPERTY_EXIT_CODE

@@ -14,19 +14,18 @@ from ...model.diagnostics import ConfigError, EvaluationError, InputError, Memor
 from ...model.problem import Possible, Problem
 from ...model.semantics import ir
 from ...model.structs import replace
-from ...model.values.order import set_string_order
 from ..analysis.apalache import stand_in_warnings
 from ..analysis.repeatable import unrepeatable_uses
 from ..codegen.coverage import Coverage
 from ..engine.interface import Interrupted, Limits, Observer, Options, Simulation
 from ..interpreted.canonical import Canonical
-from ..interpreted.failures import false_assumption, prepared_interpreter
+from ..interpreted.failures import false_assumption
 from ..interpreted.library import Registers
+from ..interpreted.open_model import OpenModel
 from ..interpreted.program import Program
 from ..interpreted.quantifiers import constant_truth, instances
 from ..interpreted.reduction import Exact, Identity, OrbitView, Symmetric, SymmetricView, View
 from ..interpreted.search import UNNAMED_ACTION, Search
-from ..interpreted.startup import create_startup_strings
 from ..interpreted.symmetry_group import Group, generating_set, lists_permutations, symmetry_group
 from ..interpreted.vacuity import Implication, implications, missing_arguments, vacuity_warnings
 from ..liveness.plan import Obligation, atoms, make_plan, soundness_warnings
@@ -91,7 +90,7 @@ class Engine:
 
 
 def _conclude(run: Run, work: Callable[[], CheckResult]) -> CheckResult:
-    with prepared_interpreter(), run.program.registers.journal.restartable():
+    with run.active(), run.program.registers.journal.restartable():
         try:
             result = work()
             return with_display_states(run.program, result)
@@ -103,11 +102,8 @@ def _conclude(run: Run, work: Callable[[], CheckResult]) -> CheckResult:
             return run.out_of_memory_result(error)
 
 
-class Run:
-    """One check of one model.
-
-    Creating a Run sets the order in which strings compare. That order is process-wide, so only one Run can be active.
-    """
+class Run(OpenModel):
+    """One check of one model."""
 
     first_early_check, early_growth = 20_000, 10
     """Temporal properties are checked during the search: first at 20,000 states, then at each tenfold increase."""
@@ -115,12 +111,12 @@ class Run:
     def __init__(
         self, problem: Problem, observer: Observer | None, options: Options, make_search: MakeSearch = EngineSearch
     ) -> None:
-        self.problem = problem
         self.options = options
         self.checkpointing = options.checkpointing
-        set_string_order(problem.strings)
         self._implications: list[Implication] = []
-        self.program = Program(problem, coverage=self._make_coverage(), registers=Registers(problem.seed or 0))
+        super().__init__(
+            problem, lambda _: Program(problem, coverage=self._make_coverage(), registers=Registers(problem.seed or 0))
+        )
         self.program.registers.constants = {}
         self._growth = GrowthWatch(self.program, observer)
         self.observer = None if observer is None else self._growth
@@ -244,7 +240,7 @@ class Run:
             return None
         self.search.prepare()
         self.warnings += stand_in_warnings(self.program)
-        create_startup_strings(self.program)
+        self.start()
         self._require_known_action()
         try:
             violated = self.search.false_assumption()

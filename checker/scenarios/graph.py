@@ -9,17 +9,16 @@ from typing import Any, NamedTuple
 from ...model.diagnostics import InputError, did_you_mean
 from ...model.problem import Problem
 from ...model.semantics import ir
-from ...model.values import Value, set_string_order, to_itf
+from ...model.values import Value, to_itf
 from ..conformance.binding.disjuncts import Occurrence
 from ..conformance.binding.subject import initial_states
 from ..conformance.binding.values import FIELD, renamed
 from ..conformance.mapping import NODE, OPEN, Alternative, Mapping, MappingError, Member
 from ..conformance.replay.choices import Choices
-from ..interpreted.failures import checked_program, reproduced
+from ..interpreted.failures import reproduced
 from ..interpreted.predicates import compile_predicates
 from ..interpreted.program import Program, State
 from ..interpreted.runtime import EVALUATION_FAILURES
-from ..interpreted.startup import create_startup_strings
 from .branches import Branch, split_next
 
 MAX_CACHED_STATES = 200_000
@@ -75,10 +74,10 @@ class Path(NamedTuple):
 class Graph:
     """The state graph of a model, explored on demand. The events named in `excluded` are left out."""
 
-    problem: Problem
+    program: Program
     mapping: Mapping
     excluded: Collection[str] = ()
-    program: Program = field(init=False)
+    problem: Problem = field(init=False)
     forms: list[EventForm] = field(init=False)
     constrained: set[EventForm] = field(default_factory=set)
     """The events of which a step was left out because it violates a constraint of the model."""
@@ -90,11 +89,9 @@ class Graph:
     """Specification value → its name in traces. This is the inverse of the `values` table of the trace mapping file."""
 
     def __post_init__(self) -> None:
+        self.problem = self.program.problem
         if self.problem.next is None:
             raise InputError("the model has no next-state action, so it has no scenarios")
-        set_string_order(self.problem.strings)
-        self.program = Program(self.problem)
-        create_startup_strings(self.program)
         self.program.compile_next(self.problem.next)
         self._choices = Choices(self.problem, self.program)
         predicates = compile_predicates(self.program)
@@ -157,9 +154,7 @@ class Graph:
             try:
                 return compiled(state)
             except EVALUATION_FAILURES as failure:
-                checked = checked_program(self.program)
-                again = lambda: checked.compile_test(predicate)(state)  # noqa: E731
-                raise reproduced(failure, self.program, checked, again) from failure
+                raise reproduced(failure, self.program, lambda one: one.compile_test(predicate)(state)) from failure
 
         return test
 
@@ -190,9 +185,8 @@ class Graph:
         """Return the successors under one step of an event, each with the action and its arguments."""
 
         def failed(failure: Exception, way: Occurrence) -> None:
-            checked = checked_program(self.program)
-            again = lambda: checked.compile_action(way.expr)(state, [].append)  # noqa: E731
-            raise reproduced(failure, self.program, checked, again) from failure
+            again = lambda checked: checked.compile_action(way.expr)(state, [].append)  # noqa: E731
+            raise reproduced(failure, self.program, again) from failure
 
         calls = [(branch.action, branch.expr) for branch in form.branches if branch.action is not None]
         found = {

@@ -11,7 +11,7 @@ from ...model.semantics.ir import Call, Level
 from ...model.values import model_value
 from ..conformance.binding.values import Reading
 from ..conformance.mapping import Mapping, mapping_beside, read_mapping
-from ..conformance.validation import string_order_token
+from ..interpreted.open_model import OpenModel
 from ..targets.catalog import Target
 from ..targets.loading import load_problem
 from ..targets.settings import defined_by_option
@@ -28,21 +28,17 @@ class Request:
     each_edge: bool = False
 
 
-class Model:
-    """A loaded model. Its values are valid until another model is loaded, which resets the order of strings."""
+class Model(OpenModel):
+    """An open model with its state graph."""
 
     def __init__(self, target: Target, mapping_file: FilePath | None, excluded: Collection[str]) -> None:
         """Raise SpecError if the model or the mapping is invalid."""
         mapping_file = mapping_file or mapping_beside(target.module)
         mapping = Mapping() if mapping_file is None else read_mapping(mapping_file)
-        problem = load_problem(target)
-        self.graph = Graph(problem, mapping, excluded)
-        self.reading = Reading(mapping, {name: model_value(name) for name in problem.model_values})
-        self._token = string_order_token()
-
-    @property
-    def is_valid(self) -> bool:
-        return self._token is string_order_token()
+        super().__init__(load_problem(target))
+        self.start().require_assumptions()
+        self.graph = Graph(self.program, mapping, excluded)
+        self.reading = Reading(mapping, {name: model_value(name) for name in self.problem.model_values})
 
     def paths(self, planner: Planner, request: Request) -> Iterator[Path]:
         if request.goal is not None:

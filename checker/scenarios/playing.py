@@ -22,7 +22,6 @@ from ...model.source import Source
 from ...model.values import Value, from_itf, show
 from ..conformance.binding.values import MISSING, Keys, look_up
 from ..conformance.mapping import NODE
-from ..interpreted.failures import prepared_interpreter
 from ..interpreted.program import State
 from ..results.plain_values import plain_value
 from .model import Model
@@ -70,7 +69,7 @@ class Scenario:
     steps: tuple[ScenarioStep, ...]
     _initial: int
     """The index of the initial state."""
-    _model: Callable[[], Model]
+    _model: Model
 
     def __str__(self) -> str:
         return self.name
@@ -108,15 +107,13 @@ def _require_run(method: Callable[..., Any], result: Any) -> None:
 @dataclass(slots=True)
 class _Player:
     scenario: Scenario
-    load: Callable[[], Model]
+    model: Model
     driver: Any
     played: list[ScenarioStep] = field(default_factory=list)
     ambiguity: str = ""
-    model: Model = field(init=False)
 
     def play(self, initial: int) -> int:
         __tracebackhide__ = True
-        self.model = self.load()
         graph = self.model.graph
         self._require_methods()
         states = graph.initial()
@@ -139,7 +136,7 @@ class _Player:
     def _outcomes(self, states: list[State], step: ScenarioStep) -> list[list[State]]:
         """Return the successors of each state under the step."""
         graph = self.model.graph
-        with prepared_interpreter():
+        with self.model.active():
             return [[move.after for move in graph.outcomes(state, step.event, step.fields)] for state in states]
 
     def _method(self, event: str) -> Any:
@@ -171,8 +168,6 @@ class _Player:
             error.add_note("\n".join(["Steps played:", *self._listing()]))
             raise
         _require_run(method, result)
-        if not self.model.is_valid:
-            raise RuntimeError("the driver loaded another model while a scenario was playing")
         return result
 
     def _listing(self) -> Iterator[str]:
@@ -196,7 +191,7 @@ class _Player:
                 f"the driver begins in another initial state than {self.scenario.name}, and {planned} is impossible "
                 "there; give it a method start(self, state)"
             )
-        with prepared_interpreter():
+        with self.model.active():
             steps = [ScenarioStep.of(move.form.name, move.fields) for move in self.model.graph.moves(states[0])]
         possible = (step for step in steps if callable(self._method(step.event)) and all(self._outcomes(states, step)))
         found = min(possible, key=self.played.count, default=None)
@@ -213,17 +208,18 @@ class _Player:
         reported = self._call(self.driver.state)
         if not isinstance(reported, Mapping) or not reported:
             raise TypeError(f"state() must return a dict with at least one variable, not {reported!r}")
-        observed = [(text, *self._observation(text, value)) for text, value in reported.items()]
-        differences = [
-            [
-                (text, expected, value)
-                for text, index, keys, value in observed
-                if (expected := look_up(state[index], keys)) != value
+        with self.model.active():
+            observed = [(text, *self._observation(text, value)) for text, value in reported.items()]
+            differences = [
+                [
+                    (text, expected, value)
+                    for text, index, keys, value in observed
+                    if (expected := look_up(state[index], keys)) != value
+                ]
+                for state in states
             ]
-            for state in states
-        ]
-        if all(differences):
-            raise Mismatch("\n".join(self._report(min(differences, key=len), len(states))))
+            if all(differences):
+                raise Mismatch("\n".join(self._report(min(differences, key=len), len(states))))
         return [state for state, different in zip(states, differences, strict=True) if not different]
 
     def _observation(self, text: str, value: Any) -> tuple[int, Keys, Value]:

@@ -10,6 +10,7 @@ from typing import TYPE_CHECKING
 from ...model.diagnostics import InputError
 from ...model.structs import replace
 from ...model.values import from_itf
+from ...model.values.order import isolated
 from ..interpreted.failures import prepared_interpreter
 from ..results.plain_values import plain_value
 from ..targets.catalog import Target
@@ -28,19 +29,10 @@ class Scenarios:
     """The scenarios of one model. `comitia.scenarios` creates it, and docs/scenarios.md describes it."""
 
     def __init__(self, target: Target, mapping: FilePath | None, excluded: Collection[str]) -> None:
-        # The model may be loaded again after a test has changed the working directory.
+        # The model may read a file after a test has changed the working directory.
         library = tuple(folder.absolute() for folder in target.library)
-        target = replace(target, module=target.module.absolute(), config=target.config.absolute(), library=library)
-        self._arguments = target, mapping and mapping.absolute(), excluded
-        self._model: Model | None = None
-        self._loaded()
-
-    def _loaded(self) -> Model:
-        """Return the model. Load it again if another model has been loaded since, for example by another test."""
-        if self._model is None or not self._model.is_valid:
-            with prepared_interpreter():
-                self._model = Model(*self._arguments)
-        return self._model
+        with isolated(), prepared_interpreter():
+            self._model = Model(replace(target, module=target.module.absolute(), library=library), mapping, excluded)
 
     def generate(
         self,
@@ -60,9 +52,9 @@ class Scenarios:
             raise ValueError("count, length and max_states must be at least 1")
         if edges and (goal is not None or count is not None):
             raise ValueError("edges cannot be combined with goal or count")
-        model = self._loaded()
-        planner, request = Planner(model.graph, seed, length, max_states), Request(goal, count, edges)
-        with prepared_interpreter():
+        model = self._model
+        with model.active():
+            planner, request = Planner(model.graph, seed, length, max_states), Request(goal, count, edges)
             paths = list(model.paths(planner, request))
         messages = list(shortfalls(planner, request, len(paths)))
         if not paths:
@@ -83,9 +75,10 @@ class Scenarios:
 
         if length < 1:
             raise ValueError("length must be at least 1")
-        graph = self._loaded().graph
-        if not any(map(graph.moves, graph.initial())):
-            raise InputError("there is no scenario: no event is possible in an initial state")
+        graph = self._model.graph
+        with self._model.active():
+            if not any(map(graph.moves, graph.initial())):
+                raise InputError("there is no scenario: no event is possible in an initial state")
         starts = strategies.integers(0, len(graph.initial()) - 1)
         # Hypothesis prefers short lists. Drawing the number of steps first gives long scenarios too.
         steps = strategies.integers(1, length).flatmap(
@@ -99,10 +92,10 @@ class Scenarios:
         return scenario()
 
     def _decoded(self, start: int, drawn: list[bytes]) -> Path:
-        graph = self._loaded().graph
+        graph = self._model.graph
         state = graph.initial()[start]
         path = Path(state, [])
-        with prepared_interpreter():
+        with self._model.active():
             for event, choice in drawn:
                 if moves := graph.moves(state):
                     # An impossible event is replaced by the next possible one, so that scenarios stay long.
@@ -114,8 +107,9 @@ class Scenarios:
         return path
 
     def _scenario(self, name: str, path: Path) -> Scenario:
-        graph = self._loaded().graph
+        graph = self._model.graph
         pairs = zip(graph.problem.module.variables, path.start, strict=True)
-        start = {variable.name: plain_value(from_itf(graph.data(value))) for variable, value in pairs}
-        steps = tuple(ScenarioStep.of(move.form.name, move.fields) for move in path.moves)
-        return Scenario(name, start, steps, graph.initial().index(path.start), self._loaded)
+        with self._model.active():
+            start = {variable.name: plain_value(from_itf(graph.data(value))) for variable, value in pairs}
+            steps = tuple(ScenarioStep.of(move.form.name, move.fields) for move in path.moves)
+        return Scenario(name, start, steps, graph.initial().index(path.start), self._model)

@@ -131,5 +131,5 @@ def failure_of(program: Program, evaluate: Callable[[Program], object]) -> SpecE
     try:
         evaluate(checked)
     except EVALUATION_FAILURES as failure:
-        return reproduced(failure, checked, checked, lambda: evaluate(checked))
+        return reproduced(failure, checked, evaluate, checked)
     return None

@@ -11,6 +11,7 @@ Source: the `compareTo` methods in tlc2/value/impl, and util/UniqueString.
 from __future__ import annotations
 
 import itertools
+import sys
 from collections.abc import Iterable, Iterator
 from contextlib import contextmanager
 from contextvars import ContextVar
@@ -74,44 +75,60 @@ Equal values of these kinds are interchangeable, so the elements themselves are 
 _orders: dict[frozenset[Value], Order] = {}
 _keys: dict[Value, object] = {}
 interned_domains: dict[frozenset[Value], Any] = {}
-"""The interned function domains, by key set. They store their keys sorted, so a new string order clears this table."""
+"""The interned function domains, by key set. They store their keys sorted, so each string order has its own table."""
 CACHE_LIMIT = 200_000
 """A cache is emptied when it reaches this many entries."""
 ORDER_LOCK = RLock()
 """Held by the thread that works with TLA+ values, because the order of strings is process-wide."""
 
 
-def set_string_order(names: Iterable[str]) -> None:
-    """Reset the order of strings and model values for a new model.
-
-    Those in `names` come first, in that order. Any others follow in the order in which they appear later.
-    """
-    _rank.clear()
-    _sorted.clear()
-    _orders.clear()
-    _keys.clear()
-    interned_domains.clear()
-    for name in names:
-        rank_of(name)
-
-
 class StringOrder:
-    """A private order of strings, with the caches that depend on it, for a model that stays open while others run."""
+    """The order of strings of one model, with the caches that depend on it."""
 
-    def __init__(self) -> None:
-        self._tables: tuple[dict[Any, Any], ...] = ({}, {}, {}, {}, {})
+    def __init__(self, tables: tuple[dict[Any, Any], ...] = ()) -> None:
+        self._tables = tables or ({}, {}, {}, {}, {})
+
+    def reset(self, names: Iterable[str]) -> None:
+        """Put `names` first, in that order. Any others follow in the order in which they appear later."""
+        for table in self._tables:
+            table.clear()
+        self._tables[0].update(zip(dict.fromkeys(names), itertools.count()))
+
+    def select(self) -> None:
+        """Make this the current order."""
+        global _rank, _sorted, _orders, _keys, interned_domains
+        with ORDER_LOCK:
+            _rank, _sorted, _orders, _keys, interned_domains = self._tables
 
     @contextmanager
     def installed(self) -> Iterator[None]:
         """Use this order inside the block, then restore the previous one. Other threads wait for the block to end."""
-        global _rank, _sorted, _orders, _keys, interned_domains
         with ORDER_LOCK:
-            previous = _rank, _sorted, _orders, _keys, interned_domains
+            previous = StringOrder((_rank, _sorted, _orders, _keys, interned_domains))
             try:
-                _rank, _sorted, _orders, _keys, interned_domains = self._tables
+                self.select()
                 yield
             finally:
-                _rank, _sorted, _orders, _keys, interned_domains = previous
+                previous.select()
+
+
+def set_string_order(names: Iterable[str]) -> StringOrder:
+    """Create and select the order of strings and model values for a new model. Other models keep theirs."""
+    order = StringOrder()
+    order.reset(names)
+    order.select()
+    return order
+
+
+@contextmanager
+def isolated() -> Iterator[None]:
+    """Restore the current order of strings after the block, and the recursion limit, which loading a module raises."""
+    with StringOrder().installed():
+        recursion_limit = sys.getrecursionlimit()
+        try:
+            yield
+        finally:
+            sys.setrecursionlimit(recursion_limit)
 
 
 def rank_of(name: str) -> int:

@@ -17,10 +17,10 @@ from ....model.semantics.resolved import ResolvedModule
 from ....model.source import Source, Span
 from ....model.syntax.parser import parse_expression
 from ....model.values import Value, expanded, from_itf, set_string_order, show
-from ...interpreted.failures import checked_program, false_assumption, reproduced
+from ...interpreted.failures import false_assumption, reproduced
+from ...interpreted.open_model import OpenModel
 from ...interpreted.program import Program, State
 from ...interpreted.runtime import EVALUATION_FAILURES
-from ...interpreted.startup import create_startup_strings
 from ..conditions import STRING
 from ..logs.placeholders import unmarked, with_marks_replaced
 from ..mapping import OBSERVED, Mapping, MappingError
@@ -141,13 +141,11 @@ def initial_states(program: Program, init: ir.Expr | None = None) -> list[State]
     try:
         program.compile_init(init)(found.append)
     except EVALUATION_FAILURES as failure:
-        checked = checked_program(program)
-        again = lambda: checked.compile_init(init)([].append)  # noqa: E731
-        raise reproduced(failure, program, checked, again) from failure
+        raise reproduced(failure, program, lambda checked: checked.compile_init(init)([].append)) from failure
     return list(dict.fromkeys(state for state, _ in found))
 
 
-class Subject:
+class Subject(OpenModel):
     """The specification that a trace is validated against, compiled with that trace's constants."""
 
     def __init__(self, module: ResolvedModule, mapping: Mapping, trace: Trace) -> None:
@@ -161,13 +159,12 @@ class Subject:
         self._legacy = mapping.legacy_for(trace.header.observed)
         if self._legacy is not None:
             self.warnings.append(self._legacy.warning)
-        set_string_order([*constants.identifiers, *module.strings])
+        order = set_string_order([*constants.identifiers, *module.strings])
         self.reading = Reading(mapping, constants.model_values)
         self._names = frozenset(constants.identifiers)
         """The strings and model values that occur in the constants, such as names of nodes and clients."""
-        self.problem = build_problem(module, self._config(trace, constants))
-        self.program = TraceProgram(self.problem)
-        create_startup_strings(self.program)
+        super().__init__(build_problem(module, self._config(trace, constants)), TraceProgram, order)
+        self.start()
         self._check_assumptions(trace)
         self._beginning: ir.Expr | None = None
         self._calls = CallGraph(self.problem)

@@ -320,7 +320,7 @@ class Invariants:
         try:
             return whole(*states)
         except EVALUATION_FAILURES:
-            raise reproduced(failure, program, checked, lambda: whole(*states)) from failure
+            raise reproduced(failure, program, lambda _: whole(*states), checked) from failure
 
     # --- parts --------------------------------------------------------------------------------------------------------
 

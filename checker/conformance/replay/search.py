@@ -513,4 +513,4 @@ class Search:
         """
         checked = checked_program(self.subject.program)
         steps = self.subject.compiled(checked, step.action, step.given)
-        return reproduced(failure, self.subject.program, checked, lambda: steps(state, step.values))
+        return reproduced(failure, self.subject.program, lambda _: steps(state, step.values), checked)

@@ -9,7 +9,6 @@ from dataclasses import replace
 from pathlib import PurePath
 
 from ....model.diagnostics import SpecError
-from ...interpreted.failures import prepared_interpreter
 from ...interpreted.program import State
 from ...page.run import MAX_FRAMES, Frame, Mark, Run
 from ..binding.events import Step
@@ -27,7 +26,7 @@ def trace_run(run: Run, result: Result, search: Search) -> Run:
     ends = [(search.findings.deepest, refusal.start if refusal else state) for state in frontier[:1]]
     if violation is not None:
         ends.insert(0, (violation.events, tuple(violation.values.values())))
-    with prepared_interpreter():
+    with search.subject.active():
         reached = next((end for end in ends if rows.replay(end)), None)
     event = result.refused
     if reached and event is not None and (violation is None or reached is not ends[0]):

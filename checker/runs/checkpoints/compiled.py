@@ -22,13 +22,12 @@ from typing import Any
 
 from ....model.diagnostics import InputError
 from ....model.problem import Problem
-from ....model.values.order import set_string_order
 from ...codegen.optimisations import DISABLE_VARIABLE
 from ...compiled.driver.process import CheckpointArguments, Renumbered
 from ...compiled.generate.unit import Unit
 from ...compiled.optimise.layouts import Layouts
 from ...engine.interface import COMPILED, Checkpointing, Options
-from ...interpreted.program import Program
+from ...interpreted.open_model import OpenModel
 from .header import (
     FILE,
     check_header,
@@ -68,13 +67,13 @@ UNRECORDED_FILES = (
 )
 
 
-def adopt_string_order(program: Program, folder: Path) -> None:
+def adopt_string_order(model: OpenModel, folder: Path) -> None:
     """Make strings compare in the same order as in the search that wrote the checkpoint in `folder`.
 
     Do nothing if that would change the relative order of the specification's string literals. Call this before anything
     is evaluated. Raise InputError if the checkpoint is unreadable or belongs to another model.
     """
-    problem, header = program.problem, read_header(folder / FILE)
+    problem, header = model.problem, read_header(folder / FILE)
     check_header(header, folder / FILE, COMPILED, problem, {}, b"")
     stored = header["strings"]
     # Checkpoint formats 2 and 3 do not record the order of the strings that were created at run time, so leave those
@@ -82,8 +81,8 @@ def adopt_string_order(program: Program, folder: Path) -> None:
     if not has_names(header):
         stored = stored[: len(stored) - len(computed_strings(stored, problem))]
     adopted = list(dict.fromkeys([*stored, *problem.strings]))
-    if is_in_same_order(literal_strings(program), adopted, problem.strings):
-        set_string_order(adopted)
+    if is_in_same_order(literal_strings(model.program), adopted, problem.strings):
+        model.order.reset(adopted)
 
 
 class Checkpoints:

@@ -2,8 +2,8 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterable, Iterator, Mapping
-from contextlib import contextmanager
+from collections.abc import Callable, Iterable, Mapping
+from contextlib import AbstractContextManager
 from dataclasses import dataclass, replace
 from functools import reduce
 from typing import Any, NamedTuple
@@ -15,10 +15,8 @@ from ....model.semantics.names import free_names
 from ....model.semantics.operators import LANGUAGE_OPERATORS
 from ....model.source import Span
 from ....model.values.core import Value
-from ....model.values.order import ORDER_LOCK, set_string_order
-from ...interpreted.failures import prepared_interpreter
+from ...interpreted.open_model import OpenModel
 from ...interpreted.program import Program
-from ...interpreted.startup import create_startup_strings
 from ..circuit import NO, YES, Assignment, Lit
 from ..parts import conjuncts_of
 from .actions import Evaluator, Way
@@ -30,14 +28,9 @@ from .space import Space
 from .values import Bounds, Guarded, State
 
 
-@contextmanager
-def prepared(problem: Problem) -> Iterator[Program]:
-    """Install a model's order of strings, and yield its interpreter. An `Encoder` must be used inside the block."""
-    with ORDER_LOCK, prepared_interpreter():
-        set_string_order(problem.strings)
-        program = Program(problem)
-        create_startup_strings(program)
-        yield program
+def prepared(problem: Problem) -> AbstractContextManager[Program]:
+    """Open a model for a `with` block, inside which an `Encoder` must be used."""
+    return OpenModel(problem).start().active()
 
 
 class Formula(NamedTuple):
