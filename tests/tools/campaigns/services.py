@@ -28,6 +28,7 @@ def _parse() -> argparse.Namespace:
     upgrades = parser.add_mutually_exclusive_group()
     upgrades.add_argument("--no-upgrade", action="store_true", help="do not load the earlier releases")
     upgrades.add_argument("--upgrade", choices=PREVIOUS_COMMITS, help="begin every run with this release")
+    parser.add_argument("--classes", action="store_true", help="run a class, and change its code")
     parser.add_argument("--promises", action="store_true", help="run the cases of promises.py")
     parser.add_argument("--replacements", action="store_true", help="run the cases of replacements.py; not for Raft")
     parser.add_argument("--until-failure", action="store_true", help="stop at the first seed that fails")
@@ -41,6 +42,9 @@ def _parse() -> argparse.Namespace:
         arguments.protocols = arguments.protocols or [name for name in PROTOCOLS if name != "raft"]
         arguments.no_upgrade = True
     arguments.no_upgrade |= arguments.promises
+    if arguments.classes and (arguments.promises or arguments.replacements or arguments.upgrade == PREVIOUS_COMMITS[0]):
+        parser.error(f"--classes excludes --promises, --replacements and the release {PREVIOUS_COMMITS[0]}")
+    arguments.no_upgrade |= arguments.classes and not arguments.upgrade
     return arguments
 
 
@@ -82,6 +86,7 @@ def main() -> int:
             arguments.revert,
             arguments.replacements,
             checks_promise=arguments.promises,
+            runs_class=arguments.classes,
             always_upgrades=bool(arguments.upgrade),
         )
         gc.freeze()

@@ -8,6 +8,8 @@ import shutil
 from collections.abc import Callable, Iterable
 from pathlib import Path
 
+from comitia.impl.runtime.errors import WrongCode
+
 from .loop import Process
 from .releases import Release
 from .traces import around
@@ -58,6 +60,8 @@ class Host:
         self.replica = self.machine = None
         self.error: Exception | None = None
         self.may_refuse = False
+        self.program: Callable[[Release], object] | None = None
+        """Makes the instance of a class to run in place of the store."""
         self.next_command_seconds = 0.0
         self._world = world
         self._must_stop = asyncio.Event()
@@ -112,7 +116,10 @@ class Host:
         try:
             self.machine = self.release.keyvalue.KeyValueStore()
             around(self.machine, "apply", self._apply)
-            replica = runtime.open_replica(self.file, self.name, self.machine, **self.options)
+            machine = self.machine if self.program is None else self.program(self.release)
+            replica = runtime.open_replica(self.file, self.name, machine, **self.options)
+            if self.program is not None and hasattr(runtime, "version"):
+                self.machine = replica._admission.checked.coordinated_store
             process.cluster = json.loads(self.file.read_bytes())["cluster"]
             await replica.start()
             self.replica = replica
@@ -122,7 +129,9 @@ class Host:
         except runtime.ServiceError as error:
             self.error = error
             self._world.note(f"exits: {error}")
-            is_refusal = self.may_refuse and isinstance(error, runtime.StorageRefused | runtime.StorageDamaged)
+            is_refusal = self.may_refuse and isinstance(
+                error, runtime.StorageRefused | runtime.StorageDamaged | WrongCode
+            )
             if not is_refusal and "No space left" not in str(error):
                 self._world.loop.errors.append(Failure(f"{self.name} has stopped: {error!r}"))
         except Exception as error:

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from comitia.impl.runtime.bundler import Bundler
+from comitia.impl.runtime.classes.history import History
 from comitia.impl.runtime.client import Client
 from comitia.impl.runtime.coordination import Coordination
 from comitia.impl.runtime.storage.lineage import Lineage
@@ -37,7 +38,14 @@ def _follow_the_wall_clock() -> None:
     Coordination.start_timers = lambda _self: None
 
 
+def _trust_the_replay() -> None:
+    """Do not compare a replay with the recorded results and state."""
+    History._compare = lambda _self: None
+    History.has_records = False
+
+
 REVERTS = {
+    "edited-classes": _trust_the_replay,
     "forked-clients": _trust_copies,
     "stepped-clocks": _follow_the_wall_clock,
     "wiped-members": _accept_any_folder,

@@ -15,6 +15,7 @@ from pathlib import Path
 import msgspec
 from comitia.impl.protocols import BYZANTINE
 
+from .classes import ClassDeployment, Developer
 from .deployment import Deployment
 from .hosts import Failure
 from .leases_trace import LeasesRecorder
@@ -26,6 +27,7 @@ from .reverted import REVERTS
 from .sessions_trace import SessionsRecorder
 from .thresholds import lower_thresholds
 from .traces import validate_traces
+from .version_trace import VersionTrace
 from .world import World, use_cheap_signatures
 
 UPGRADE_SHARE = 0.15
@@ -43,6 +45,7 @@ class Settings:
     disturbs_replacement: bool = False
     checks_promise: bool = False
     always_upgrades: bool = False
+    runs_class: bool = False
 
 
 @dataclass
@@ -74,7 +77,8 @@ def run_seed(protocol: str, seed: int, settings: Settings, *, is_verbose: bool =
         if not result.exists():
             return Outcome(protocol, seed, f"the run has ended without a result, with status {status}")
         outcome, began = msgspec.json.decode(result.read_bytes(), type=Outcome), time.process_time()
-        if not (outcome.failure or settings.revert):  # A reverted fix must show in what the clients see.
+        # A reverted fix must show in what the clients see. An edited class runs too briefly for that.
+        if not outcome.failure and (settings.runs_class or not settings.revert):
             outcome.failure = validate_traces(Path(folder))
         outcome.cpu_seconds += time.process_time() - began
         return outcome
@@ -96,9 +100,17 @@ def _simulate(protocol: str, seed: int, settings: Settings, folder: Path, is_ver
         REVERTS[settings.revert]()
     # The recorders cannot see into an earlier release.
     is_signed, failure = protocol in BYZANTINE, ""
-    recorders = () if is_upgrade else (SessionsRecorder(world, is_signed), LeasesRecorder(world, 1 + is_signed))
+    cluster = (ClassDeployment if settings.runs_class else Deployment)(world, protocol, first, settings.current)
+    versions = VersionTrace(cluster) if settings.runs_class and not is_upgrade else None
+    recorders = (
+        ()
+        if is_upgrade
+        else (versions,)
+        if versions
+        else (SessionsRecorder(world, is_signed), LeasesRecorder(world, 1 + is_signed))
+    )
     try:
-        world.loop.run(world.operator, _scenario(Deployment(world, protocol, first, settings.current), seed, settings))
+        world.loop.run(world.operator, _scenario(cluster, seed, settings, versions))
     except Failure as error:
         failure = str(error)
     except Exception as error:
@@ -118,10 +130,12 @@ def _give_up(_signal: int, _frame: object) -> None:
     raise Failure(f"the run takes more than {MAX_CPU_SECONDS} s of CPU time")
 
 
-async def _scenario(cluster: Deployment, seed: int, settings: Settings) -> None:
+async def _scenario(cluster: Deployment, seed: int, settings: Settings, versions: VersionTrace | None) -> None:
     await cluster.create()
     if settings.disturbs_replacement:
         await disturb_replacement(cluster, seed)
+    elif settings.runs_class:
+        await Developer(cluster, versions).work()
     elif settings.checks_promise:
         await check_promise(cluster, seed)
     else:

@@ -89,3 +89,15 @@ def test_the_promises_of_sessions_and_leases(tmp_path, protocol):
 def test_a_rolling_upgrade_loses_nothing(tmp_path, commit):
     outcomes = simulate(tmp_path / "out", "raft", "pbft", "--upgrade", commit)
     assert [(one["failure"], one["counts"]["upgrade"] >= 3) for one in outcomes] == [("", True)] * 2
+
+
+@pytest.mark.slow
+def test_classes_change_their_code(tmp_path):
+    outcomes = simulate(tmp_path / "out", "raft", "pbft", "--classes", "--count", "2")
+    assert [outcome["failure"] for outcome in outcomes] == [""] * 4
+
+
+@pytest.mark.full
+def test_the_trace_shows_an_unchecked_replay(tmp_path):
+    words = "raft", "--classes", "--count", "100", "--revert", "edited-classes", "--until-failure"
+    assert "does not conform" in simulate(tmp_path / "out", *words)[-1]["failure"]

@@ -1,0 +1,132 @@
+"""Records what the members' classes do, as events of specs/service/Versions.tla. A position is a count of commands."""
+
+from __future__ import annotations
+
+from collections import Counter
+
+import msgspec
+from comitia.impl.runtime.classes.history import History, Replayed
+from comitia.impl.runtime.classes.service import SWITCH, Service
+from comitia.impl.runtime.errors import WrongCode
+
+from .deployment import Deployment
+from .loop import CURRENT
+from .traces import around, set_of, write_trace
+
+MAX_VERSION = 3
+WRONG = 0
+
+
+def _position(service: Service) -> int:
+    return service.progress.commands if service.is_extended else 0
+
+
+class VersionTrace:
+    """Wraps the methods of `Service` and `History`, for the rest of the real process."""
+
+    def __init__(self, cluster: Deployment) -> None:
+        self.events: list[dict] = []
+        self._cluster = cluster
+        self._length = 0
+        self._positions: dict[int, int] = {}
+        self._running: set[str] = set()
+        self._stopped: set[str] = set()
+        self._recorded: Counter[str] = Counter()
+        self._histories: dict[str, History] = {}
+        self._edits = {0}
+        # The events of a rehearsal count only if it is refused. It may guess wrongly at undecided commands.
+        self._rehearsed: list[dict] = []
+        for kind, name, wrapper in (
+            (History, "rewind", self._start),
+            (History, "record", self._record),
+            (Service, "_count", self._apply),
+            (Service, "load", self._load),
+            (Service, "save_in_parts", self._save),
+        ):
+            around(kind, name, wrapper)
+
+    def write(self) -> None:
+        """Write the trace into the folder of the run."""
+        sets = {"Member": set_of(self._cluster.hosts), "First": set_of((1, 2)), "Edit": set_of(self._edits)}
+        constants = {"MaxVersion": MAX_VERSION, "MaxLog": self._length, **sets}
+        write_trace(self._cluster.world.folder / "class", "Versions", constants, self.events)
+
+    def last_recorded_call(self, name: str) -> int | None:
+        """Return the last call that a member had applied, if it has stopped cleanly."""
+        calls = [call for call, position in self._positions.items() if position <= self._recorded[name]]
+        return calls[-1] if calls and name in self._stopped else None
+
+    def _emit(self, action: str, service: Service | None = None, observed: dict | None = None, **arguments) -> None:
+        name, observed = CURRENT.get().host, observed or {}
+        if service is not None:
+            observed |= {
+                f'Len(state["{name}"].trail)': _position(service),
+                f'state["{name}"].version': service.version,
+                f'state["{name}"].first': service.instance.first,
+            }
+        events = self._rehearsed if self._histories[name].is_rehearsing else self.events
+        events.append({"action": action, "args": {"m": name, **arguments}, "obs": observed})
+
+    def _start(self, rewind, history: History, state: bytes | None) -> None:
+        rewind(history, state)
+        name = CURRENT.get().host
+        self._histories[name], self._rehearsed = history, []
+        if name in self._running:
+            self._emit("Crash")
+        self._running.add(name)
+        self._stopped.discard(name)
+        program = self._cluster.hosts[name].program
+        self._edits.add(edit := self._positions.get(program.edited, 0))
+        self._emit("Start", oldest=program.oldest, latest=program.latest, f=program.first, edit=edit)
+
+    def _apply(self, count, service: Service, command: bytes, result: bytes) -> None:
+        name = CURRENT.get().host
+        try:
+            count(service, command, result)
+        except Replayed:
+            # The rehearsal has passed, so the real replay must reach the same position.
+            raise
+        except WrongCode:
+            self._emit("Refuse")
+            self.events += self._rehearsed
+            self._running.discard(name)
+            raise
+        position, is_switch = _position(service), command.startswith(SWITCH)
+        call = msgspec.msgpack.decode(command)[1]["call"] if command and not is_switch else None
+        if position > self._length:
+            self._length = position
+            if is_switch:
+                self.events.append(
+                    {"action": "Propose", "args": {"v": msgspec.msgpack.decode(command[len(SWITCH) :])[0]}}
+                )
+            else:
+                self.events.append({"action": "Submit"})
+            if call is not None:
+                self._positions[call] = position
+        if position:
+            effect = service.version if call is None else service.instance.calls[call]
+            self._emit("Apply", service, {f'state["{name}"].trail[{position}]': effect})
+
+    def _load(self, load, service: Service, state: bytes) -> None:
+        load(service, state)
+        if _position(service):
+            self._emit("Load", service)
+
+    def _save(self, save, service: Service):
+        # Byzantine members save during a replay too. Such a state counts only if others sign the same bytes.
+        is_vote = self._cluster.is_byzantine and self._histories[CURRENT.get().host].is_replaying
+        if _position(service) and not is_vote:
+            self._emit("Save", service)
+        return save(service)
+
+    def _record(self, record, history: History, *, is_last: bool = False) -> None:
+        record(history, is_last=is_last)
+        name, service = CURRENT.get().host, history.service
+        is_recorded = history._records and history._records[-1].progress == service.progress
+        if is_recorded and _position(service) != self._recorded[name]:
+            self._recorded[name] = _position(service)
+            self._emit("Record", observed={f'Len(recorded["{name}"].trail)': _position(service)})
+        if is_last and not history.is_replaying:
+            self._emit("Stop")
+            self._running.discard(name)
+            self._stopped.add(name)
