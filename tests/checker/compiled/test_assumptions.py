@@ -83,7 +83,7 @@ Next == x' \in Table[3]
         (r"ASSUME \A a \in 0..9 : 1 \div a >= 0", Verdict.ERROR),
         (r"ASSUME CHOOSE a \in 1..9 : TRUE", Verdict.ERROR),
         (r"ASSUME \A a \in 60..70 : 2^a > 0", Verdict.PASS),
-        ('ASSUME TLCGet("distinct") = 0', Verdict.ERROR),
+        ("ASSUME TLCGet(1) = 0", Verdict.ERROR),
     ],
 )
 def test_the_interpreter_decides_everything_else(tmp_path, more, verdict):
