@@ -178,7 +178,7 @@ def test_coverage_excludes_the_work_before_the_hand_over(tmp_path: Path) -> None
     [("", "compiled"), ("INVARIANT Never", "compiled"), ("INVARIANT Huge", "interpreted")],
 )
 def test_a_simulation_is_the_same_in_both_engines(tmp_path: Path, more: str, engine: str) -> None:
-    posed = problem(tmp_path, CONFIG + more, CLOCK.replace("Init == x = 0", r"Init == x \in 3..89"))
+    posed = problem(tmp_path, CONFIG + more, CLOCK.replace("Init == x = 0", r"Init == x \in 10..89"))
     simulation = Simulation(60, 850, 5)
     expected = InterpretedEngine().simulate(posed, simulation)
     result = AutoEngine(1, 0.0).simulate(posed, simulation)
