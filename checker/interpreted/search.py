@@ -251,7 +251,7 @@ class Search(Struct, frozen=False):
 
     @allows_handover(True)
     def _initial_states(self, enumerate_init: Callable[..., None]) -> None:
-        enumerate_init(self._examine_initial)
+        _enumerate(enumerate_init, self._examine_initial)
         self.program.registers.begin_worker(0)
 
     def _examine_initial(self, found: tuple[State, int]) -> None:
@@ -350,7 +350,7 @@ class Search(Struct, frozen=False):
                 self._require(broken, Verdict.ACTION, self.problem.action_properties, successor, index, label)
             self.examining = self.is_held = False
 
-        successors(state, examine)
+        _enumerate(successors, examine, state)
         self.stats.generated += self.program.registers.take_composed()
         if self.stats.generated == generated and self.problem.check_deadlock:
             raise Stop(Finding(Verdict.DEADLOCK, None, state, self.parents[index], self.labels[index]))
@@ -470,3 +470,18 @@ def all_found(enumerate_states: Callable[..., None], *arguments: State) -> Itera
         yield from found
         raise
     yield from found
+
+
+def _enumerate(action: Callable[..., None], examine: Callable[[tuple[State, int]], None], *state: State) -> None:
+    """Call `examine` for each state that `action` generates.
+
+    Errors are located by their traceback, so one that `examine` raises loses the frames of the action.
+    """
+    try:
+        action(*state, examine)
+    except Exception as error:
+        entry = error.__traceback__
+        while entry is not None and entry.tb_frame.f_code is not examine.__code__:
+            entry = entry.tb_next
+        error.__traceback__ = entry or error.__traceback__
+        raise
