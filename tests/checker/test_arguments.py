@@ -62,7 +62,7 @@ def test_naming_the_arguments_of_a_step_prints_nothing(tmp_path: Path, capfd: py
     text = MODULE.replace("balance[from] > 0", 'balance[from] > 0 /\\ PrintT("once")')
     result = checked(tmp_path, "interpreted", text, invariants=('balance["b"] < 2',))
     assert calls(result) == ['Move("a", "b")']
-    assert capfd.readouterr().err.count("once") == 2, "once for each of two steps"
+    assert capfd.readouterr().err.count("once") == 1, "the search ends at the first step, which violates"
 
 
 def test_the_report_has_the_arguments() -> None:
