@@ -122,6 +122,7 @@ GENERATORS = (
 )
 MAX_FUNCTION_LINES = 70
 MAX_FILE_LINES = 700
+MAX_CORE_LINES = 1300
 TOP_LEVEL = {
     ".ci",
     ".github",
@@ -188,8 +189,9 @@ def test_generators_use_no_regular_expressions():
 
 def test_files_are_short():
     """A protocol's core is one object, which stays in one file."""
-    files = set(python_files(*SOURCE_FOLDERS, "tests")) - {ROOT / folder / "core.py" for folder in PROTOCOLS}
-    assert [path for path in files if path.read_text(encoding="utf-8").count("\n") > MAX_FILE_LINES] == []
+    limits = dict.fromkeys(python_files(*SOURCE_FOLDERS, "tests"), MAX_FILE_LINES)
+    limits |= {ROOT / "impl" / name / "core.py": MAX_CORE_LINES for name in ("raft", "epaxos", "hotstuff")}
+    assert [path for path, limit in limits.items() if path.read_text(encoding="utf-8").count("\n") > limit] == []
 
 
 def test_functions_are_short():

@@ -1,1 +1,1 @@
-"""What all engines share: their interface, the parameters of a check, and requests to stop."""
+"""The interface of the engines, the parameters of a check, and requests to stop."""

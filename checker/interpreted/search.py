@@ -251,7 +251,7 @@ class Search(Struct, frozen=False):
 
     @allows_handover(True)
     def _initial_states(self, enumerate_init: Callable[..., None]) -> None:
-        _enumerate(enumerate_init, self._examine_initial)
+        examine_each(enumerate_init, self._examine_initial)
         self.program.registers.begin_worker(0)
 
     def _examine_initial(self, found: tuple[State, int]) -> None:
@@ -350,7 +350,7 @@ class Search(Struct, frozen=False):
                 self._require(broken, Verdict.ACTION, self.problem.action_properties, successor, index, label)
             self.examining = self.is_held = False
 
-        _enumerate(successors, examine, state)
+        examine_each(successors, examine, state)
         self.stats.generated += self.program.registers.take_composed()
         if self.stats.generated == generated and self.problem.check_deadlock:
             raise Stop(Finding(Verdict.DEADLOCK, None, state, self.parents[index], self.labels[index]))
@@ -472,7 +472,7 @@ def all_found(enumerate_states: Callable[..., None], *arguments: State) -> Itera
     yield from found
 
 
-def _enumerate(action: Callable[..., None], examine: Callable[[tuple[State, int]], None], *state: State) -> None:
+def examine_each(action: Callable[..., None], examine: Callable[[tuple[State, int]], None], *state: State) -> None:
     """Call `examine` for each state that `action` generates.
 
     Errors are located by their traceback, so one that `examine` raises loses the frames of the action.

@@ -26,7 +26,7 @@ from .library.schedule import Deferred, SplitMix
 from .predicates import Predicates, compile_predicates
 from .program import Program, State
 from .runtime import FAILURES
-from .search import INITIAL_TOGETHER, REPORT_SECONDS, behaviour
+from .search import INITIAL_TOGETHER, REPORT_SECONDS, behaviour, examine_each
 
 MAX_INTERNED = 2_000_000
 """The table of interned values is cleared between two behaviours once it is larger than this, to limit memory use."""
@@ -246,11 +246,11 @@ class RandomBehaviours(Struct, frozen=False):
         self.pending = schedule.deferred = None
         schedule.taken.append(0)
         if not order:
-            successors(state, examine)
+            examine_each(successors, examine, state)
         with suppress(_Generated):
             for index in range(len(order)):
                 schedule.taken[-1], schedule.deferred = schedule.numbers.draw(order, index), None
-                successors(state, examine)
+                examine_each(successors, examine, state)
                 if found:
                     break
         self.pending = None

@@ -1,4 +1,4 @@
-"""What operators see of a running cluster: health, metrics, status and certificates."""
+"""Tests the health check, metrics, status and certificates of a running cluster."""
 
 from __future__ import annotations
 
