@@ -58,10 +58,13 @@ def test_a_seed_repeats_its_run_and_a_campaign_resumes(tmp_path):
 @pytest.mark.slow
 @pytest.mark.parametrize(("fix", "protocol"), [("wiped-members", "multipaxos"), ("edited-node-lists", "raft")])
 def test_the_bug_behind_a_reverted_fix_is_found(tmp_path, fix, protocol):
-    """The search ends at the first failure, so a change that moves the seeds does not break this test."""
-    (*_, last) = simulate(tmp_path / "out", protocol, "--count", "300", "--revert", fix, "--until-failure")
-    symptoms = "are lost", "not linearizable", "diverged", "same state", "the lease ended"
-    assert any(words in last["failure"] for words in symptoms), last
+    """The search ends at the first failure of the data. A run that a lost lease ends earlier does not count."""
+    first, failure = 0, "the lease ended"
+    while "the lease ended" in failure and first < 300:
+        seeds = "--first", str(first), "--count", str(300 - first)
+        (*_, last) = simulate(tmp_path / str(first), protocol, *seeds, "--revert", fix, "--until-failure")
+        first, failure = last["seed"] + 1, last["failure"]
+    assert any(words in failure for words in ("are lost", "not linearizable", "diverged", "same state")), failure
 
 
 @pytest.mark.slow
