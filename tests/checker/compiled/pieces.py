@@ -17,7 +17,7 @@ static Specification of_one_word() {
 const Specification SPECIFICATION = of_one_word();
 __thread u32 worker_index;
 bool is_saved;
-volatile bool interrupted;
+std::atomic<bool> interrupted;
 """
 
 
