@@ -96,8 +96,8 @@ async def _rejoin(
             status = await _first_status(newcomer, name, time.monotonic() + timeout)
         except ServiceError as error:
             raise ServiceError(f"{error}; {advice}") from error
-    # A member that is catching up may still have a membership that names its predecessor.
-    if name in status["voters"] and not status.get("joining"):
+    # A new member may have a membership that names its predecessor, and the leader may have admitted it already.
+    if name in status["voters"] and not (status.get("joining") or status.get("joined")):
         raise ServiceError(f"{name} has the data of a voter; {advice}")
     leader = await client.status(await client.find_leader())
     classes = status.get("machine"), leader.get("machine")

@@ -134,6 +134,7 @@ class RaftMember(SessionMember):
             None if founders else Membership(frozenset()),
             None if founders else secrets.randbits(63),
         )
+        self._started_joining = self.core.is_joining
         self._trace: TraceFile | None = None
         self._records = count_records(recovered)
         if trace is not None:
@@ -429,6 +430,7 @@ class RaftMember(SessionMember):
             "matched": dict(core.match_index) if core.role is Role.LEADER else {},
             "sessions": len(self.sessions),
             **({"joining": True} if core.is_joining else {}),
+            **({"joined": True} if self._started_joining and not core.is_joining else {}),
         }
 
     def close(self, reason: str) -> None:

@@ -32,6 +32,7 @@ from comitia.impl.runtime import (
     restore,
     survey,
 )
+from comitia.impl.runtime.cluster import open_client
 from comitia.impl.runtime.keyvalue import KeyValueStore
 from comitia.impl.runtime.members.sessions import apply_command
 
@@ -318,6 +319,19 @@ def test_clients_of_a_replaced_cluster_do_not_wait(tmp_path, protocol):
             for call in (lambda: anext(changes), lambda: store.get("a"), lambda: store.put("a", "b")):
                 with pytest.raises(ClusterReplaced, match="use the new cluster file"):
                     await call()
+
+    run(main)
+
+
+def test_replace_accepts_a_new_member_that_the_leader_has_admitted_already(tmp_path):
+    async def main():
+        async with deployed(tmp_path, "raft", machine=Jobs, started=("n1", "n2")) as cluster:
+            await cluster.start("n3", is_joining=True)
+            async with open_client(cluster.file, timeout=PATIENCE_SECONDS) as client:
+                while "joined" not in await client.status("n3"):
+                    await asyncio.sleep(0.01)
+                await replace_member(cluster.file, "n3")
+                assert (await client.status(await client.find_leader()))["voters"] == ["n1", "n2", "n3"]
 
     run(main)
 
