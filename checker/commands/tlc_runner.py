@@ -84,19 +84,22 @@ class Installation:
     jar: Path
     is_old: bool
 
-    def command(self, *arguments: str) -> list[str]:
-        options = ["-XX:+UseParallelGC", "-Djava.awt.headless=true", "-Dtlc2.tool.impl.Tool.cdot=true"]
-        return [self.java, *options, "-cp", str(self.jar), "tlc2.TLC", "-tool", *arguments]
-
     def command_in(self, folder: Path, *arguments: str) -> list[str]:
-        """Return the command line that runs TLC with its temporary files in `folder`.
+        """Return the command line that runs TLC with its own files in `folder`."""
+        options = ["-XX:+UseParallelGC", "-Djava.awt.headless=true", "-Dtlc2.tool.impl.Tool.cdot=true"]
+        return [self.java, *private_home(folder), *options, "-cp", str(self.jar), "tlc2.TLC", "-tool", *arguments]
 
-        Concurrent runs of TLC must not share these files.
-        """
-        unpacked = folder / "unpacked"
-        unpacked.mkdir()
-        java, *rest = self.command(*arguments)
-        return [java, f"-Djava.io.tmpdir={unpacked}", *rest]
+
+def private_home(folder: Path) -> list[str]:
+    """Create a home for one JVM in `folder`, and return the Java options that select it.
+
+    Concurrent runs of TLC must not share temporary files. The home also opts out of TLC's execution statistics:
+    otherwise each run asks the DNS for a collector, and reports to it if there is one.
+    """
+    home = folder.absolute() / "java-home"
+    (home / ".tlaplus").mkdir(parents=True, exist_ok=True)
+    (home / ".tlaplus" / "esc.txt").write_text("NO_STATISTICS\n", encoding="ascii")
+    return [f"-Djava.io.tmpdir={home}", f"-Duser.home={home}"]
 
 
 @dataclass(frozen=True, slots=True)

@@ -143,3 +143,9 @@ def test_the_jar_in_the_environment_takes_precedence(monkeypatch: pytest.MonkeyP
     monkeypatch.setenv("TLA2TOOLS_JAR", str(tmp_path / "absent.jar"))
     with pytest.raises(InputError, match="TLA2TOOLS_JAR is not a jar file"):
         tlc.installation()
+
+
+def test_tlc_is_opted_out_of_its_execution_statistics(tmp_path: Path) -> None:
+    command = tlc.Installation("java", Path("tla2tools.jar"), is_old=False).command_in(tmp_path, "M")
+    properties = dict(word.split("=", 1) for word in command[: command.index("-cp")] if word.startswith("-D"))
+    assert Path(properties["-Duser.home"], ".tlaplus", "esc.txt").read_text() == "NO_STATISTICS\n"

@@ -50,9 +50,8 @@ def tlc_output(folder: Path, module: Path, *options: str) -> str:
     config = module.with_suffix(".cfg").read_text()
     (folder / "TlcModel.cfg").write_text(tlc.LINE_STATEMENTS.sub("", config) if installation.is_old else config)
     arguments = ["-workers", "1", "-deadlock", "-config", "TlcModel.cfg", "-metadir", str(folder / "meta"), *options]
-    java, *command = installation.command(*arguments, module.stem)
     return subprocess.run(
-        [java, f"-Djava.io.tmpdir={folder}", *command],
+        installation.command_in(folder, *arguments, module.stem),
         cwd=folder,
         capture_output=True,
         text=True,

@@ -114,11 +114,8 @@ class Tlc:
         installed, java = tlc.installation(), shutil.which("java")
         if installed.is_old or java is None or shutil.which("javac") is None:
             raise InputError("this needs a JDK on the PATH, and a current tla2tools.jar in $TLA2TOOLS_JAR")
-        (scratch / ".tlaplus").mkdir(exist_ok=True)
-        (scratch / ".tlaplus" / "esc.txt").write_text("NO_STATISTICS\n")  # otherwise TLC may report each run
         class_path = os.pathsep.join(str(jar.absolute()) for jar in (installed.jar, modules) if jar)
-        places = [f"-Djava.io.tmpdir={scratch}", f"-Duser.home={scratch}"]
-        self._java = [java, *JAVA_OPTIONS, *places, "-cp", class_path]
+        self._java = [java, *JAVA_OPTIONS, *tlc.private_home(scratch), "-cp", class_path]
         self._server = Server([*self._java, *IN_MEMORY, str(HERE / "TlcServer.java"), *preloaded], {}, folder)
 
     def run(self, line: list[str]) -> tuple[str, int]:
