@@ -67,15 +67,19 @@ CommitEntry(i, k) ==
   /\ UNCHANGED <<stableVars, role, officeVars, messages, elected>>
 
 (*****************************************************************************)
-(* Server i restarts, and still knows that its first n entries are           *)
-(* committed.                                                                *)
+(* Server i crashes, and remembers that its first n entries are committed,   *)
+(* for example because they are in its snapshot.                             *)
+(*                                                                           *)
+(* It must have known this before. That the entries are committed somewhere  *)
+(* is not enough: if i has missed the term that committed them, a deposed    *)
+(* leader may still overwrite its copies.                                    *)
 (*****************************************************************************)
-RestartCommitted(i, n) ==
-  /\ role[i] = "Down"
-  /\ \A k \in 1..n : Contains(log[i], k, committed[k].entry)
-  /\ role' = [role EXCEPT ![i] = "Follower"]
+CrashCommitted(i, n) ==
+  /\ role[i] # "Down"
+  /\ role' = [role EXCEPT ![i] = "Down"]
   /\ commitIndex' = [commitIndex EXCEPT ![i] = n]
-  /\ UNCHANGED <<stableVars, officeVars, committed, messages, elected>>
+  /\ LeaveOffice(i)
+  /\ UNCHANGED <<stableVars, committed, messages, elected>>
 
 GeneralNext ==
   \/ Next
@@ -88,7 +92,7 @@ GeneralNext ==
                  \E last \in prev..Len(log[i]), commit \in 0..commitIndex[i] :
                     SendEntries(i, j, prev, last, commit)
        \/ \E k \in (commitIndex[i] + 1)..Len(log[i]) : CommitEntry(i, k)
-       \/ \E n \in 1..Len(committed) : RestartCommitted(i, n)
+       \/ \E n \in 1..commitIndex[i] : CrashCommitted(i, n)
 
 GeneralSpec == Init /\ [][GeneralNext]_vars
 =============================================================================

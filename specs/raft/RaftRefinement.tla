@@ -1,9 +1,10 @@
 --------------------------- MODULE RaftRefinement ---------------------------
 (*****************************************************************************)
 (* RaftExtended refines Raft in the form of RaftGeneral.tla. The mapping     *)
-(* keeps the variables of Raft.tla except for the network: a snapshot        *)
-(* becomes a request to append the entries that it covers, and the messages  *)
-(* for pre-votes, hand-over and reads disappear.                             *)
+(* keeps the variables of Raft.tla, with two exceptions. In the network, a   *)
+(* snapshot becomes a request to append the entries that it covers, and the  *)
+(* messages for pre-votes, hand-over and reads disappear. And the commit     *)
+(* index of a crashed server is that of its snapshot.                        *)
 (*                                                                           *)
 (* The refinement has two conditions, because Raft.tla has fixed quorums and *)
 (* stable storage that is always up to date:                                 *)
@@ -37,7 +38,11 @@ RaftMessages ==
                                  "AppendRequest", "AppendResponse"}} \cup
   {AsAppendRequest(m) : m \in {m \in messages : m.mtype = "SnapshotRequest"}}
 
-General == INSTANCE RaftGeneral WITH messages <- RaftMessages
+RaftCommitIndex ==
+  [i \in Server |-> IF role[i] = "Down" THEN snapshot[i] ELSE commitIndex[i]]
+
+General == INSTANCE RaftGeneral WITH messages    <- RaftMessages,
+                                     commitIndex <- RaftCommitIndex
 
 (*****************************************************************************)
 (* Together these say that a behaviour whose steps all meet the conditions   *)
