@@ -12,8 +12,9 @@ import pytest
 from comitia.checker.results.explanation import DROPPED
 from comitia.checker.symbolic.checks import induction
 from comitia.checker.symbolic.results import Answer, Obligation
-from comitia.checker.targets.catalog import CatalogModel, CatalogProof, proofs, specs_folder
+from comitia.checker.targets.catalog import CatalogModel, CatalogProof, catalog, proofs, specs_folder
 from comitia.checker.targets.seeded_bugs import dropped_guards, seeded_bugs
+from comitia.impl.protocols import PROTOCOLS
 
 EXPLICIT_STATES = 1_000
 GATE_SECONDS = 5
@@ -110,3 +111,19 @@ def test_a_proof_is_documented_and_has_seeded_bugs(proof: CatalogProof) -> None:
     properties = ", ".join(f"`{name}`" for name in proof.implies)
     assert f"| `{proof.name}` | {properties} | {proof.scope} | {proof.seconds} s |" in readme
     assert bugs_against(proof)
+
+
+@pytest.mark.parametrize("protocol", PROTOCOLS)
+def test_the_chain_from_theorem_to_code_cites_proofs_and_passing_models(protocol: str) -> None:
+    readme = (specs_folder() / protocol / "README.md").read_text(encoding="utf-8")
+    table = readme.split("## From theorem to code\n")[1].split("\n\n")[0]
+    rows = [line.strip("| ").split(" | ")[1:] for line in table.splitlines()[2:]]
+    for evidence, bounds in rows:
+        cited = {f"{protocol}/{name}" for name in re.findall(r"`([\w-]+)`", evidence)}
+        if evidence.startswith("[proved]"):
+            assert cited and cited <= {one.name for one in proofs() if one.any_size or not bounds.startswith("none")}
+        elif evidence.startswith("model-checked"):
+            assert cited and cited <= {one.name for one in catalog() if one.verdict == "pass"}
+        else:
+            assert evidence.startswith(("by definition", "validated by traces"))
+    assert rows[-1][0] == "validated by traces"
