@@ -93,6 +93,7 @@ class Constants:
             referent(subject): (bound, is_subset)
             for assumption in reversed(assumptions)
             for subject, bound, is_subset in _typings(problem, assumption)
+            if isinstance(subject, ir.Call) and not subject.args  # `Op(0) \in S` says nothing about `Op(1)`
         }
         self._sorts = self._find_sorts()
         self._values: dict[Name, Value | ir.Definition] = {}
@@ -148,7 +149,7 @@ class Constants:
     def _generalised(self, name: Name, given: object, typed: tuple[ir.Expr, bool] | None) -> tuple[Value, str] | None:
         source = Unknown(f"constant {name.name} {list(self._given).index(name)}")
         sorts = {self._sorts[x] for x in _model_values(given) if x in self._sorts}
-        if sorts == {name.name}:
+        if sorts == {name.name} and given == {x for x, sort in self._sorts.items() if sort == name.name}:
             return scalars(ELEMENT + name.name), "any finite, non-empty set of model values"
         if sorts:
             elements, text = self._shape(name, [given])

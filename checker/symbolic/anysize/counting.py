@@ -10,14 +10,14 @@ its cardinality or the sum of a weight that is never negative.
 from __future__ import annotations
 
 from collections.abc import Callable, Iterator, Sequence
-from dataclasses import dataclass
-from functools import reduce
+from dataclasses import dataclass, replace
+from functools import cache, reduce
 from itertools import combinations_with_replacement, product
 
 from . import terms
 from .sets import is_member, scalar_sort, subset_sort, such_that
 from .terms import BOOL, FALSE, INT, TRUE, Term, and_, arithmetic, eq, exists, forall, implies, le, literal, not_, or_
-from .values import ELEMENT, Branch, Set, contains, equal, for_some, unknown
+from .values import ELEMENT, Branch, Set, contains, equal, for_some, scalars, unknown
 
 ZERO, ONE = literal(0), literal(1)
 HOLE = terms.variable(INT, "size")
@@ -80,7 +80,7 @@ class Counting:
     """Translates sizes and their comparisons. `follows` tests whether a formula follows from the assumptions."""
 
     def __init__(self, follows: Callable[[Term], bool]) -> None:
-        self._follows = follows
+        self._follows = cache(follows)
         self._sizes: dict[Term, Size] = {}
         self._counted: dict[Term, Set] = {}
         """The set for each term that is a cardinality."""
@@ -128,9 +128,30 @@ class Counting:
             return plain
         for sign, label in ((lambda term: term, text), (not_, _negated(text))):
             if self._grows(threshold := Threshold(size.sort, size.weight, sign(condition))):
+                member, threshold = self._with_excluded(size.member, threshold)
                 self._thresholds.setdefault(threshold, label)
-                return sign(_contains_quorum(size, threshold))
+                return sign(_contains_quorum(member, threshold))
         return plain
+
+    def _with_excluded(self, member: Term, threshold: Threshold) -> tuple[Term, Threshold]:
+        r"""Count `S \ {e}` as `S \cup {e}` minus one, if only that makes the threshold a majority."""
+        x = _element(threshold.sort)
+        for conjunct in terms.operands("and", member):
+            if (
+                threshold.weight is ONE
+                and (is_excluded := not_(conjunct)).is_a("=")
+                and terms.solve([x], is_excluded)[0]
+            ):
+                condition = terms.substitute(threshold.condition, {HOLE: arithmetic("-", HOLE, ONE)})
+                raised = replace(threshold, condition=condition)
+                if self._is_majority(raised) and not self._is_majority(threshold):
+                    return or_(is_excluded, terms.substitute(member, {conjunct: TRUE})), raised
+        return member, threshold
+
+    def _is_majority(self, threshold: Threshold) -> bool:
+        whole = self.cardinality(scalars(threshold.sort), threshold.sort.removeprefix(ELEMENT))
+        natural = (le(ZERO, size) for size in self._counted if not _varies(size))
+        return self._follows(implies(and_(threshold.condition, *natural), not_(le(arithmetic("+", HOLE, HOLE), whole))))
 
     def _has_natural_weights(self, size: Size) -> bool:
         if size.weight not in self._is_natural:
@@ -178,8 +199,8 @@ def _at_least(elements: Set, count: int) -> Term:
     return for_some(elements, lambda x: _at_least(such_that(elements, lambda y: not_(equal(x, y))), count - 1))
 
 
-def _contains_quorum(size: Size, threshold: Threshold) -> Term:
-    x, member, quorum = _element(size.sort), size.member, terms.variable(subset_sort(size.sort))
+def _contains_quorum(member: Term, threshold: Threshold) -> Term:
+    x, quorum = _element(threshold.sort), terms.variable(subset_sort(threshold.sort))
     for subset in member.args[:1]:
         if subset.sort == quorum.sort and member is is_member(subset, x) and x not in subset.free:
             return threshold.is_quorum(subset)

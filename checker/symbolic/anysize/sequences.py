@@ -15,12 +15,12 @@ from .values import (
     Unknown,
     Value,
     apply,
-    as_function,
     by_cases,
     choice,
     contains,
     for_all,
     holds_by_cases,
+    length_of,
     tuple_of,
     unknown,
 )
@@ -38,7 +38,7 @@ def with_length(value: Value, operation: Callable[[Value, Term], Value], otherwi
     """Apply an operation to a sequence and its length. Any other value gives `otherwise()`."""
 
     def case(value: Value) -> Value:
-        length = as_function(value).length if isinstance(value, Record | Function) else None
+        length = length_of(value)
         return otherwise() if length is None else operation(value, length)
 
     return by_cases(value, case)
@@ -52,7 +52,7 @@ def sequences(elements: Set) -> Set:
         return sequence(ite(le(ZERO, length), length, ZERO), lambda i: pick(elements, source.part("at", i)))
 
     def test(value: Value) -> Term:
-        length = as_function(value).length if isinstance(value, Record | Function) else None
+        length = length_of(value)
         if length is None:
             return unknown("is in Seq", value, elements).term(terms.BOOL)
         if isinstance(value, Record):

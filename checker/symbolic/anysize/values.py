@@ -299,8 +299,10 @@ def _equals_unknown(one: Unknown, other: Value) -> Term:
 
 
 def _same_function(left: Value, right: Value) -> Term:
-    domain = domain_of(right)
-    return and_(has_domain(left, domain), for_all(domain, lambda x: equal(apply(left, x), apply(right, x))))
+    domain = domain_of(left if isinstance(left, Record) else right)
+    m, n = length_of(left), length_of(right)
+    same_domain = eq(m, n) if m and n else has_domain(left, domain_of(right))
+    return and_(same_domain, for_all(domain, lambda x: equal(apply(left, x), apply(right, x))))
 
 
 def matches(value: Value, tests: Mapping[str | int, Callable[[Value], Term]]) -> Term:
@@ -386,6 +388,11 @@ def as_function(value: Record | Function) -> Function:
     rules = tuple(Branch((), TRUE, tuple_of(literal(key), field)) for key, field in value.fields)
     is_tuple = _keys(value) == list(range(1, len(rules) + 1))
     return Function(enumeration(map(literal, _keys(value))), rules, literal(len(rules)) if is_tuple else None)
+
+
+def length_of(value: Value) -> Term | None:
+    """Return the length of a value that is known to be a sequence, and None for any other."""
+    return as_function(value).length if isinstance(value, Record | Function) else None
 
 
 def domain_of(function: Value) -> Set:
