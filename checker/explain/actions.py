@@ -14,8 +14,9 @@ from ...model.semantics import ir
 from ...model.source import Span
 from ...model.structs import replace
 from ...model.values import Value
+from ..analysis.actions import entered_definition, with_anonymous_operators
 from ..interpreted.program import State
-from ..interpreted.search import UNNAMED_ACTION
+from ..results.check_result import UNNAMED_ACTION
 from ..results.explanation import ActionStatus, Binding, Reason
 from .evaluator import Evaluator, Scope, operands_of
 from .operands import binding
@@ -56,7 +57,7 @@ class _Guard(NamedTuple):
 
 
 def split(evaluator: Evaluator, expr: ir.Expr, scope: Scope) -> Iterator[Action]:
-    """Yield the actions of a next-state relation, once for each choice of their arguments."""
+    """Yield the actions that `analysis.actions` names, once for each choice of their arguments."""
     return _split(evaluator, Action(UNNAMED_ACTION, expr.span, (), expr, scope))
 
 
@@ -68,8 +69,16 @@ def _split(evaluator: Evaluator, action: Action) -> Iterator[Action]:
             yield from _split(evaluator, action._replace(expr=item))
     elif isinstance(expr, ir.Let):
         yield from _split(evaluator, action._replace(expr=expr.body, scope=scope.inside(expr)))
+    elif isinstance(expr, ir.ActionSubscript):
+        for one in _split(evaluator, action._replace(expr=expr.action)):
+            changes = evaluator.build(_with_action, expr, one.expr)
+            yield one._replace(expr=changes) if expr.is_angle and not one.is_empty else one
+        if not expr.is_angle:
+            yield action._replace(expr=evaluator.build(ir.Unchanged, expr.subscript.span, expr.subscript))
     elif (
-        isinstance(expr, ir.Call) and (entered := evaluator.enter(expr, scope)) and not entered.definition.is_recursive
+        isinstance(expr, ir.Call)
+        and entered_definition(evaluator.problem, expr)
+        and (entered := evaluator.enter(with_anonymous_operators(evaluator.problem, expr), scope))
     ):
         definition = entered.definition
         names = tuple((local, entered.scope.values[local]) for local, _ in entered.arguments)
@@ -91,6 +100,10 @@ def _split(evaluator: Evaluator, action: Action) -> Iterator[Action]:
             yield action._replace(name=below or action.name, span=expr.span if below else action.span, is_empty=True)
     else:
         yield action
+
+
+def _with_action(subscripted: ir.ActionSubscript, action: ir.Expr) -> ir.Expr:
+    return replace(subscripted, action=action)
 
 
 def _is_choice(expr: ir.Expr) -> bool:

@@ -28,8 +28,7 @@ from ..interpreted.failures import checked_program, prepared_interpreter, reprod
 from ..interpreted.open_model import OpenModel
 from ..interpreted.program import Program, State
 from ..interpreted.runtime import EVALUATION_FAILURES
-from ..interpreted.search import UNNAMED_ACTION
-from ..results.check_result import Step
+from ..results.check_result import UNNAMED_ACTION, Step
 from ..targets.catalog import Target
 from ..targets.loading import load_problem
 from ..targets.settings import strings_in

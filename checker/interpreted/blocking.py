@@ -12,13 +12,14 @@ then counts as neither TRUE nor FALSE.
 from __future__ import annotations
 
 from collections import Counter
-from collections.abc import Callable, Iterable, Sequence
+from collections.abc import Callable, Iterable, Iterator, Sequence
+from contextlib import contextmanager
 
 from ...model.semantics import ir
+from ..analysis.actions import actions_of
 from ..codegen.bindings import CURRENT
-from ..codegen.context import Context, Deferred
+from ..codegen.context import Context, Deferred, InlineOperator, Named
 from ..codegen.tree import Expr, Name, call, prim
-from ..operators import native_of
 from ..results.check_result import Guard
 from .generate.expressions import Emitter
 from .generate.operands import FALSE, TRUE, tuple_of
@@ -32,12 +33,11 @@ Items = list[tuple[ir.Expr, Context]]
 
 
 def guards(program: Program, action: str, states: Iterable[State]) -> tuple[Guard, ...]:
-    """Return the TRUE and FALSE counts for each guard of an action of Next, in source order.
-
-    If `action` is "", the disjuncts of Next that are not inside a named definition are examined.
-    """
+    """Return the TRUE and FALSE counts for each guard of an action of Next, in source order."""
+    assert program.problem.next is not None
     tally = _Tally()
-    examine = _Paths(program, action, tally).function()
+    parts = tuple(one.expr for one in actions_of(program.problem, program.problem.next) if one.name == action)
+    examine = _Paths(program, tally).function(ir.Junction(program.problem.next.span, False, parts))
     for state in states:
         examine(state)
         tally.end_state()
@@ -89,118 +89,47 @@ class _Tally:
 class _Paths:
     """Writes the function that evaluates the guards of an action in a state."""
 
-    def __init__(self, program: Program, action: str, tally: _Tally) -> None:
+    def __init__(self, program: Program, tally: _Tally) -> None:
         self.program = program
-        self.action = action
         self.tally = tally
         self.emitter: Emitter = program.emitter(CURRENT, None)
         self.writer = self.emitter.writer
         self.outcome = program.name_of(_outcome)
         self.report_name = program.name_of(tally.report)
 
-    def function(self) -> Callable[[State], None]:
-        node = self.program.problem.next
-        assert node is not None
+    def function(self, action: ir.Junction) -> Callable[[State], None]:
         name = self.program.function_name("W")
-        self.writer.span = node.span
+        self.writer.span = action.span
         with self.writer.function(name, CURRENT):
-            self.splitting(node, Context({}), "", ())
+            self.effect(action, Context({}), [], ())
         return self.program.install(self.emitter, name)
 
-    # --- finding the action in Next -----------------------------------------------------------------------------------
-
-    def splitting(self, node: ir.Expr, context: Context, name: str, passed: Passed) -> bool:
-        """Search `node`, a subexpression of Next, for the action that `--why` names. Return True if it is found.
-
-        When the action is found, write the code that evaluates its guards. `name` is the innermost definition that
-        encloses `node`.
-        """
-        match node:
-            case ir.Junction() if not node.is_and:
-                paths = [
-                    self.path(lambda item=item: self.splitting(item, context, name, passed)) for item in node.items
-                ]
-                return any(paths)
-            case ir.Quantifier() if not node.is_forall:
-                return self.choice(node, context, passed, lambda inner: self.splitting(node.body, inner, name, passed))
-            case ir.Let():
-                return self.splitting(node.body, self.emitter.bind_let(node, context), name, passed)
-            case ir.Call() | ir.LocalRef():
-                entered = self.entered(node, context)
-                if entered is not None:
-                    return self.splitting(*entered[:2], entered[2] or name, passed)
-            case _:
-                pass
-        if name != self.action:
-            return False
-        self.conjuncts([(node, context)], passed)
-        return True
-
-    def path(self, emit: Callable[[], bool]) -> bool:
-        """Generate one branch of an action as a Python function, so that an evaluation error ends only that branch.
-
-        The callback `emit` writes the function's body. If `emit` returns False, the function is discarded.
-        """
+    @contextmanager
+    def path(self) -> Iterator[None]:
+        """Write one branch of an action as a Python function, so that an evaluation error ends only that branch."""
         name = self.emitter.name("w")
-        with self.writer.capture() as statements, self.writer.function(name):
-            found = emit()
-        if found:
-            self.writer.replay(statements)
-            self.writer.do(call(self.outcome, name))
-        return found
+        with self.writer.function(name):
+            yield
+        self.writer.do(call(self.outcome, name))
 
-    def choice(
-        self,
-        node: ir.Quantifier,
-        context: Context,
-        passed: Passed,
-        then: Callable[[Context], bool],
-    ) -> bool:
-        r"""Write a loop over the set of an `\E`. The callback `then` writes the loop's body.
-
-        The `\E` itself counts as a guard, which is FALSE if the set is empty.
-        """
-
-        def emit() -> bool:
+    def choice(self, node: ir.Quantifier, context: Context, rest: Items, passed: Passed) -> None:
+        r"""Write a loop over the set of an `\E`, which counts as a guard that is FALSE if the set is empty."""
+        with self.path():
             key, chosen = self.tally.add(node), self.writer.let(self.emitter.name("n"), FALSE)
             with self.emitter.loops(node.bounds, context, [node.body]) as inner:
                 self.writer.set(chosen, TRUE)
-                found = then(inner)
+                self.conjuncts([(node.body, inner), *rest], passed)
             with self.writer.if_(chosen):
                 self.report([(key, TRUE)])
             with self.writer.else_():
                 self.report([*passed, (key, FALSE)])
-            return found
 
-        known = set(self.tally.nodes)
-        found = self.path(emit)
-        if not found:
-            for key in set(self.tally.nodes) - known:
-                del self.tally.nodes[key]
-        return found
-
-    def entered(self, node: ir.Call | ir.LocalRef, context: Context) -> tuple[ir.Expr, Context, str] | None:
-        """Expand one call to the body of its definition, or one parameter to its argument.
-
-        Return three things: the resulting expression, the context in which to translate it, and the definition's name.
-        The name is "" for a parameter or a LET definition. Return None if `node` cannot be expanded, as for a
-        definition that is recursive or implemented in Python.
-        """
+    def entered(self, node: ir.Call | ir.LocalRef, context: Context) -> tuple[ir.Expr, Context] | None:
+        """Expand a call to its body, or a parameter to its argument. Return None for a recursive or native operator."""
         binding = context.env.get(node.local if isinstance(node, ir.LocalRef) else node.target)
         if isinstance(binding, Deferred):
-            return binding.expr, binding.context, ""
-        if isinstance(node, ir.LocalRef):
-            return None
-        inlined = self.emitter.entered(node, context) if node.target in context.env else None
-        if inlined is not None:
-            return *inlined, ""
-        target = node.target if isinstance(node.target, ir.Local) else self.program.resolve(node.target)
-        if not isinstance(target, ir.Definition) or target.is_recursive or native_of(target) is not None:
-            return None
-        env = self.emitter.arguments(target.params, node.args, context)
-        return target.body, context.entering(node, env), target.name
-
-    # --- within the action --------------------------------------------------------------------------------------------
+            return binding.expr, binding.context
+        return None if isinstance(node, ir.LocalRef) else self.emitter.entered(node, context)
 
     def conjuncts(self, items: Items, passed: Passed) -> None:
         """Write the code that evaluates the guards in a list of conjuncts, for each branch of its disjunctions."""
@@ -252,16 +181,18 @@ class _Paths:
         Also write the code for the guards in `rest`, the conjuncts after `node`.
         """
 
-        def on(expr: ir.Expr, within: Context) -> bool:
+        def on(expr: ir.Expr, within: Context) -> None:
             self.conjuncts([(expr, within), *rest], passed)
-            return True
 
         match node:
             case ir.Junction():
                 for item in node.items:
-                    self.path(lambda item=item: on(item, context))
+                    with self.path():
+                        on(item, context)
             case ir.Quantifier() if not node.is_forall:
-                self.choice(node, context, passed, lambda inner: on(node.body, inner))
+                self.choice(node, context, rest, passed)
+            case ir.ActionSubscript(is_angle=True):
+                on(node.action, context)
             case ir.If() if not self.reads_next(node.condition, context):
                 name = self.truth(node.condition, context)
                 with self.writer.if_(name):
@@ -269,7 +200,7 @@ class _Paths:
                 with self.writer.elif_(prim("{} is not None", name)):
                     on(node.otherwise, context)
             case ir.Call() | ir.LocalRef() if (entered := self.entered(node, context)) is not None:
-                on(*entered[:2])
+                on(*entered)
             case _:
                 self.conjuncts(rest, passed)
 
@@ -284,9 +215,17 @@ class _Paths:
                 return True
             for name in facts.free:
                 binding = within.env.get(name)
-                if isinstance(binding, Deferred) and id(binding) not in seen:
-                    seen.add(id(binding))
+                if id(binding) in seen:
+                    continue
+                seen.add(id(binding))
+                if isinstance(binding, Deferred):
                     pending.append((binding.expr, binding.context))
+                elif isinstance(binding, InlineOperator):
+                    pending.append((binding.body, binding.context))
+                elif isinstance(binding, Named) and isinstance(
+                    target := self.program.resolve(binding.target), ir.Definition
+                ):
+                    pending.append((target.body, Context({})))
         return False
 
     def report(self, outcomes: Sequence[tuple[str, Expr]]) -> None:

@@ -4,9 +4,9 @@ from __future__ import annotations
 
 from array import array
 
-from ..results.check_result import StateGraph
+from ..results.check_result import UNNAMED_ACTION, StateGraph
 from .program import State
-from .search import UNNAMED_ACTION, Search
+from .search import Search
 
 COLUMN = "I"
 """The array type code for an unsigned int, which has 32 bits on all supported platforms."""

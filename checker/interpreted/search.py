@@ -21,7 +21,7 @@ from typing import Protocol
 from ...model.problem import NamedExpr, Problem
 from ...model.structs import Struct, field
 from ..engine.interface import InitialObserver, Limits, Observer
-from ..results.check_result import Counterexample, Stats, Step, Verdict, Violation
+from ..results.check_result import UNNAMED_ACTION, Counterexample, Stats, Step, Verdict, Violation
 from .deadline import allows_handover
 from .predicates import Predicates, compile_predicates
 from .program import Program, State
@@ -30,8 +30,6 @@ from .reduction import Exact, Identity
 REPORT_SECONDS = 0.25
 INITIAL_TOGETHER = 16
 """The number of initial states between two tests for an interrupt or a hand-over."""
-UNNAMED_ACTION = "Next"
-"""The name that reports give to the disjuncts of Next that are not inside a named definition."""
 
 
 class Finding(Struct, eq=True):

@@ -22,9 +22,10 @@ from ...model.semantics import ir
 from ...model.structs import Struct
 from ..analysis.conjuncts import conjuncts
 from ..codegen.coverage import Coverage, Point, place_of
+from ..results.check_result import UNNAMED_ACTION
 from .implied import has_types, implied_by_types
 from .program import Program
-from .search import UNNAMED_ACTION, Search
+from .search import Search
 
 NO_TYPES = "no invariant gives the type of a variable (`x \\in S`), so invariants that always hold are not recognised"
 MAX_WARNINGS = 20

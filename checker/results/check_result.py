@@ -26,6 +26,9 @@ class Verdict(StrEnum):
     INCOMPLETE = "incomplete"
 
 
+UNNAMED_ACTION = "Next"
+"""The name that reports give to the disjuncts of Next that are not inside a named definition."""
+
 EXIT_CODES: dict[Verdict, int] = {
     Verdict.PASS: 0,
     Verdict.INCOMPLETE: 3,

@@ -23,9 +23,18 @@ from ..interpreted.predicates import Predicates, compile_predicates
 from ..interpreted.recording import state_graph
 from ..interpreted.reduction import Exact
 from ..interpreted.runtime import EVALUATION_FAILURES
-from ..interpreted.search import UNNAMED_ACTION, Search
+from ..interpreted.search import Search
 from ..interpreted.temporal import GraphQueries
-from ..results.check_result import CheckResult, Fingerprints, StateGraph, Stats, Usage, Verdict, Violation
+from ..results.check_result import (
+    UNNAMED_ACTION,
+    CheckResult,
+    Fingerprints,
+    StateGraph,
+    Stats,
+    Usage,
+    Verdict,
+    Violation,
+)
 from .plan import Plan
 from .run import Run
 from .spilling import Spilling, require_distributable

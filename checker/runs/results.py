@@ -11,7 +11,7 @@ from ...model.values.core import FALSE, TRUE
 from ...model.values.text import brief
 from ..interpreted.failures import constant_value
 from ..interpreted.program import Program
-from ..interpreted.search import UNNAMED_ACTION, Search
+from ..interpreted.search import Search
 from ..results.check_result import ActionReport, CheckResult, Verdict
 from .errors import verdict_of
 
@@ -83,9 +83,8 @@ def action_report(name: str, search: Search) -> ActionReport:
     generated, distinct = search.stats.actions[name]
     labels = [program.labels[index] for index in program.action_labels]
     span = next((label.span for label in labels if label.name == name), None)
-    action = "" if name == UNNAMED_ACTION and span is None else name
     separate = Program(program.problem, registers=program.registers)
-    return ActionReport(name, span, generated, distinct, guards(separate, action, search.states))
+    return ActionReport(name, span, generated, distinct, guards(separate, name, search.states))
 
 
 def with_display_states(program: Program, result: CheckResult) -> CheckResult:

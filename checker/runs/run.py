@@ -25,11 +25,11 @@ from ..interpreted.open_model import OpenModel
 from ..interpreted.program import Program
 from ..interpreted.quantifiers import constant_truth, instances
 from ..interpreted.reduction import Exact, Identity, OrbitView, Symmetric, SymmetricView, View
-from ..interpreted.search import UNNAMED_ACTION, Search
+from ..interpreted.search import Search
 from ..interpreted.symmetry_group import Group, generating_set, lists_permutations, symmetry_group
 from ..interpreted.vacuity import Implication, implications, missing_arguments, vacuity_warnings
 from ..liveness.plan import Obligation, atoms, make_plan, soundness_warnings
-from ..results.check_result import CheckResult, Stats, Verdict, Violation
+from ..results.check_result import UNNAMED_ACTION, CheckResult, Stats, Verdict, Violation
 from .errors import locate_failure, verdict_of
 from .growth import GrowthWatch
 from .plan import Plan

@@ -10,6 +10,7 @@ from ...model.diagnostics import InputError, did_you_mean
 from ...model.problem import Problem
 from ...model.semantics import ir
 from ...model.values import Value, to_itf
+from ..analysis.actions import Branch, events_of
 from ..conformance.binding.disjuncts import Occurrence
 from ..conformance.binding.subject import initial_states
 from ..conformance.binding.values import FIELD, renamed
@@ -19,7 +20,6 @@ from ..interpreted.failures import reproduced
 from ..interpreted.predicates import compile_predicates
 from ..interpreted.program import Program, State
 from ..interpreted.runtime import EVALUATION_FAILURES
-from .branches import Branch, split_next
 
 MAX_CACHED_STATES = 200_000
 
@@ -121,7 +121,7 @@ class Graph:
         for action in self.mapping.silent:
             yield EventForm(None, (Member(action),))
         groups: dict[tuple[str, ...], list[Branch]] = {}
-        for branch in split_next(self.problem, named):
+        for branch in events_of(self.problem, named):
             if branch.names and named.isdisjoint(branch.names):
                 groups.setdefault(branch.names, []).append(branch)
         for (name, *_), branches in groups.items():

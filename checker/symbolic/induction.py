@@ -17,6 +17,7 @@ from ...model.diagnostics import EvaluationError, InputError, UnsupportedError
 from ...model.problem import NamedExpr, Problem
 from ...model.semantics import ir
 from ...model.values.text import brief
+from ..analysis.actions import actions_of
 from ..analysis.reachable import nodes_of
 from ..explain.evaluator import Scope
 from ..interpreted.failures import false_assumption
@@ -25,7 +26,7 @@ from ..results.check_result import Counterexample, Step
 from .circuit import NO, YES, Assignment, Lit
 from .finite import Bounds, Encoder, Fault, Formula, State, Transition, prepared
 from .finite.shrinking import small_assignment
-from .parts import actions_of, lemmas_of
+from .parts import lemmas_of
 from .replay import Replay, confirm, failure_of
 from .results import Answer, Goal, Obligation, ProofResult
 from .solver import Solver, SolverOptions

@@ -1,13 +1,9 @@
-"""Splits an invariant into named lemmas and a next-state relation into named actions, for all provers.
-
-Every part is a closed expression. The conjunction of the lemmas is equivalent to the invariant, and the disjunction of
-the actions to the relation.
-"""
+"""Splits an invariant into named lemmas, for all provers. They are closed, and together equal the invariant."""
 
 from __future__ import annotations
 
 import re
-from collections.abc import Callable, Iterator
+from collections.abc import Iterator
 
 from ...model.problem import NamedExpr, Problem
 from ...model.semantics import ir
@@ -89,41 +85,3 @@ def _lemmas(problem: Problem, whole: NamedExpr) -> Iterator[NamedExpr]:
             yield from _lemmas(problem, named)
         else:
             yield named
-
-
-def actions_of(problem: Problem, relation: ir.Expr) -> list[NamedExpr]:
-    r"""Split a next-state relation at its `\/` and `\E` into one action for each name, in order of appearance.
-
-    As in TLC, a disjunct is named after the innermost definition that is reached this way. Each action keeps the
-    quantifiers, LETs and calls that enclose it.
-    """
-    groups: dict[str, list[NamedExpr]] = {}
-    for action in _actions(problem, NamedExpr("Next", relation, relation.span), lambda expr: expr):
-        groups.setdefault(action.name, []).append(action)
-    return [
-        replace(first, expr=ir.Junction(relation.span, False, tuple(one.expr for one in (first, *rest))))
-        if rest
-        else first
-        for first, *rest in groups.values()
-    ]
-
-
-def _actions(problem: Problem, action: NamedExpr, enclose: Callable[[ir.Expr], ir.Expr]) -> Iterator[NamedExpr]:
-    expr = action.expr
-    if isinstance(expr, ir.Junction) and (not expr.is_and or len(expr.items) == 1):
-        for item in expr.items:
-            yield from _actions(problem, replace(action, expr=item), enclose)
-    elif isinstance(expr, ir.Let) or (isinstance(expr, ir.Quantifier) and not expr.is_forall):
-        yield from _actions(problem, replace(action, expr=expr.body), lambda body: enclose(replace(expr, body=body)))
-    elif isinstance(expr, ir.Call) and (definition := called(problem, expr)) is not None:
-
-        def call_of(body: ir.Expr) -> ir.Expr:
-            part = replace(definition, body=body)
-            # A LET gives the copy access to the names that are in scope at the call, as a local definition needs.
-            return enclose(ir.Let(expr.span, (part,), replace(expr, target=part)))
-
-        parts = list(_actions(problem, NamedExpr(definition.name, definition.body, definition.span), call_of))
-        is_one_action = len({part.name for part in parts}) == 1
-        yield from [replace(parts[0], expr=enclose(expr))] if is_one_action else parts
-    else:
-        yield replace(action, expr=enclose(expr))

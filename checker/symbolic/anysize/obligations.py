@@ -11,8 +11,9 @@ from dataclasses import dataclass
 
 from ....model.problem import NamedExpr
 from ....model.semantics import ir
+from ...analysis.actions import actions_of
 from ...interpreted.program import Program
-from ..parts import actions_of, lemmas_of
+from ..parts import lemmas_of
 from ..results import Goal
 from ..solver import SolverOptions
 from . import sets

@@ -1,0 +1,192 @@
+r"""Splits Next into named actions, for proofs, scenarios and `--why`.
+
+The names are those that a search gives to its steps (`codegen/walk.py`). The split follows `\/`, `\E`, LET, subscripts,
+calls and parameters. A disjunct belongs to the innermost top-level definition that is called by name on the way to it.
+
+The events of scenarios are finer, so that no step belongs to an action that merely contains it. LET definitions and
+passed operators name events too. In a definition that calls actions, the split also passes guards, IF and CASE.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Collection, Iterator
+from typing import NamedTuple
+
+from ...model.problem import NamedExpr, Problem
+from ...model.semantics import ir
+from ...model.semantics.substitute import unfold
+from ...model.structs import replace
+from ..operators import native_of
+from ..results.check_result import UNNAMED_ACTION
+
+
+class Branch(NamedTuple):
+    """A copy of Next, `expr`, that allows only steps of `action`.
+
+    `action` is None until the split has reached the definition that holds the branch. `aliases` names the definitions
+    that are nothing but this call, as `Reset` is in `Reset == Set(0)`.
+    """
+
+    expr: ir.Expr
+    action: ir.Definition | None = None
+    aliases: tuple[str, ...] = ()
+
+    @property
+    def names(self) -> tuple[str, ...]:
+        return () if self.action is None else (self.action.name, *self.aliases)
+
+
+def actions_of(problem: Problem, relation: ir.Expr) -> list[NamedExpr]:
+    """Split a next-state relation into one closed formula for each name, in order of appearance."""
+    branches = _Splitter(problem).split(_unnamed(problem, relation))
+    return [NamedExpr(one.action.name, one.expr, one.action.span) for one in branches if one.action]
+
+
+def events_of(problem: Problem, whole: Collection[str]) -> list[Branch]:
+    """Return a branch for each call of an event. The guards of the definitions named in `whole` are not passed."""
+    assert problem.next is not None
+    root = problem.next if isinstance(problem.next, ir.Call) else _unnamed(problem, problem.next)
+    splitter = _Splitter(problem, for_events=True, whole=whole)
+    first = branches = splitter.split(root)
+    # A model with a single action would have a single event. Look for several actions behind the guards of that one.
+    while len(names := {branch.names[:1] for branch in branches}) == 1 and not splitter.opened >= set(*names):
+        splitter.opened.update(*names)
+        branches = splitter.split(root)
+    return branches if len({branch.names for branch in branches}) > 1 else first
+
+
+def entered_definition(problem: Problem, call: ir.Call | ir.OperatorRef) -> ir.Definition | None:
+    """Return the definition in whose body the split continues, or None if the call is evaluated as a whole."""
+    found, module = problem.resolve(call.target), problem.module
+    if not isinstance(found, ir.Definition) or found.is_recursive or native_of(found) is not None:
+        return None
+    is_startup = found is call.target is module.definitions.get(found.name) and found.name in module.startup_values
+    return None if is_startup and problem.levels.level_of(found.body) is ir.Level.CONSTANT else found
+
+
+def with_anonymous_operators(problem: Problem, call: ir.Call) -> ir.Call:
+    """Pass operators as LAMBDAs, so that they name no action once they are substituted for the parameters."""
+
+    def anonymous(arg: ir.Argument) -> ir.Argument:
+        passed = entered_definition(problem, arg) if isinstance(arg, ir.OperatorRef) else None
+        return arg if passed is None else ir.Lambda(arg.span, passed.params, passed.body)
+
+    args = tuple(map(anonymous, call.args))
+    return call if args == call.args else replace(call, args=args)
+
+
+def _unnamed(problem: Problem, relation: ir.Expr) -> ir.Call:
+    definition = ir.Definition(UNNAMED_ACTION, (), relation.span, problem.module.name, relation, ir.Level.ACTION)
+    return ir.Call(relation.span, definition)
+
+
+class _Splitter:
+    def __init__(self, problem: Problem, *, for_events: bool = False, whole: Collection[str] = ()) -> None:
+        self.problem, self.for_events, self.whole = problem, for_events, whole
+        self.opened: set[str] = set()
+        """The definitions whose guards are passed even if they call no action directly."""
+        self.let_bound: set[ir.Definition] = set()
+
+    def split(self, expr: ir.Expr, *, is_guarded: bool = False) -> list[Branch]:
+        """Return the branches of `expr`: one for each name, or for each call of an event.
+
+        With `is_guarded`, look for events behind guards too.
+        """
+        if self.for_events:
+            return list(self._branches(expr, is_guarded))
+        groups: dict[tuple[str, ...], list[Branch]] = {}
+        for one in self._branches(expr, is_guarded):
+            groups.setdefault(one.names[:1], []).append(one)
+
+        def joined(*parts: ir.Expr) -> ir.Expr:
+            return expr if len(groups) == 1 else parts[0] if len(parts) == 1 else ir.Junction(expr.span, False, parts)
+
+        return [Branch(joined(*(one.expr for one in group)), group[0].action) for group in groups.values()]
+
+    def _branches(self, expr: ir.Expr, is_guarded: bool) -> Iterator[Branch]:
+        match expr:
+            case ir.Junction(is_and=False):
+                for item in expr.items:
+                    yield from self.split(item, is_guarded=is_guarded)
+            case ir.Quantifier(is_forall=False) | ir.Let():
+                self.let_bound.update(expr.definitions if isinstance(expr, ir.Let) else ())
+                for one in self.split(expr.body, is_guarded=is_guarded):
+                    yield one._replace(expr=replace(expr, body=one.expr))
+            case ir.Literal(value=False) if self.for_events:
+                return
+            case ir.Call() if not self.for_events or self._is_action(expr):
+                yield from self._call(expr)
+            case ir.ActionSubscript() if not self.for_events:
+                yield from self._subscripted(expr)
+                if not expr.is_angle:
+                    yield Branch(ir.Unchanged(expr.subscript.span, expr.subscript))
+            case _:
+                found = list(self._behind_guards(expr)) if is_guarded else []
+                yield from found if _actions(found) else [Branch(expr)]
+
+    def _subscripted(self, expr: ir.ActionSubscript) -> Iterator[Branch]:
+        for one in self.split(expr.action, is_guarded=self.for_events):
+            yield one._replace(expr=replace(expr, action=one.expr) if expr.is_angle else one.expr)
+
+    def _behind_guards(self, expr: ir.Expr) -> Iterator[Branch]:
+        def parts(part: ir.Expr) -> list[Branch]:
+            return self.split(part, is_guarded=True)
+
+        false = ir.Literal(expr.span, False)
+        match expr:
+            case ir.Junction():
+                # Of several conjuncts that call actions, the first one with the most actions names the steps.
+                at, found = max(enumerate(map(parts, expr.items)), key=lambda pair: len(_actions(pair[1])))
+                for one in found:
+                    yield one._replace(expr=replace(expr, items=(*expr.items[:at], one.expr, *expr.items[at + 1 :])))
+            case ir.If():
+                for one in parts(expr.then):
+                    yield one._replace(expr=replace(expr, then=one.expr, otherwise=false))
+                for one in parts(expr.otherwise):
+                    yield one._replace(expr=replace(expr, then=false, otherwise=one.expr))
+            case ir.Case():
+                refused = tuple((condition, false) for condition, _ in expr.arms)
+                for at, (condition, body) in enumerate(expr.arms):
+                    for one in parts(body):
+                        arms = (*refused[:at], (condition, one.expr), *refused[at + 1 :])
+                        yield one._replace(expr=ir.Case(expr.span, arms, None if expr.other is None else false))
+                for one in [] if expr.other is None else parts(expr.other):
+                    yield one._replace(expr=ir.Case(expr.span, refused, one.expr))
+            case ir.ActionSubscript():
+                yield from self._subscripted(expr)
+            case _:
+                return
+
+    def _call(self, call: ir.Call) -> Iterator[Branch]:
+        definition = entered_definition(self.problem, call)
+        if definition is None:
+            yield Branch(call)
+            return
+        is_open, is_local = self.for_events and definition.name not in self.whole, definition in self.let_bound
+        # A call is inlined if it passes an action, and if a copy of its LET definition would lose the names in scope.
+        passes_action = any(not isinstance(arg, ir.Expr) or self._is_action(arg) for arg in call.args)
+        if (passes_action or is_local) and self.for_events:
+            found = self.split(unfold(call, definition), is_guarded=is_open and passes_action)
+            yield from found if _actions(found) else [Branch(call, definition)]
+            return
+        if passes_action or is_local:
+            for one in self.split(unfold(with_anonymous_operators(self.problem, call), definition)):
+                yield one if one.action or is_local else Branch(one.expr, definition)
+            return
+        found = self.split(definition.body)
+        if is_open and (_actions(found) or definition.name in self.opened):
+            found = self.split(definition.body, is_guarded=True)
+        if not _actions(found):
+            yield Branch(call, definition)
+            return
+        for one in found:
+            narrowed = replace(definition, body=one.expr)
+            aliases = (*one.aliases, definition.name) if len(found) == 1 else one.aliases
+            yield Branch(ir.Call(call.span, narrowed, call.args), one.action or narrowed, aliases)
+
+    def _is_action(self, expr: ir.Expr) -> bool:
+        return self.problem.levels.level_of(expr) >= ir.Level.ACTION
+
+
+def _actions(branches: list[Branch]) -> set[str]:
+    return {branch.action.name for branch in branches if branch.action is not None}
