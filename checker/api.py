@@ -97,6 +97,11 @@ class ProofRequest(Struct, eq=True):
     stop_after: float | None = None
     any_size: bool = False
     keep: tuple[str, ...] = ()
+    lemmas: tuple[str, ...] = ()
+    workers: int = 1
+    recheck: bool = False
+    smtlib: Path | None = None
+    progress: Callable[[float, str], None] | None = None
 
 
 def check(
@@ -189,6 +194,10 @@ def prove_inductive(
     stop_after: float | None = None,
     any_size: bool = False,
     keep: Iterable[str] = (),
+    lemmas: Iterable[str] = (),
+    workers: int | str = 1,
+    recheck: bool = False,
+    smtlib: AnyPath | None = None,
 ) -> Proof:
     """Prove that an invariant is inductive, as `comitia prove inductive` does. docs/proofs.md has the parameters.
 
@@ -201,9 +210,13 @@ def prove_inductive(
     _require_list("implies", implies)
     _require_list("assume", assume)
     _require_list("keep", keep)
+    _require_list("lemmas", lemmas)
     given = _proof_limits(stop_after, max_length=max_length, max_size=max_size, max_integer=max_integer, seed=seed)
     invariants = () if invariant is None else (invariant,)
     request = ProofRequest(invariants, tuple(implies), tuple(assume), any_size=any_size, keep=tuple(keep), **given)
+    count = processors() if workers == AUTO else _require_integer("workers", workers)
+    folder = None if smtlib is None else Path(smtlib)
+    request = replace(request, lemmas=tuple(lemmas), workers=count, recheck=recheck, smtlib=folder)
     found, text = _target(target, config, constants, (), (), library, cinit), io.StringIO()
     with isolated():
         problems: list[Problem] = []
@@ -434,6 +447,8 @@ def run_proof(target: Target, request: ProofRequest, loaded: Callable[[Problem],
         request = _bundled_proof(target, request)
     if request.keep and not request.any_size:
         raise InputError("--keep has no effect without --any-size")
+    if request.lemmas and not request.any_size:
+        raise InputError("--lemma needs --any-size")
     if request.any_size and (request.assume or target.settings.cinit):
         raise InputError("--any-size takes neither --assume nor --cinit", hint="restrict constants with an ASSUME")
     bounds, options = _solver_limits(request)
@@ -446,6 +461,7 @@ def run_proof(target: Target, request: ProofRequest, loaded: Callable[[Problem],
             state_predicates(problem, "--invariant", request.invariants),
             state_predicates(problem, "--implies", request.implies),
             state_predicates(problem, "--assume", request.assume),
+            request.lemmas,
         )
         if request.any_size:
             return prove_any_size(problem, claim, request.keep, bounds, options)
@@ -475,13 +491,23 @@ def run_inference(
 
 def _solver_limits(request: ProofRequest) -> tuple[Bounds, SolverOptions]:
     """Return the bounds and the solver's options for a proof that starts now."""
+    from .symbolic.audit import require_available
     from .symbolic.finite import Bounds
     from .symbolic.solver import SolverOptions
 
     deadline = None if request.stop_after is None else time.monotonic() + request.stop_after
     limits = {"sequence_length": request.max_length, "set_size": request.max_size, "max_integer": request.max_integer}
     bounds = Bounds(**{name: value for name, value in limits.items() if value is not None})
-    return bounds, SolverOptions(request.seed or 0, deadline=deadline)
+    options = SolverOptions(
+        request.seed or 0,
+        deadline=deadline,
+        workers=request.workers,
+        recheck=request.recheck,
+        smtlib=request.smtlib,
+        progress=request.progress or SolverOptions.progress,
+    )
+    require_available(options)
+    return bounds, options
 
 
 def _bundled_proof(target: Target, request: ProofRequest) -> ProofRequest:

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import sys
 from collections.abc import Iterator
-from contextlib import contextmanager
+from contextlib import closing, contextmanager
 from pathlib import Path
 from typing import Any
 
@@ -14,13 +14,16 @@ from ...model.diagnostics import SpecError
 from ..api import ProofRequest, run_inference, run_proof
 from ..engine.interface import Interruption
 from ..engine.interrupts import STOP_REQUESTS
+from ..engine.workers import AUTO
 from ..report.json_report import error_object
+from ..report.progress import ProgressBar
 from ..report.proof import print_proof, proof_object
 from ..targets.catalog import Settings, find_target
 from .check_options import Amount
 from .output import STANDARD_OUTPUT, protect_named_files, require_output, write_json
 from .quorums import prove
 from .target_options import cinit_option, constant_option, only_once, target_options
+from .workers_option import workers_option_with
 
 __all__ = ["prove"]
 
@@ -89,6 +92,14 @@ def _proving(target: str, config: Path | None, json_file: str | None) -> Iterato
 @click.option(
     "--keep", multiple=True, metavar="CONSTANT", help="With --any-size, do not generalise CONSTANT. May be repeated."
 )
+@click.option(
+    "--lemma", "lemmas", multiple=True, metavar="NAME", help="With --any-size, check only this lemma. May be repeated."
+)
+@workers_option_with("Number of processes for --any-size.", AUTO)
+@click.option("--recheck", is_flag=True, help="Have cvc5 confirm each query.")
+@single_option(
+    "--smtlib", type=click.Path(file_okay=False, path_type=Path), metavar="DIR", help="Write the queries to DIR."
+)
 @constant_option
 @cinit_option
 @limit_options
@@ -111,9 +122,9 @@ def inductive(
 
     The exit code is 0 if it is proved, 1 if it is refuted, and 3 if it is not decided.
     """
-    with _proving(target, config, json_file):
+    with _proving(target, config, json_file), closing(ProgressBar(sys.stderr)) as bar:
         found = find_target(target, config, library, Settings(constants, cinit=cinit))
-        proof = run_proof(found, ProofRequest(invariants, **given))
+        proof = run_proof(found, ProofRequest(invariants, progress=bar.show, **given))
     for warning in proof.warnings:
         click.echo(f"warning: {warning}", err=True)
     if json_file != STANDARD_OUTPUT:

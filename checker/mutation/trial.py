@@ -16,6 +16,7 @@ from ...model.structs import replace
 from ..compiled.driver.budget import budget_of
 from ..compiled.driver.process import SearchFailed
 from ..compiled.driver.replay import EngineLimit, NotReplayable
+from ..engine.forks import Finished, run_each, run_one
 from ..engine.interface import Limits, Options, Simulation
 from ..report.summary import Summary, summary_of
 from ..results.check_result import CheckResult, Verdict
@@ -25,7 +26,6 @@ from ..runs.compilation import Built, Compilation
 from ..runs.interpreted import InterpretedSearch
 from ..runs.plan import Plan
 from ..runs.run import Engine, EngineSearch, Run
-from .forks import Finished, run_each, run_one
 from .probe import Flag, Probe
 from .results import EXCLUDED, ONLY_REMOVES, Outcome
 from .schema import Schema
@@ -55,7 +55,7 @@ def generated_states(problem: Problem, engine: str) -> int | None:
     """Check a model without mutants, and count its generated states."""
     with TemporaryDirectory(prefix="comitia-") as scratch:
         private = _private_engine(Path(scratch), may_compile=engine != "interpreted")
-        found = run_one(lambda: summary_of(private.check(problem))).summary
+        found = run_one(lambda: summary_of(private.check(problem))).result
     return None if found is None else found.stats.generated
 
 
@@ -99,7 +99,7 @@ class Trial:
                 raise InputError("it has no initial state")
             yield from self._check_mutants(original, seconds, Path(scratch))
 
-    def _check_original(self, generated: int | None) -> Finished:
+    def _check_original(self, generated: int | None) -> Finished[Summary]:
         """Choose the engine, and check the model without a mutation."""
         engine, problem = self._resources.engine, self._schema.problem
         assert problem.next is not None
@@ -111,11 +111,11 @@ class Trial:
         most = max(1, INTERPRETED_STATES // len(self._schema.used))
         if engine == "auto" and (generated or 0) <= most:
             found = run_one(partial(self._check, 0, most), 1)
-            if found.summary and self._has_passed(found.summary) and found.summary.stats.generated <= most:
+            if found.result and self._has_passed(found.result) and found.result.stats.generated <= most:
                 return found
         try:
             self._built = Compilation(self._run, Plan(packs=False)).compile()  # mutants break the inferred types
-            if (found := run_one(self._check)).summary is None:
+            if (found := run_one(self._check)).result is None:
                 raise SearchFailed("the compiled search ended without a verdict")
         except SpecError as error:
             if engine != "auto":
@@ -163,7 +163,7 @@ class Trial:
 
         with TemporaryDirectory(prefix="comitia-") as folder:
             probe = Probe(self._schema, Path(folder, "mutants"))
-            return probe.run(lambda: self._has_passed(run_one(check, cpu_seconds).summary))
+            return probe.run(lambda: self._has_passed(run_one(check, cpu_seconds).result))
 
     def _has_passed(self, found: Summary | None) -> bool:
         return found is not None and found.verdict is (Verdict.PASS if self._simulation is None else Verdict.INCOMPLETE)

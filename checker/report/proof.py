@@ -56,7 +56,9 @@ def print_proof(stream: TextIO, proof: ProofResult, model: str, *, shows_all: bo
             print_explanation(printer, failure.explanation, width)
     if first is not None and first.goal is Goal.CONSECUTION:
         printer.print(UNREACHABLE_HINT)
-    printer.print(f"{len(proof.obligations):,} obligations, {proof.queries:,} solver queries; {proof.seconds:.1f} s")
+    cached = f" ({proof.cached:,} cached)" if proof.cached else ""
+    queries = f"{proof.queries:,} solver queries{cached}{', rechecked by cvc5' if proof.is_rechecked else ''}"
+    printer.print(f"{len(proof.obligations):,} obligations, {queries}; {proof.seconds:.1f} s")
 
 
 def _scope(generality: Generality) -> Iterator[str]:
@@ -76,6 +78,8 @@ def headline(proof: ProofResult) -> str:
     """Return the verdict as a short phrase."""
     name, answer = proof.invariant, proof.answer
     implied = [one for one in proof.obligations if one.goal is Goal.IMPLICATION]
+    if proof.only and not proof.failures:
+        return f"the obligations of {', '.join(proof.only)} are proved; the rest of {name} was not checked"
     if answer is Answer.PROVED:
         implies = f" and implies {', '.join(str(one.lemma) for one in implied)}" if implied else ""
         scopes = {
@@ -116,14 +120,15 @@ def _table(proof: ProofResult, width: int) -> Iterator[Text]:
     answers = {
         (one.lemma, one.goal is goals[1] and one.action): one.answer for one in proof.obligations if one.goal in goals
     }
-    rows = [[answers.get((lemma, action)) for action in (False, *proof.actions)] for lemma in proof.lemmas]
-    margin = max(map(len, proof.lemmas), default=0)
+    lemmas = [lemma for lemma in proof.lemmas if lemma in proof.only or not proof.only]
+    rows = [[answers.get((lemma, action)) for action in (False, *proof.actions)] for lemma in lemmas]
+    margin = max(map(len, lemmas), default=0)
     titles = [INITIAL_COLUMN, *proof.actions]
     if is_numbered := margin + sum(size + 2 for size in _widths(titles, rows)) > width:
         titles[1:] = map(str, range(1, len(titles)))
     widths = _widths(titles, rows)
     yield Text("  ".join([" " * margin, *map(str.ljust, titles, widths)]).rstrip(), {"bold": True})
-    for lemma, row in zip(proof.lemmas, rows, strict=True):
+    for lemma, row in zip(lemmas, rows, strict=True):
         line, padding = Text(lemma), margin - len(lemma)
         for answer, size in zip(row, widths, strict=True):
             line.append(" " * (padding + 2))
@@ -155,6 +160,8 @@ def proof_object(proof: ProofResult, model: str) -> dict[str, object]:
         "warnings": list(proof.warnings),
         "obligations": [obligation_object(one, model) for one in proof.obligations],
         "queries": proof.queries,
+        "cached": proof.cached,
+        "rechecked": proof.is_rechecked,
         "seconds": round(proof.seconds, 3),
         "error": None,
     }

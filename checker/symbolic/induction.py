@@ -23,6 +23,7 @@ from ..explain.evaluator import Scope
 from ..interpreted.failures import false_assumption
 from ..interpreted.program import Program
 from ..results.check_result import Counterexample, Step
+from . import audit
 from .circuit import NO, YES, Assignment, Lit
 from .finite import Bounds, Encoder, Fault, Formula, State, Transition, prepared
 from .finite.shrinking import small_assignment
@@ -80,6 +81,7 @@ def prove_inductive(
             tuple(proof.warnings),
             proof.queries,
             time.monotonic() - started,
+            is_rechecked=proof.options.recheck,
         )
 
 
@@ -123,7 +125,14 @@ class _Path:
 
     def check(self, *lits: Lit) -> bool | None:
         self.proof.queries += NO not in lits
-        return self._solver.check(*lits)
+        answer, options = self._solver.check(*lits), self.proof.options
+        if options.is_audited and NO not in lits:
+            text = self._solver.text()
+            audit.export(text, self.action.name if self.action else "state", answer, options)
+            if answer is False and options.recheck and not audit.is_confirmed(text, options):
+                self.proof.warnings.append(f"query {self.proof.queries}: {audit.UNCONFIRMED}")
+                return None
+        return answer
 
     def solution(self, *lits: Lit) -> Assignment:
         """Return a solution of the last check, which was for `lits`."""
@@ -154,7 +163,7 @@ class _Proof:
         self.encoder = encoder
         self.circuit = encoder.circuit
         self.lemmas = lemmas
-        self.options = options
+        self.options = options or SolverOptions()
         self.only_evaluation = only_evaluation
         self.warnings: list[str] = []
         self.queries = self.counterexamples = 0
@@ -192,7 +201,8 @@ class _Proof:
             return
         if (path.transitions[0].bounds or assume) and all(one.answer is Answer.PROVED for one in initiation):
             yield from self._excluded_start(path.branch(), initial)
-        for action in actions:
+        for done, action in enumerate(actions):
+            self.options.progress(done / len(actions), f"action {action.name}")
             yield from self._consecution(path.branch(), action)
         if implies and assume:
             yield from self._unrestricted_implications([*chosen, *self.lemmas], implies)

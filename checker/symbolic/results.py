@@ -90,11 +90,17 @@ class ProofResult:
     seconds: float = 0.0
     generality: Generality | None = None
     """None if the proof is for the constants of the model only."""
+    only: tuple[str, ...] = ()
+    """The lemmas that were checked alone, if any. The invariant is then not proved."""
+    cached: int = 0
+    """The number of queries whose answer came from the cache."""
+    is_rechecked: bool = False
+    """True if cvc5 has confirmed the queries of each proved obligation."""
 
     @property
     def answer(self) -> Answer:
         """The most serious answer among the obligations. With no obligation at all, the proof is vacuous."""
-        answers = {obligation.answer for obligation in self.obligations}
+        answers = {obligation.answer for obligation in self.obligations} | {Answer.UNDECIDED for _ in self.only}
         order = (Answer.REFUTED, Answer.ERROR, Answer.VACUOUS, Answer.UNDECIDED, Answer.PROVED)
         return next((answer for answer in order if answer in answers), Answer.VACUOUS)
 

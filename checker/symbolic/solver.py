@@ -7,8 +7,9 @@ are limited by z3's resource counter instead of the clock, so an answer does not
 from __future__ import annotations
 
 import time
-from collections.abc import Iterable, Sequence
+from collections.abc import Callable, Iterable, Sequence
 from dataclasses import dataclass
+from pathlib import Path
 from typing import Any
 
 from ..engine.interrupts import interruptible
@@ -25,6 +26,21 @@ class SolverOptions:
     """The limit for one query, in z3's resource units (`rlimit`). 0 means no limit."""
     deadline: float | None = None
     """The `time.monotonic()` at which queries give up, if the user has asked for a time limit."""
+    workers: int = 1
+    """The number of processes for the queries of a proof for any size."""
+    recheck: bool = False
+    """True if a proof may rely only on queries that cvc5 confirms."""
+    smtlib: Path | None = None
+    """The folder to which the queries of a proof are written."""
+    progress: Callable[[float, str], None] = lambda _share, _text: None
+
+    @property
+    def is_expired(self) -> bool:
+        return self.deadline is not None and time.monotonic() >= self.deadline
+
+    @property
+    def is_audited(self) -> bool:
+        return self.recheck or self.smtlib is not None
 
 
 class TextSolver:
@@ -85,8 +101,9 @@ class Solver:
         self.queries = 0
         self._options = options or SolverOptions()
         self._solver = TextSolver(self._options, "QF_FD")
-        self._history: list[str] | None = []
-        """The text given to the SAT solver, for replay in the SMT solver. None after the switch."""
+        self._has_integers = False
+        self._history: list[str] = []
+        """The text given to the solver so far."""
         self._loaded: dict[int, int] = {YES: 0}
         """For each node that z3 knows, the number of queries that preceded it."""
         self._negations: set[Lit] = set()
@@ -107,6 +124,10 @@ class Solver:
         self._load(lits, [f"(declare-const n{-lit} Bool)(assert (= n{-lit} {_text(lit)}))" for lit in new])
         self.queries += 1
         return self._solver.check(list(self._assumed), resources)
+
+    def text(self) -> str:
+        """Return the declarations and assertions of the last query."""
+        return "\n".join([*self._history, *(f"(assert {name})" for name in self._assumed)])
 
     def core(self) -> list[Lit]:
         """List literals of the last, unsatisfiable query that suffice to make it so. The list need not be minimal."""
@@ -134,14 +155,13 @@ class Solver:
     def _load(self, roots: Iterable[Lit], commands: list[str]) -> None:
         nodes = self.circuit.cone(roots, self._loaded.__contains__)
         self._loaded.update(dict.fromkeys(nodes, self.queries))
-        if self._history is not None and not self.circuit.ranges.keys().isdisjoint(nodes):
+        if not self._has_integers and not self.circuit.ranges.keys().isdisjoint(nodes):
             self._solver = TextSolver(self._options)
             self._solver.add("".join(self._history))
-            self._history = None
+            self._has_integers = True
         if text := "\n".join([*map(self._definition, nodes), *commands]):
             self._solver.add(text)
-            if self._history is not None:
-                self._history.append(text)
+            self._history.append(text)
 
     def _definition(self, node: int) -> str:
         circuit = self.circuit
@@ -171,7 +191,7 @@ class QuantifiedSolver(Solver):
 
     def __init__(self, circuit: Circuit, options: SolverOptions | None = None) -> None:
         super().__init__(circuit, options)
-        self._solver, self._history = TextSolver(self._options, "LIA"), None
+        self._solver, self._has_integers = TextSolver(self._options, "LIA"), True
 
     def add_never(self, lit: Lit, last_free: int) -> None:
         """Assert that `lit` is false for all values of the inputs whose numbers are above `last_free`."""

@@ -385,7 +385,7 @@ def test_application_may_ignore_its_children(tmp_path):
 def test_check_ends_with_its_parent():
     script = """
 import os, time
-from comitia.checker.mutation.forks import run_one
+from comitia.checker.engine.forks import run_one
 parent = os.getpid()
 run_one(lambda: (os.kill(parent, 9), time.sleep(30), print("orphan", flush=True)))
 """

@@ -70,7 +70,7 @@ def test_quorum_intersection_is_proved_from_the_threshold(election, assumption, 
     assert comitia.prove_inductive(election(assumption, threshold), "Inv", any_size=True).verdict == verdict
 
 
-def test_a_finished_query_frees_its_solver(election, monkeypatch):
+def test_a_finished_query_frees_its_solver(election, monkeypatch, tmp_path):
     alive, counts = WeakSet(), []
 
     def tracked(options):
@@ -79,6 +79,7 @@ def test_a_finished_query_frees_its_solver(election, monkeypatch):
         return solver
 
     monkeypatch.setattr(ground, "TextSolver", tracked)
+    monkeypatch.setenv("COMITIA_CACHE", str(tmp_path))
     assert comitia.prove_inductive(election(), "Inv", any_size=True)
     assert max(counts) <= 2 < len(counts)
 

@@ -94,6 +94,10 @@ class Ground:
         self._model, self._values = self._solver.z3.model() if answer else None, {}
         return answer
 
+    def text(self) -> str:
+        """Return the declarations and assertions as SMT-LIB."""
+        return self._solver.z3.sexpr()
+
     @property
     def resources_used(self) -> int:
         return self._solver.z3.statistics().get_key_value("rlimit count")

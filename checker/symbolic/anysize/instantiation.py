@@ -81,7 +81,7 @@ class _Compiled:
 
 
 class Refutation:
-    """The search for a refutation of some formulas, whose free variables are constants. `run` can be resumed."""
+    """The search for a refutation of some formulas, whose free variables are constants."""
 
     def __init__(self, formulas: Mapping[Term, int], options: SolverOptions) -> None:
         """`formulas` gives each formula a first generation. The search turns to a later one only if it has to."""
@@ -110,6 +110,10 @@ class Refutation:
                 resources = max(1, self._steps_left * STEP_COST)
         except _Exhausted:
             return None
+
+    def text(self) -> str:
+        """Return the ground formulas and the instances so far as SMT-LIB."""
+        return self._ground.text()
 
     def close(self) -> None:
         """Free the solver, which takes about 20 MB. Reference cycles keep this object until the proof has ended."""

@@ -7,8 +7,9 @@ every successor like all others, so no state is overlooked. A variable without s
 from __future__ import annotations
 
 from collections.abc import Collection, Iterator, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 
+from ....model.diagnostics import InputError, did_you_mean
 from ....model.problem import NamedExpr
 from ....model.semantics import ir
 from ...analysis.actions import actions_of
@@ -20,6 +21,7 @@ from . import sets
 from .constants import mentioned
 from .context import Argument, Context, Requirement, State
 from .search import Query, Search
+from .statements import Statement, Statements
 from .steps import Steps
 from .terms import TRUE, Term, and_
 from .translate import Translator
@@ -27,21 +29,35 @@ from .values import Unknown, Value, unknown
 
 
 @dataclass(frozen=True)
+class Route:
+    """One way to prove an obligation: by all of these queries."""
+
+    queries: tuple[Query, ...]
+    relies_on: tuple[str, ...] = ()
+    """For a consequence, the earlier lemmas that must be proved of the same state."""
+
+
+@dataclass(frozen=True, eq=False)
 class Task:
-    """An obligation, which is proved if all its queries are."""
+    """An obligation, which is proved if one of its routes is."""
 
     goal: Goal
     lemma: str | None
     action: str | None
-    queries: tuple[Query, ...]
+    routes: tuple[Route, ...]
     requirement: Requirement | None = None
     """The requirement of an EVALUATION obligation."""
-    shortcut: Query | None = None
-    """The query whether the lemma follows from those before it. If so, it needs no induction of its own."""
+    statement: Statement | None = None
+
+    def without_consequence(self) -> Task:
+        return replace(self, routes=tuple(route for route in self.routes if not route.relies_on))
 
 
 class Encoding:
-    """The translation of a problem, an invariant and the properties that it should imply."""
+    """The translation of a problem, an invariant and the properties that it should imply.
+
+    If `only` names lemmas or properties, the others get no tasks.
+    """
 
     def __init__(
         self,
@@ -50,6 +66,7 @@ class Encoding:
         implied: Sequence[NamedExpr],
         keep: Collection[str],
         options: SolverOptions,
+        only: Collection[str] = (),
     ) -> None:
         problem = self._problem = program.problem
         assert problem.init is not None and problem.next is not None
@@ -70,18 +87,23 @@ class Encoding:
         self.tasks: list[Task] = []
         self._known: dict[str, Term] = {}
         """The formula of each lemma in the first state."""
-        self._shortcuts: dict[str, Query] = {}
-        for lemma in sorted(self.lemmas, key=lambda lemma: lemma.name not in self._typing):
+        self._ordered = sorted(self.lemmas, key=lambda lemma: lemma.name not in self._typing)
+        self.statements = Statements(problem, self._ordered, implied, self._typing)
+        self._selected = _selected([one.name for one in (*self.lemmas, *implied)], only)
+        self._consequences: dict[str, Route] = {}
+        """For each lemma that gives no shape, the query whether it follows from those before it."""
+        for lemma in self._ordered:
             formula = self._predicate(lemma)
             if lemma.name not in self._typing:
-                self._shortcuts[lemma.name] = Query(formula, self._types(), self._others())
+                self._consequences[lemma.name] = self._consequence(lemma.name, formula)
             self._known[lemma.name] = formula
         self.initial = self._steps(Goal.INITIATION, NamedExpr("Init", problem.init))
         """The guards of the cases of Init."""
         self.guards = {action.name: self._steps(Goal.CONSECUTION, action) for action in self.actions}
         for one in implied:
-            query = Query(self._predicate(one), self._types(), self._others())
-            self.tasks.append(Task(Goal.IMPLICATION, one.name, None, (query,)))
+            if one.name in self._selected:
+                routes = (Route(self._consequence(one.name, self._predicate(one)).queries),)
+                self.tasks.append(Task(Goal.IMPLICATION, one.name, None, routes, None, self.statements.find(one.name)))
         self.search.facts = [*self.translator.choices, *self.translator.counting.facts()]
 
     def _first_state(self) -> State:
@@ -126,14 +148,24 @@ class Encoding:
     def _types(self) -> tuple[Term, ...]:
         return tuple(formula for name, formula in self._known.items() if name in self._typing)
 
-    def _others(self) -> tuple[Term, ...]:
-        return tuple(formula for name, formula in self._known.items() if name not in self._typing)
+    def _others(self, named: Collection[str] | None = None) -> tuple[Term, ...]:
+        """Return the lemmas so far that give no shape: all of them, or those that are `named`."""
+        names = (name for name in self._known if named is None or name in named)
+        return tuple(self._known[name] for name in names if name not in self._typing)
+
+    def _consequence(self, name: str, formula: Term) -> Route:
+        """Derive a formula from the lemmas so far."""
+        statement = self.statements.find(name)
+        used = tuple(one for one in self._known if not statement or one in statement.premises or one in self._typing)
+        return Route((Query(formula, self._types(), self._others(used), f"{name} follows"),), used)
 
     def _predicate(self, predicate: NamedExpr) -> Term:
         """Translate a state predicate, and require that it has a value wherever the lemmas so far hold."""
         requirements: list[Requirement] = []
         formula = self.translator.formula(predicate.expr, Context(self._state, requirements=requirements))
-        self.tasks += self._evaluation(requirements, predicate.name, None, self._types(), self._others())
+        if predicate.name in self._selected:
+            premises = self._others(self.statements.named(predicate.name)), self._others()
+            self.tasks += self._evaluation(requirements, predicate.name, None, self._types(), premises)
         return formula
 
     def _evaluation(
@@ -142,15 +174,17 @@ class Encoding:
         lemma: str | None,
         action: str | None,
         given: tuple[Term, ...],
-        optional: tuple[Term, ...],
+        premises: Sequence[tuple[Term, ...]],
     ) -> Iterator[Task]:
+        """Yield a task for each place that has requirements, with a route for each selection of premises."""
         by_place: dict[tuple[object, str], list[Requirement]] = {}
         for requirement in requirements:
             by_place.setdefault((requirement.span, requirement.failure), []).append(requirement)
         for group in by_place.values():
             distinct = {unknown("", one.formula).name: one.formula for one in group}
-            query = Query(and_(*distinct.values()), given, optional)
-            yield Task(Goal.EVALUATION, lemma, action, (query,), group[0])
+            goal, label = and_(*distinct.values()), f"{lemma or action} can be evaluated"
+            routes = tuple(Route((Query(goal, given, optional, label),)) for optional in premises)
+            yield Task(Goal.EVALUATION, lemma, action, routes, group[0])
 
     def _steps(self, goal: Goal, relation: NamedExpr) -> list[Term]:
         """Add the tasks of Init or of an action, and return the guards of its cases."""
@@ -160,19 +194,40 @@ class Encoding:
         cases = steps.complete_cases(
             relation.expr, Context({} if is_initial else self._state, requirements=requirements)
         )
-        given, optional = ((), ()) if is_initial else (self._types(), self._others())
-        self.tasks += self._evaluation(requirements, None, relation.name, given, optional)
-        for lemma in self.lemmas:
-            before = TRUE if is_initial else self._known[lemma.name]
-            queries: list[Query] = []
-            for case in cases:
-                if not is_initial and all(case.successor[x] is self._state[x] for x in self._reads[lemma.name]):
-                    continue
-                # The lemma has a value in the successor if the lemmas before it hold there: see `_predicate`.
-                after = self.translator.formula(lemma.expr, Context(steps.assigned(case)))
-                if after is not before:
-                    others = tuple(one for one in optional if one is not before)
-                    queries.append(Query(after, (*given, before, case.path), others))
-            action = None if is_initial else relation.name
-            self.tasks.append(Task(goal, lemma.name, action, tuple(queries), shortcut=self._shortcuts.get(lemma.name)))
+        if self._selected >= self._typing:
+            premises = self._others(self.statements.named(*self._typing)), self._others()
+            given, premises = ((), [()]) if is_initial else (self._types(), premises)
+            self.tasks += self._evaluation(requirements, None, relation.name, given, premises)
+        for lemma in self._ordered:
+            if lemma.name in self._selected:
+                self.tasks.append(self._task(goal, lemma, None if is_initial else relation.name, cases))
         return [case.path for case in cases]
+
+    def _task(self, goal: Goal, lemma: NamedExpr, action: str | None, cases: Sequence[Context]) -> Task:
+        """Require that a lemma holds after each case of an action, or of Init if `action` is None."""
+        name = lemma.name
+        if action is not None:
+            cases = [case for case in cases if any(case.successor[x] is not self._state[x] for x in self._reads[name])]
+        if cases and (statement := self.statements.find(name)):
+            return Task(goal, name, action, (self._consequences[name],), None, statement)
+        statement, before, given, others = None, TRUE, (), ()
+        if action is not None:
+            statement, before, given = self.statements.find(name, action), self._known[name], self._types()
+            others = tuple(one for one in self._others(statement and statement.premises) if one is not before)
+        label = f"{action} preserves {name}" if action else f"Init implies {name}"
+        queries: list[Query] = []
+        for case in cases:
+            # The lemma has a value in the successor if the lemmas before it hold there: see `_predicate`.
+            after = self.translator.formula(lemma.expr, Context(case.state if action is None else case.successor))
+            if after is not before:
+                queries.append(Query(after, (*given, before, case.path), others, label))
+        is_free = name not in self._typing and (statement is None or statement.premises >= self._known.keys())
+        routes = Route(tuple(queries)), *([self._consequences[name]] if is_free else [])
+        return Task(goal, name, action, routes, None, statement)
+
+
+def _selected(names: Sequence[str], only: Collection[str]) -> set[str]:
+    for name in only:
+        if name not in names:
+            raise InputError(f"the proof has no lemma `{name}`", hint=did_you_mean(name, names))
+    return {*(only or names)}

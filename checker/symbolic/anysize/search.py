@@ -2,58 +2,135 @@
 
 from __future__ import annotations
 
-from dataclasses import dataclass
+from collections.abc import Iterable, Iterator, Mapping, Sequence
+from dataclasses import dataclass, replace
+from enum import Enum
+from functools import cache, partial
+from hashlib import blake2b
+from pathlib import Path
+from typing import NamedTuple
 
-from ..solver import SolverOptions
+import z3
+
+from ....model.caching import cache_folders, is_writable, read_entry, write_entry
+from ...engine.forks import run_each
+from .. import audit
+from ..solver import SolverOptions, TextSolver
 from . import terms
 from .counting import Fact
 from .instantiation import Refutation
+from .smtlib import text_of
 from .terms import FALSE, TRUE, Term, not_
 
-SIDE_RESOURCES = 1_000_000
-"""The limit for the small queries about constants that are asked during the translation."""
 OPTIONAL_GENERATION, EXISTENCE_GENERATION = 1, 3
 """The generations at which the search turns to optional premises, and to facts that merely say that a quorum exists."""
+BATCH_RESOURCES = 8_000_000
+"""A worker process gets as many queries as have this limit in all, because starting it costs as much as an easy one."""
 
 
-@dataclass(frozen=True, eq=False)
+class Attempt(NamedTuple):
+    """One way to search for a proof. `restart` varies the seed."""
+
+    resources: int
+    uses_z3_quantifiers: bool = False
+    restart: int = 0
+
+
+SIDE_ATTEMPT = Attempt(1_000_000)
+"""The search for the small queries about constants that are asked during the translation."""
+
+
+class Outcome(Enum):
+    PROVED = "proved"
+    SATURATED = "the search ended without a proof: a lemma or an ASSUME may be missing, or an abstraction too coarse"
+    GAVE_UP = "the search reached its limit"
+    UNCONFIRMED = audit.UNCONFIRMED
+
+
+@dataclass(frozen=True)
 class Query:
     """The claim that `given` and `optional` imply `goal`. The search turns to `optional` only later."""
 
     goal: Term
     given: tuple[Term, ...] = ()
     optional: tuple[Term, ...] = ()
+    label: str = "constants"
+
+
+@cache
+def _version() -> bytes:
+    """Hash the code that decides queries, so that no answer outlives a correction to it."""
+    folder = Path(__file__).parent
+    names = ("search", "instantiation", "ground", "terms", "smtlib", "../solver", "../audit")
+    code = b"".join((folder / f"{name}.py").read_bytes() for name in names)
+    return blake2b(code + z3.get_full_version().encode()).digest()
 
 
 class Search:
-    """Keeps the unfinished searches of one proof. `assumptions` and `facts` are premises of every query."""
+    """Decides the queries of one proof. `assumptions` and `facts` are premises of every query.
+
+    Outcomes are cached on disk. The key is made of the very formulas that the solver gets, and of its settings.
+    """
 
     def __init__(self, options: SolverOptions) -> None:
         self._options = options
-        self._started: dict[Query, Refutation] = {}
+        self._cache = next(filter(is_writable, (folder / "proofs" for folder in cache_folders())), None)
+        self._names: dict[Term, frozenset[str]] = {}
         self.assumptions: list[Term] = []
         self.facts: list[Fact] = []
-        self.queries = 0
+        self.queries = self.cached = 0
 
     def follows(self, formula: Term) -> bool:
         """Test whether the solver can derive a formula from the assumptions alone."""
-        return self.prove(Query(formula), SIDE_RESOURCES) is True
+        return Outcome.PROVED in dict(self.decide([Query(formula)], SIDE_ATTEMPT)).values()
 
-    def prove(self, query: Query, resources: int) -> bool | None:
-        """Start or resume the search for a proof. Return False if it ends without one, and None if it may go on."""
-        if query.goal is TRUE or FALSE in query.given:
-            return True
-        if query not in self._started:
+    def decide(self, queries: Iterable[Query], attempt: Attempt) -> Iterator[tuple[Query, Outcome]]:
+        """Yield each query with its outcome, in any order. No outcome depends on another query."""
+        waiting: list[Query] = []
+        for query in queries:
+            if query.goal is TRUE or FALSE in query.given:
+                yield query, Outcome.PROVED
+                continue
             self.queries += 1
-            self._started[query] = Refutation(self._formulas(query), self._options)
-        if (answer := self._started[query].run(resources)) is not None:
-            self._started.pop(query).close()
-        return answer
+            if (outcome := self._stored(query, attempt)) is None:
+                waiting.append(query)
+            else:
+                self.cached += 1
+                yield query, outcome
+        size = max(1, BATCH_RESOURCES // attempt.resources)
+        if self._options.workers == 1 or len(waiting) <= size:
+            yield from ((query, self._solve(query, attempt)) for query in waiting)
+            return
+        jobs = {i: partial(self._solve_all, waiting[i : i + size], attempt) for i in range(0, len(waiting), size)}
+        for i, finished in run_each(jobs, self._options.workers, None):
+            yield from zip(waiting[i : i + size], finished.result or [Outcome.GAVE_UP] * size, strict=False)
 
-    def close(self) -> None:
-        """Abandon the unfinished searches."""
-        while self._started:
-            self._started.popitem()[1].close()
+    def _solve_all(self, queries: Sequence[Query], attempt: Attempt) -> list[Outcome]:
+        return [self._solve(query, attempt) for query in queries]
+
+    def _solve(self, query: Query, attempt: Attempt) -> Outcome:
+        if self._options.is_expired:
+            return Outcome.GAVE_UP
+        formulas = self._formulas(query)
+        outcome = _refute(formulas, query.label, attempt, self._options)
+        if self._cache is not None and (outcome is Outcome.PROVED or self._options.deadline is None):
+            key = self._key(formulas, attempt)
+            write_entry(self._cache / key.hex(), key, outcome.name.encode())
+        return outcome
+
+    def _stored(self, query: Query, attempt: Attempt) -> Outcome | None:
+        if self._cache is None or self._options.smtlib is not None:
+            return None
+        key = self._key(self._formulas(query), attempt)
+        name = read_entry(self._cache / key.hex(), key)
+        return None if name is None else Outcome[name.decode()]
+
+    def _key(self, formulas: Mapping[Term, int], attempt: Attempt) -> bytes:
+        free = terms.unique(x for formula in formulas for x in formula.free)
+        names = {x: terms.variable(x.sort, f"free {i}") for i, x in enumerate(free)}
+        content = [(terms.renamed(formula, names).digest, generation) for formula, generation in formulas.items()]
+        settings = _version(), attempt, self._options.seed, self._options.recheck
+        return blake2b(repr((settings, content)).encode(), digest_size=20).digest()
 
     def _formulas(self, query: Query) -> dict[Term, int]:
         """Map each formula of a query, and each fact about their symbols, to its generation."""
@@ -62,8 +139,34 @@ class Search:
         free = {x for formula in formulas for x in formula.free}
         facts = [fact for fact in self.facts if free.issuperset(fact.formula.free)]
         while True:
-            names = {term.name for term in terms.subterms(*formulas)}
+            names = frozenset[str]().union(*map(self._names_in, formulas))
             relevant = [fact for fact in facts if fact.formula not in formulas and fact.symbols <= names]
             if not relevant:
                 return formulas
             formulas |= {fact.formula: EXISTENCE_GENERATION if fact.formula.is_a("exists") else 0 for fact in relevant}
+
+    def _names_in(self, formula: Term) -> frozenset[str]:
+        if formula not in self._names:
+            self._names[formula] = frozenset(term.name for term in terms.subterms(formula))
+        return self._names[formula]
+
+
+def _refute(formulas: Mapping[Term, int], label: str, attempt: Attempt, options: SolverOptions) -> Outcome:
+    """Search for a contradiction among the formulas."""
+    options = replace(options, seed=(options.seed + 1_000_003 * attempt.restart) % 2**31)
+    if attempt.uses_z3_quantifiers:
+        solver = TextSolver(options)
+        solver.add(text := text_of(formulas))
+        is_satisfiable = solver.check(resources=attempt.resources)
+        is_refuted = None if is_satisfiable is None else not is_satisfiable
+        audit.export(text, label, is_satisfiable, options)
+    else:
+        refutation = Refutation(formulas, options)
+        is_refuted = refutation.run(attempt.resources)
+        text = refutation.text() if is_refuted and options.is_audited else ""
+        refutation.close()
+        if is_refuted:
+            audit.export(text, label, False, options)
+    if not is_refuted:
+        return Outcome.GAVE_UP if is_refuted is None else Outcome.SATURATED
+    return Outcome.UNCONFIRMED if options.recheck and not audit.is_confirmed(text, options) else Outcome.PROVED

@@ -39,6 +39,8 @@ class Claim:
     invariants: Sequence[NamedExpr]
     implied: Sequence[NamedExpr] = ()
     assumed: Sequence[NamedExpr] = ()
+    only: Sequence[str] = ()
+    """The lemmas to check alone."""
 
     @property
     def invariant(self) -> NamedExpr:
@@ -82,11 +84,16 @@ def prove_any_size(
     """
     from ..anysize.proof import prove_for_any_size
 
-    proof = prove_for_any_size(problem, claim.invariant, implies=claim.implied, keep=keep, options=options)
+    proof = prove_for_any_size(
+        problem, claim.invariant, implies=claim.implied, keep=keep, options=options, only=claim.only
+    )
     proof = dataclasses.replace(proof, warnings=(*problem.warnings, *proof.warnings))
-    if proof.answer not in (Answer.PROVED, Answer.UNDECIDED):
+    if claim.only or proof.answer not in (Answer.PROVED, Answer.UNDECIDED):
         return proof
-    is_proved, options = proof.answer is Answer.PROVED, dataclasses.replace(options, resources=COUNTEREXAMPLE_RESOURCES)
+    is_proved, options = (
+        proof.answer is Answer.PROVED,
+        dataclasses.replace(options, resources=COUNTEREXAMPLE_RESOURCES, recheck=False, smtlib=None),
+    )
     try:
         finite = prove(problem, claim, bounds, options, only_evaluation=is_proved)
     except UnsupportedError as error:

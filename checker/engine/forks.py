@@ -14,25 +14,26 @@ from collections.abc import Callable, Iterator, Mapping
 from contextlib import redirect_stderr, suppress
 from multiprocessing import Pipe
 from multiprocessing.connection import wait
-from typing import Any, NamedTuple, NoReturn
+from typing import Any, Generic, NamedTuple, NoReturn, TypeVar
 
-from ..report.summary import Summary
+T = TypeVar("T")
+Check = Callable[[], T | None]
 
-Check = Callable[[], Summary | None]
 
+class Finished(NamedTuple, Generic[T]):
+    """The end of a check. `result` is None if it has exceeded a limit of time, of memory or of the engine."""
 
-class Finished(NamedTuple):
-    """The end of a check. `summary` is None if it has exceeded a limit of time, of memory or of the engine."""
-
-    summary: Summary | None
+    result: T | None
     cpu_seconds: float
 
 
-def run_one(check: Check, cpu_seconds: float | None = None) -> Finished:
+def run_one(check: Check[T], cpu_seconds: float | None = None) -> Finished[T]:
     return dict(run_each({0: check}, 1, cpu_seconds))[0]
 
 
-def run_each(checks: Mapping[int, Check], workers: int, cpu_seconds: float | None) -> Iterator[tuple[int, Finished]]:
+def run_each(
+    checks: Mapping[int, Check[T]], workers: int, cpu_seconds: float | None
+) -> Iterator[tuple[int, Finished[T]]]:
     """Run at most `workers` checks at a time, and yield each one's key and result when it ends."""
     waiting = list(checks.items())[::-1]
     running: dict[Any, tuple[int, int, float]] = {}
@@ -54,7 +55,7 @@ def run_each(checks: Mapping[int, Check], workers: int, cpu_seconds: float | Non
             ready.close()
             seconds = _reap(process, start)
             if isinstance(answer, str):
-                raise AssertionError(f"the check of a mutant failed:\n{answer}")
+                raise AssertionError(f"a check in a worker process failed:\n{answer}")
             yield key, Finished(answer, seconds)
     finally:
         for reader, (_, process, start) in running.items():
@@ -79,7 +80,7 @@ def _end_with(parent: int) -> None:
     os.kill(os.getpid(), signal.SIGTERM)
 
 
-def _serve(check: Check, send: Callable[[object], None], cpu_seconds: float | None, parent: int) -> NoReturn:
+def _serve(check: Check[object], send: Callable[[object], None], cpu_seconds: float | None, parent: int) -> NoReturn:
     try:
         gc.freeze()  # a collection would copy the pages that are shared with the parent
         signal.signal(signal.SIGINT, signal.SIG_IGN)

@@ -1,0 +1,87 @@
+"""Decides the tasks of a proof in rounds of growing effort. In a round, all open queries have the same limit."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Sequence
+
+from ..results import Answer, Obligation
+from ..solver import SolverOptions
+from .obligations import Route, Task
+from .search import Attempt, Outcome, Query, Search
+
+ROUNDS = ((4000, False), (4000, True), (1000, False), (400, True), (200, False))
+"""For each round, the divisor of the resource limit, and whether z3 instantiates the quantifiers itself.
+
+The limit is meant for SAT solving, which spends resources much faster. Each round starts afresh with another seed.
+"""
+
+
+def attempts_of(options: SolverOptions) -> list[Attempt]:
+    resources = options.resources or 2**62
+    return [Attempt(max(1, resources // share), by_z3, i) for i, (share, by_z3) in enumerate(ROUNDS)]
+
+
+class Schedule:
+    """The outcomes of the queries so far. A task may rely only on the tasks before it."""
+
+    def __init__(self, tasks: Sequence[Task], search: Search, options: SolverOptions) -> None:
+        self._tasks, self._search, self._options = tasks, search, options
+        self._outcomes: dict[Query, dict[Attempt, Outcome]] = {}
+        self._proved: set[Query] = set()
+
+    def obligations(self) -> Iterator[Obligation]:
+        self._run(self._tasks)
+        # A consequence of a lemma that an action may break can still be preserved by that action.
+        self._run([task.without_consequence() for task in self._open()])
+        reasons = self._open()
+        for task in self._tasks:
+            if task in reasons:
+                yield Obligation(task.goal, task.lemma, task.action, Answer.UNDECIDED, reason=reasons[task])
+            elif task.requirement is None:
+                yield Obligation(task.goal, task.lemma, task.action, Answer.PROVED)
+
+    def _run(self, tasks: Sequence[Task]) -> None:
+        for number, attempt in enumerate(attempts_of(self._options), 1):
+            for position in range(max((len(task.routes) for task in tasks), default=0)):
+                tasks = [task for task in tasks if not any(map(self._is_complete, task.routes))]
+                routes = (route for task in tasks for route in task.routes[position : position + 1])
+                queries = dict.fromkeys(one for route in routes for one in route.queries if self._needs(one, attempt))
+                for done, (query, outcome) in enumerate(self._search.decide(queries, attempt), 1):
+                    self._outcomes.setdefault(query, {})[attempt] = outcome
+                    if outcome is Outcome.PROVED:
+                        self._proved.add(query)
+                    text = f"round {number} of {len(ROUNDS)}, query {done} of {len(queries)}: {query.label}"
+                    self._options.progress(done / len(queries), text)
+
+    def _needs(self, query: Query, attempt: Attempt) -> bool:
+        """Test whether an attempt may help. More resources do not help a method whose search has ended."""
+        return query not in self._proved and not any(
+            one == attempt or (outcome is Outcome.SATURATED and one.uses_z3_quantifiers >= attempt.uses_z3_quantifiers)
+            for one, outcome in self._outcomes.get(query, {}).items()
+        )
+
+    def _is_complete(self, route: Route) -> bool:
+        return self._proved.issuperset(route.queries)
+
+    def _open(self) -> dict[Task, str]:
+        """Map the tasks that are not proved to the reason."""
+        reasons: dict[Task, str] = {}
+        broken: dict[object, set[str | None]] = {}
+        for task in self._tasks:
+            lemmas = broken.setdefault((task.goal, task.action), set())
+            complete = [*filter(self._is_complete, task.routes)]
+            if any(lemmas.isdisjoint(route.relies_on) for route in complete):
+                continue
+            missing = [lemma for route in complete for lemma in route.relies_on if lemma in lemmas]
+            reasons[task] = f"it follows once {', '.join(missing)} is proved" if missing else self._reason(task)
+            lemmas.add(task.lemma)
+        return reasons
+
+    def _reason(self, task: Task) -> str:
+        query = next(one for one in task.routes[0].queries if one not in self._proved)
+        ranking = (Outcome.UNCONFIRMED, Outcome.SATURATED, Outcome.GAVE_UP)
+        outcome = min(self._outcomes[query].values(), key=ranking.index)
+        if task.requirement is not None and outcome is not Outcome.UNCONFIRMED:
+            span = task.requirement.span
+            return f"in `{span.brief()}` at {span.place}, {task.requirement.failure}"
+        return outcome.value + (f"; it used the lemmas named at {task.statement.place}" if task.statement else "")
