@@ -11,8 +11,9 @@ from dataclasses import dataclass
 
 from ....model.problem import NamedExpr, Problem
 from ....model.semantics import ir
+from ...analysis.actions import actions_of
 from ...explain.evaluator import operands_of
-from ..parts import actions_of, conjoined, conjuncts_of
+from ..parts import conjoined, conjuncts_of
 
 
 @dataclass(frozen=True)
