@@ -21,7 +21,8 @@ from ..model.files import is_folder
 from ..model.problem import Problem
 from ..model.structs import Struct, replace
 from ..model.values.order import ORDER_LOCK, isolated
-from .engine.interface import BREADTH_FIRST, DEPTH_FIRST, SEARCHES, SYMBOLIC, Limits, Observer, Options, Simulation
+from .engine.combinations import conflict
+from .engine.interface import BREADTH_FIRST, SEARCHES, SYMBOLIC, Limits, Observer, Options, Simulation
 from .engine.workers import AUTO, processors
 from .results.api_result import InferredProof, Proof, Result, Sweep, Validation, plain_result, plain_step
 from .results.check_result import CheckResult
@@ -135,13 +136,9 @@ def check(
     request = replace(_request(engine, workers, deadlock, watch), limits=Limits(max_states, max_depth), seed=seed)
     if search not in SEARCHES:
         raise ValueError(f"search must be one of {', '.join(SEARCHES)}, not {search!r}")
-    if search == DEPTH_FIRST and max_depth is not None:
-        raise ValueError(f"max_depth cannot be used with search={DEPTH_FIRST!r}")
+    chosen = {"search": search != BREADTH_FIRST and search, "workers": workers not in (1, AUTO)}
+    _require_compatible(engine=engine, max_states=max_states, max_depth=max_depth, cinit=cinit, **chosen)
     request = replace(request, options=Options(search=search))
-    if engine == SYMBOLIC and (max_depth is None or max_states is not None or workers not in (1, AUTO)):
-        raise ValueError("the symbolic engine needs max_depth, and takes neither max_states nor workers")
-    if engine != SYMBOLIC and cinit is not None:
-        raise ValueError(f"cinit needs engine={SYMBOLIC!r}")
     return _run_plain(_target(target, config, constants, invariants, properties, library, cinit), request)
 
 
@@ -166,8 +163,7 @@ def simulate(
 
     The verdict is "incomplete" if nothing is violated. Without `seed`, one is drawn at random; the result holds it.
     """
-    if engine == SYMBOLIC:
-        raise ValueError("the symbolic engine cannot simulate")
+    _require_compatible(engine=engine, simulate=True)
     _require_integer("behaviours", behaviours)
     _require_integer("depth", depth)
     if seed is not None:
@@ -627,6 +623,11 @@ def _request(engine: str, workers: int | str, deadlock: bool, watch: Iterable[st
         raise ValueError(f"engine must be one of {', '.join(map(repr, engines))}, not {engine!r}")
     count = processors() if workers == AUTO else _require_integer("workers", workers)
     return Request(engine, count, no_deadlock=not deadlock, watches=tuple(watch))
+
+
+def _require_compatible(**options: object) -> None:
+    if message := conflict(options):
+        raise ValueError(message)
 
 
 def _require_integer(name: str, value: object, least: int = 1) -> int:

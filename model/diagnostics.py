@@ -9,6 +9,7 @@ from __future__ import annotations
 import os
 from collections.abc import Iterable
 
+from . import exit_codes
 from .source import Span
 
 
@@ -16,7 +17,7 @@ class SpecError(Exception):
     """Base class of errors in the user's input."""
 
     kind = "error"
-    exit_code = 255
+    exit_code = exit_codes.FAILED
 
     def __init__(
         self,
@@ -52,21 +53,21 @@ class InputError(SpecError):
     """An unreadable file, an unknown target or an invalid option."""
 
     kind = "input"
-    exit_code = 255
+    exit_code = exit_codes.FAILED
 
 
 class ParseError(SpecError):
     """A syntax error in a TLA+ module."""
 
     kind = "syntax"
-    exit_code = 150
+    exit_code = exit_codes.MODULE_ERROR
 
 
 class SemanticError(SpecError):
     """A module parses but is not well formed: an unknown name, a wrong arity or a wrong level."""
 
     kind = "semantic"
-    exit_code = 150
+    exit_code = exit_codes.MODULE_ERROR
 
 
 class UnknownName(SemanticError):
@@ -81,27 +82,27 @@ class UnsupportedError(SpecError):
     """TLA+ that Comitia does not evaluate; the message names the construct."""
 
     kind = "unsupported"
-    exit_code = 150
+    exit_code = exit_codes.MODULE_ERROR
 
 
 class UnsupportedModelError(UnsupportedError):
     """A form of specification or configuration statement that Comitia cannot check."""
 
-    exit_code = 151
+    exit_code = exit_codes.CONFIG_ERROR
 
 
 class ConfigError(SpecError):
     """A model configuration that is malformed or does not fit its module."""
 
     kind = "config"
-    exit_code = 151
+    exit_code = exit_codes.CONFIG_ERROR
 
 
 class EvaluationError(SpecError):
     """An expression cannot be evaluated, in TLC either. The exit code is 75 in Init or Next, and 76 in a property."""
 
     kind = "evaluation"
-    exit_code = 75
+    exit_code = exit_codes.EVALUATION_ERROR
 
 
 class MemoryExhausted(SpecError):
@@ -123,7 +124,7 @@ class InternalError(SpecError):
     """A bug in Comitia. The command line wraps any unexpected exception in this class to report it."""
 
     kind = "internal"
-    exit_code = 255
+    exit_code = exit_codes.FAILED
 
     def __init__(self, cause: BaseException) -> None:
         import traceback  # slow to import
@@ -146,7 +147,7 @@ class TraceError(SpecError):
     """A recorded trace cannot be validated: it is malformed or empty, or validating it would check nothing."""
 
     kind = "trace"
-    exit_code = 2
+    exit_code = exit_codes.UNUSABLE
 
 
 def did_you_mean(name: str, known: Iterable[str]) -> str | None:

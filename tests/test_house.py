@@ -23,7 +23,7 @@ pytestmark = pytest.mark.slow  # the rules parse the whole source tree
 LAYERS = (
     ("specs",),
     ("model/structs", "model/caching", "model/gc_pause", "model/writing", "model/verifying"),
-    ("model/source",),
+    ("model/source", "model/exit_codes"),
     ("model/diagnostics",),
     ("model/files",),
     ("model/values", "model/editable_file"),

@@ -18,7 +18,7 @@ from ..page.options import DiagramOptions
 from ..report.progress import ProgressLine
 from ..results.check_result import CheckResult, StateGraph, Stats, Verdict
 from ..targets.catalog import Settings, Target, find_target, seeded_bug
-from .check_options import CheckOptions, check_options, parse_check_options, require_engine_options
+from .check_options import CheckOptions, check_options, parse_check_options
 from .output import (
     STANDARD_OUTPUT,
     protect_named_files,
@@ -58,7 +58,6 @@ def check(
 ) -> None:
     """Check TARGET: a .tla file, a Toolbox model (.launch), or a name from `comitia list`."""
     settings = Settings(constants, invariants, properties, retranslates=retranslate, cinit=cinit)
-    require_engine_options(ctx)
     parsed = parse_check_options(given)
     is_toolbox_model = target.endswith(".launch")
     if is_toolbox_model and config is not None:
@@ -75,8 +74,6 @@ def check(
         return write_model(Path(target), folder, library, settings, simulates=parsed.request.simulation is not None)
 
     diagram = parse_diagram_options(html_file, processes, messages)
-    if html_file is not None and parsed.emit_cpp is not None:
-        raise click.UsageError("--html cannot be used with --emit-cpp")
     outputs = (html_file, parsed.emit_cpp, parsed.json, parsed.itf, parsed.graph)
     require_distinct(outputs)
 

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import math
 import re
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Mapping
 from pathlib import Path
 from typing import Any
 
@@ -13,9 +13,9 @@ from click.core import ParameterSource
 
 from ...model.structs import Struct, replace
 from ..api import DEFAULT_BEHAVIOURS, DEFAULT_DEPTH, ENGINES, SYMBOLIC, Request, seeded_simulation
+from ..engine.combinations import conflict
 from ..engine.interface import (
     BREADTH_FIRST,
-    DEPTH_FIRST,
     FINGERPRINTS,
     SEARCHES,
     Checkpointing,
@@ -78,7 +78,6 @@ SIMULATING: tuple[Callable[..., Any], ...] = (
         help="Seed of --simulate, and of operators like RandomSubset.",
     ),
 )
-SIMULATION_OPTIONS = ("--num", "--depth")
 
 
 def simulation_options(command: Callable[..., Any]) -> Callable[..., Any]:
@@ -185,50 +184,21 @@ OPTIONS: tuple[Callable[..., Any], ...] = (
     simulation_options,
     click.option("--show", is_flag=True, help="With --simulate: show the first behaviour if nothing is violated."),
 )
-SEARCH_OPTIONS = (
-    "--search",
-    "--memory",
-    "--spill",
-    "--queue-megabytes",
-    "--max-states",
-    "--max-depth",
-    "--continue",
-    "--counterexamples",
-    "--dump",
-    "--coverage",
-    "--no-vacuity",
-    "--why",
-    "--checkpoint",
-    "--checkpoint-minutes",
-    "--resume",
-)
-EXPLICIT_OPTIONS = (
-    *(name for name in SEARCH_OPTIONS if name != "--max-depth"),
-    *(
-        "--workers",
-        "--distributed",
-        "--fingerprint",
-        "--emit-cpp",
-        "--simulate",
-        "--show",
-        "--seed",
-        *SIMULATION_OPTIONS,
-    ),
-)
-"""The options that have no effect on the symbolic engine."""
 
 
-def require_engine_options(ctx: click.Context) -> None:
-    """Raise click.UsageError if an option does not apply to the chosen engine, or the engine lacks one."""
-    is_symbolic = ctx.params["engine"] == SYMBOLIC
-    for option in ctx.command.params:
-        is_given = ctx.get_parameter_source(option.name or "") is not ParameterSource.DEFAULT
-        if is_given and option.opts[0] in (EXPLICIT_OPTIONS if is_symbolic else ("--cinit",)):
-            raise click.UsageError(
-                f"{option.opts[0]} cannot be used {'with' if is_symbolic else 'without'} --engine {SYMBOLIC}"
-            )
-    if is_symbolic and ctx.params["max_depth"] is None:
-        raise click.UsageError(f"--engine {SYMBOLIC} needs --max-depth N, the number of states in a behaviour")
+def require_compatible(given: Mapping[str, object]) -> None:
+    """Raise click.UsageError if the given options cannot be combined."""
+    if message := conflict(given, lambda name: "--" + name.replace("_", "-").replace("=", " ")):
+        raise click.UsageError(message)
+
+
+def _named_options(ctx: click.Context) -> dict[str, object]:
+    """Return the options that the user has named, even if they have their default values."""
+    return {
+        option.opts[0].lstrip("-").replace("-", "_"): ctx.params.get(option.name)
+        for option in ctx.command.params
+        if option.name and ctx.get_parameter_source(option.name) is not ParameterSource.DEFAULT
+    }
 
 
 def check_options(command: Callable[..., Any]) -> Callable[..., Any]:
@@ -254,28 +224,18 @@ class CheckOptions(Struct, eq=True):
 
 def parse_check_options(given: dict[str, Any]) -> CheckOptions:
     """Parse the option values from click. Raise click.UsageError for an invalid combination."""
-    simulation = parse_simulation(given, SEARCH_OPTIONS)
-    if given["show"]:
-        if simulation is None:
-            raise click.UsageError("--show cannot be used without --simulate")
+    require_compatible(_named_options(click.get_current_context()))
+    simulation = parse_simulation(given)
+    if simulation is not None and given["show"]:
         simulation = replace(simulation, shows_behaviour=True)
     graph: Path | None = given["dump"]
     if graph is not None and graph.suffix not in GRAPH_ENDINGS:
         *others, last = GRAPH_ENDINGS
         raise click.UsageError(f"--dump writes files that end in {', '.join(others)} or {last}, not {graph.name}")
-    several: int = given["counterexamples"] or 1
-    if several > 1 and (given["engine"] == "compiled" or given["checkpoint"] or given["resume"]):
-        raise click.UsageError("--counterexamples cannot be used with --engine compiled, --checkpoint or --resume")
-    for name in ("memory", "spill", "distributed"):
-        if given[name] and (given["engine"] == "interpreted" or several > 1):
-            raise click.UsageError(f"--{name} cannot be used with --engine interpreted or --counterexamples")
-    for name in ("max_depth", "checkpoint", "resume", "spill", "queue_megabytes", "distributed"):
-        if given["search"] == DEPTH_FIRST and given[name] is not None and given[name] is not False:
-            raise click.UsageError(f"--{name.replace('_', '-')} cannot be used with --search {DEPTH_FIRST}")
     interruption = Interruption()
     options = Options(
         keep_going=given["keep_going"] or given["counterexamples"] is not None,
-        counterexamples=several,
+        counterexamples=given["counterexamples"] or 1,
         vacuity=not given["no_vacuity"],
         coverage=given["coverage"],
         why=given["why"],
@@ -317,23 +277,12 @@ def _checkpointing(given: dict[str, Any], interruption: Interruption) -> Checkpo
     folder: Path | None = given["checkpoint"] or resume
     minutes: float | None = given["checkpoint_minutes"]
     if folder is None:
-        if minutes is not None:
-            raise click.UsageError("--checkpoint-minutes cannot be used without --checkpoint")
         return None
     return Checkpointing(folder, DEFAULT_MINUTES if minutes is None else minutes, resume, interruption)
 
 
-def parse_simulation(given: dict[str, Any], search_options: Sequence[str]) -> Simulation | None:
-    """Return the requested simulation, or None without `--simulate`.
-
-    `search_options` names the options that apply only to an exhaustive search. Raise click.UsageError if one of them is
-    given with `--simulate`, or if a simulation option is given without `--simulate`.
-    """
-    is_simulation = given["simulate"]
-    for name in search_options if is_simulation else SIMULATION_OPTIONS:
-        key = "keep_going" if name == "--continue" else name.strip("-").replace("-", "_")
-        if given[key] is not None and given[key] is not False:
-            raise click.UsageError(f"{name} cannot be used {'with' if is_simulation else 'without'} --simulate")
-    if not is_simulation:
+def parse_simulation(given: dict[str, Any]) -> Simulation | None:
+    """Return the requested simulation, or None without `--simulate`."""
+    if not given["simulate"]:
         return None
     return seeded_simulation(given["num"] or DEFAULT_BEHAVIOURS, given["depth"] or DEFAULT_DEPTH, given["seed"])

@@ -7,6 +7,7 @@ from pathlib import Path
 
 import click
 
+from ...model import exit_codes
 from ..api import Request, run_check
 from ..engine.interface import Options
 from ..results.check_result import CheckResult
@@ -16,7 +17,6 @@ from .target_options import target_options
 from .tlc_runner import TlcResult, run_tlc
 from .workers_option import workers_option_with
 
-DIFFERENT_FROM_TLC = 1
 NOT_REPORTED = "?"
 """Shown in place of a count that TLC does not report, for example when an initial state violates an invariant."""
 
@@ -43,7 +43,7 @@ def tlc(
         )
     ours = run_check(found, Request(workers=workers, options=Options(vacuity=False), no_deadlock=no_deadlock))
     is_equal = _print_comparison(ours, theirs)
-    ctx.exit(0 if is_equal else DIFFERENT_FROM_TLC)
+    ctx.exit(0 if is_equal else exit_codes.REFUTED)
 
 
 def _print_comparison(ours: CheckResult, theirs: TlcResult) -> bool:

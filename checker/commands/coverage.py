@@ -6,11 +6,9 @@ from pathlib import Path
 
 import click
 
+from ...model import exit_codes
 from ..conformance.replay.coverage import coverage_lines, coverage_object, merged, percentage, read_coverage
 from .output import require_output, write_json
-
-BELOW_MINIMUM = 2
-"""Exit code for a total coverage below `--min-coverage`."""
 
 
 @click.command(short_help="Merge files written by `comitia validate --coverage`.")
@@ -29,7 +27,7 @@ def coverage(ctx: click.Context, files: tuple[Path, ...], out: str | None, min_c
     if out != "-":
         for line in coverage_lines(modules):
             click.echo(line)
-    ctx.exit(BELOW_MINIMUM if is_too_low(percentage(modules), min_coverage) else 0)
+    ctx.exit(exit_codes.UNUSABLE if is_too_low(percentage(modules), min_coverage) else 0)
 
 
 def is_too_low(percent: float, minimum: float | None) -> bool:

@@ -10,10 +10,10 @@ from collections.abc import Iterable
 
 import click
 
+from ...model import exit_codes
 from ..symbolic.cardinality import Answer, CounterModel, Decision, decide
 from ..symbolic.quorums import SECTIONS, Claim
 
-AS_CLAIMED, NOT_AS_CLAIMED, UNDECIDED = 0, 1, 3
 SET_NAMES = {"A": "A", "B": "B", "X": "faulty"}
 ASSUMED = (
     "Of n replicas at most f are faulty; n, f and the groups are arbitrary. Decided by z3 in linear integer\n"
@@ -57,8 +57,8 @@ def exit_code(answers: Iterable[bool | None]) -> int:
     """Return the exit code of `comitia prove`. Each answer is True (as expected), False, or None (undecided)."""
     answers = list(answers)
     if False in answers:
-        return NOT_AS_CLAIMED
-    return UNDECIDED if None in answers else AS_CLAIMED
+        return exit_codes.REFUTED
+    return exit_codes.UNDECIDED if None in answers else exit_codes.SUCCESS
 
 
 def report_lines(claim: Claim, decision: Decision) -> list[str]:

@@ -9,6 +9,7 @@ from pathlib import Path
 
 import click
 
+from ...model import exit_codes
 from ..interpreted.failures import prepared_interpreter
 from ..scenarios.graph import EventForm, scenario_lines
 from ..scenarios.model import Model, Request, shortfalls
@@ -17,10 +18,6 @@ from ..targets.catalog import Settings, find_target
 from .output import STANDARD_OUTPUT, require_output, write_output
 from .target_options import constant_option, target_options
 
-NO_SCENARIO = 1
-"""The exit code when `--goal` or `--count` was given, and the model has no such scenario."""
-LIMIT_REACHED = 3
-"""The exit code when a limit ended the search, so that some scenarios may be missing."""
 POSITIVE = click.IntRange(min=1)
 
 
@@ -97,6 +94,6 @@ def scenarios(
         click.echo(f"warning: {message}", err=True)
     if planner.is_cut:
         click.echo(f"the search for further scenarios ended at --max-states{' or --length' if goal else ''}", err=True)
-        ctx.exit(LIMIT_REACHED)
+        ctx.exit(exit_codes.UNDECIDED)
     if is_sample and not found:
-        ctx.exit(NO_SCENARIO)
+        ctx.exit(exit_codes.REFUTED)

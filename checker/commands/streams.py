@@ -12,9 +12,9 @@ import io
 import os
 import sys
 
+from ...model import exit_codes
+
 STANDARD_OUTPUT, STANDARD_ERROR = 1, 2
-INCOMPLETE_OUTPUT = 255
-"""The exit code of a command that succeeded but could not write its output."""
 
 
 class _Output(io.FileIO):
@@ -55,7 +55,7 @@ def finish_streams(exit_code: int) -> int:
     if failure is None:
         return exit_code
     print(f"cannot write to standard output: {failure.strerror}", file=sys.stderr)
-    return exit_code or INCOMPLETE_OUTPUT
+    return exit_code or exit_codes.FAILED
 
 
 def _stream(number: int, before: object) -> io.TextIOWrapper:

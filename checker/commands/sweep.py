@@ -8,6 +8,7 @@ from typing import Any
 
 import click
 
+from ...model import exit_codes
 from ..report.summary import Summary
 from ..targets.catalog import find_target
 from .output import STANDARD_OUTPUT, protect_named_files, require_output, write_json
@@ -15,7 +16,6 @@ from .target_options import settings_options, target_options
 from .variant_checks import Checks, run_checks
 from .variants import combinations, parse_request, request_options, settings_of
 
-NOT_FOUND = 1
 HEADINGS = ("verdict", "violated", "distinct", "depth", "seconds")
 
 
@@ -85,7 +85,7 @@ def _report(
     if json_file is not None:
         write_json(json_file, {"target": target, "results": rows})
     if until is not None:
-        code = 0 if is_found else code or NOT_FOUND
+        code = 0 if is_found else code or exit_codes.REFUTED
     return code
 
 

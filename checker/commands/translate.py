@@ -6,6 +6,7 @@ from pathlib import Path
 
 import click
 
+from ...model import exit_codes
 from ...model.diagnostics import InputError, SpecError
 from ...model.editable_file import EditableFile
 from ...model.files import read_data
@@ -59,7 +60,7 @@ def translate_file(file: EditableFile, *, only_checks: bool, force: bool, adds_l
         return int(result.state != "current")
     if result.state == "edited" and not force:
         click.echo(f"{file.path} {STATES[result.state]}; --force replaces it", err=True)
-        return 1
+        return exit_codes.REFUTED
     try:
         backup = f"; the old file is {file.back_up()}" if result.needs_backup else ""
         file.replace_lines(result.lines, result.text)

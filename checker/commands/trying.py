@@ -9,6 +9,7 @@ from pathlib import Path
 
 import click
 
+from ...model import exit_codes
 from ...model.diagnostics import ParseError, SpecError
 from ...model.modules.loader import load_module
 from ...model.values import show
@@ -25,7 +26,6 @@ from ..targets.settings import add_watches
 from .check_options import watch_option
 from .target_options import config_option, constant_option, library_option, target_options
 
-NOT_REPLAYED = 1
 Folders = tuple[Path, ...]
 
 
@@ -146,4 +146,4 @@ def replay_saved(
     for name, number in violated.items():
         click.echo(f"invariant {name} is violated in state {number}")
     is_whole = count == len(trace.states) and is_closed
-    sys.exit(EXIT_CODES[Verdict.INVARIANT] if violated else 0 if is_whole else NOT_REPLAYED)
+    sys.exit(EXIT_CODES[Verdict.INVARIANT] if violated else 0 if is_whole else exit_codes.REFUTED)

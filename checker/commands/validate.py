@@ -10,6 +10,7 @@ from typing import Any
 
 import click
 
+from ...model import exit_codes
 from ...model.diagnostics import SpecError
 from ..conformance.batch import MAX_PAGE_TRACES, Judge, Judgement, followed, judgements, traces_of
 from ..conformance.logs.files import STANDARD_INPUT
@@ -17,16 +18,14 @@ from ..conformance.replay.coverage import coverage_object, merged, percentage
 from ..conformance.reports.github import workflow_commands
 from ..conformance.validation import HINT_SECONDS, MAX_STEPS
 from ..engine import interrupts
-from .coverage import BELOW_MINIMUM, is_too_low
+from .coverage import is_too_low
 from .output import STANDARD_OUTPUT, require_distinct, require_report, write_json, write_output
 from .page_options import diagram_options, html_option, parse_diagram_options, write_page
 from .target_options import library_option
 from .validation_summary import Summary
 from .workers_option import workers_option_with
 
-MOST_SEVERE_FIRST = (1, 2)
-INCONCLUSIVE = 3
-"""The exit code for a trace whose search hit a limit. Any other non-zero exit code takes priority over it."""
+MOST_SEVERE_FIRST = (exit_codes.REFUTED, exit_codes.UNUSABLE)
 
 
 @click.command()
@@ -134,7 +133,7 @@ def validate(
             summary.add(judgement)
         summary.finish(coverage)
         if is_covering and is_too_low(percentage(coverage), min_coverage):
-            codes.append(BELOW_MINIMUM)
+            codes.append(exit_codes.UNUSABLE)
     except KeyboardInterrupt as interrupt:
         codes.append(interrupts.exit_code_of(interrupt))
         summary.finish(coverage)
@@ -194,4 +193,4 @@ def exit_code_of(codes: list[int]) -> int:
     """Return the most severe of the traces' exit codes."""
     bad = {code for code in codes if code}
     severe = next((code for code in MOST_SEVERE_FIRST if code in bad), None)
-    return severe or max(bad - {INCONCLUSIVE}, default=INCONCLUSIVE if bad else 0)
+    return severe or max(bad - {exit_codes.UNDECIDED}, default=exit_codes.UNDECIDED if bad else 0)

@@ -12,7 +12,7 @@ import click
 from ..api import ENGINES, Request
 from ..engine.interface import Limits, Options
 from ..targets.catalog import CONSTANT, Settings, assignment
-from .check_options import SCALING, parse_simulation, parse_spill, simulation_options
+from .check_options import SCALING, parse_simulation, parse_spill, require_compatible, simulation_options
 from .workers_option import workers_option
 
 RANGE = re.compile(r"\s*(-?[0-9]+)\s*\.\.\s*(-?[0-9]+)\s*")
@@ -85,7 +85,8 @@ def request_options(command: Callable[..., Any]) -> Callable[..., Any]:
 
 def parse_request(given: dict[str, Any]) -> Request:
     """Parse the option values from click. Raise click.UsageError for an invalid combination."""
-    simulation = parse_simulation(given, ("--max-states",))
+    require_compatible({name: given[name] for name in ("simulate", "num", "depth", "max_states")})
+    simulation = parse_simulation(given)
     limits = Limits(given["max_states"])
     options = Options(vacuity=False, memory_bytes=given["memory"], spill=parse_spill(given))
     return Request(

@@ -15,6 +15,7 @@ from dataclasses import dataclass, field, replace
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
+from ...model import exit_codes
 from ...model.diagnostics import InputError, InternalError, MemoryExhausted, SpecError, TraceError
 from ...model.files import is_folder
 from ..engine.interrupts import POLL_SECONDS, STOP_REQUESTS
@@ -187,7 +188,7 @@ class Judge:
             text = printable(f"{path}: {verdict}: {'; '.join(result.gaps)}")
             warnings = tuple(text for text in warnings if text not in result.gaps)
         if result.is_interrupted:
-            exit_code = data["exit_code"] = STOP_REQUESTS.exit_code or 128 + signal.SIGINT
+            exit_code = data["exit_code"] = STOP_REQUESTS.exit_code or exit_codes.SIGNALLED + signal.SIGINT
         event = result.refused if verdict is not Verdict.CONFORMS else None
         place = (str(path), result.trace.place().line) if event is None else (event.source.name, event.line)
         return Judgement(
@@ -224,13 +225,13 @@ class Judge:
 
 def _page_data(judgement: Judgement, searched: tuple[Result, Search] | None, diagram: DiagramOptions) -> dict[str, Any]:
     from ..page.data import run_data
-    from ..page.run import Run
+    from ..page.run import ShownRun
     from .reports.page import trace_run
 
     outcome = "pass" if not judgement.exit_code else "open" if judgement.verdict is Verdict.INCONCLUSIVE else "fail"
     # The page shows the state before a refused event as a tree, so the end of the text report is left out.
     text = judgement.text.partition("\n\n  The state before event")[0] if judgement.exit_code else ""
-    run = Run(judgement.name, str(judgement.verdict), outcome, explanation=text, warnings=judgement.warnings)
+    run = ShownRun(judgement.name, str(judgement.verdict), outcome, explanation=text, warnings=judgement.warnings)
     return run_data(run if searched is None else trace_run(run, *searched), diagram)
 
 

@@ -15,6 +15,7 @@ from pathlib import Path
 from typing import Any
 
 from ... import specs
+from ...model import exit_codes
 from ...model.diagnostics import InputError, SpecError, did_you_mean
 from ...model.files import is_file
 from ...model.modules.loader import load_module
@@ -59,11 +60,11 @@ class Verdict(StrEnum):
 
 
 EXIT_CODES = {
-    Verdict.CONFORMS: 0,
-    Verdict.DOES_NOT_CONFORM: 1,
-    Verdict.MALFORMED: 2,
-    Verdict.UNCHECKED: 2,
-    Verdict.INCONCLUSIVE: 3,
+    Verdict.CONFORMS: exit_codes.SUCCESS,
+    Verdict.DOES_NOT_CONFORM: exit_codes.REFUTED,
+    Verdict.MALFORMED: exit_codes.UNUSABLE,
+    Verdict.UNCHECKED: exit_codes.UNUSABLE,
+    Verdict.INCONCLUSIVE: exit_codes.UNDECIDED,
 }
 
 

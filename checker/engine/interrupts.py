@@ -15,12 +15,12 @@ from collections.abc import Callable, Iterator
 from contextlib import contextmanager, suppress
 from typing import TYPE_CHECKING, TypeVar
 
+from ...model import exit_codes
+
 if TYPE_CHECKING:
     from .interface import Interruption
 
 SIGNALS = (signal.SIGINT, signal.SIGTERM, signal.SIGHUP)
-TIME_IS_UP = 3
-"""The exit code when the time limit ends a search, the same as for any other limit."""
 REPEAT_SECONDS = 1.0
 """Two SIGTERM or SIGHUP signals within this time count as one request to stop.
 
@@ -41,7 +41,7 @@ class Stopped(KeyboardInterrupt):
 
 def exit_code_of(interrupt: KeyboardInterrupt) -> int:
     """Return the exit code of an interrupted command: 128 plus the signal's number, or 3 if `--stop-after` expired."""
-    return interrupt.exit_code if isinstance(interrupt, Stopped) else 128 + signal.SIGINT
+    return interrupt.exit_code if isinstance(interrupt, Stopped) else exit_codes.SIGNALLED + signal.SIGINT
 
 
 def interruptible(work: Callable[[], T], cancel: Callable[[], None], waiting: Callable[[], None] | None = None) -> T:
@@ -131,7 +131,7 @@ class StopRequests:
             return
         is_first = self.exit_code is None
         if self.exit_code is None:
-            self.exit_code = TIME_IS_UP if number == signal.SIGALRM else 128 + number
+            self.exit_code = exit_codes.UNDECIDED if number == signal.SIGALRM else exit_codes.SIGNALLED + number
         if self._interruption is not None:
             self._interruption.is_requested = True
             if is_first and self._is_reporting:

@@ -11,6 +11,7 @@ from functools import partial
 from pathlib import Path
 from typing import Any
 
+from ...model import exit_codes
 from ...model.diagnostics import TraceError
 from ...model.modules.loader import load_module
 from ..interpreted.failures import prepared_interpreter
@@ -32,7 +33,12 @@ MAX_VALUE_CHARACTERS = 100
 
 LINEARIZABLE, NOT_LINEARIZABLE, INCONCLUSIVE = "linearizable", "not linearizable", "inconclusive"
 UNCHECKED = "checks too little"
-EXIT_CODES = {LINEARIZABLE: 0, NOT_LINEARIZABLE: 1, UNCHECKED: 2, INCONCLUSIVE: 3}
+EXIT_CODES = {
+    LINEARIZABLE: exit_codes.SUCCESS,
+    NOT_LINEARIZABLE: exit_codes.REFUTED,
+    UNCHECKED: exit_codes.UNUSABLE,
+    INCONCLUSIVE: exit_codes.UNDECIDED,
+}
 
 
 @dataclass(frozen=True, slots=True)

@@ -17,7 +17,7 @@ from ..explain.violations import why_disabled, why_false
 from ..interpreted.program import State
 from ..page.data import Data, Encoder, run_data
 from ..page.options import DiagramOptions
-from ..page.run import MAX_FRAMES, Run
+from ..page.run import MAX_FRAMES, ShownRun
 from ..report.explanation_text import action_lines, reason_lines
 from ..report.itf import typed_itf
 from ..report.page import conjunct_marks, guard_marks, next_as_test, plain_text, step_frames
@@ -98,7 +98,7 @@ class Explorer:
         violated = session.violated(last) if last else []
         verdict = f"invariant {violated[0].name} is violated" if violated else "exploring"
         reasons = why_false(session.program, violated[0].expr, steps) if violated else ()
-        run = Run(
+        run = ShownRun(
             session.name,
             verdict if steps else "choose an initial state",
             "fail" if violated else "open",

@@ -28,7 +28,7 @@ from .failures import checked_program, reproduced
 from .program import Program, State, Values
 from .recording import Recording
 from .runtime import EVALUATION_FAILURES
-from .search import Search, behaviour
+from .search import SearchRecord, behaviour
 
 UNLABELLED = -1
 """The action number given to a stuttering step, which belongs to no action."""
@@ -38,7 +38,7 @@ POLL_INTERVAL = 256
 
 
 def recorded_behaviours(
-    program: Program, search: Search, recording: Recording, poll: Callable[[], None] = lambda: None
+    program: Program, search: SearchRecord, recording: Recording, poll: Callable[[], None] = lambda: None
 ) -> Behaviours:
     """Build the behaviour graph from the states of a search and its recorded steps."""
     steps = (np.array(column, np.int64) for column in (recording.origins, recording.targets, recording.labels))
@@ -114,11 +114,11 @@ class Behaviours:
         """Test whether a state predicate is TRUE in some state of the graph."""
         return bool(self._valuation.on_states(Literal(atom)).any())
 
-    def placed(self, search: Search, number: int) -> int:
+    def placed(self, search: SearchRecord, number: int) -> int:
         """Return the index in `search.states` of this graph's state `number`. Only subclasses change the number."""
         return number
 
-    def counterexample(self, search: Search, found: LivenessViolation) -> Counterexample:
+    def counterexample(self, search: SearchRecord, found: LivenessViolation) -> Counterexample:
         """Convert a liveness violation, which is a path followed by a cycle in the graph, into a counterexample."""
         lasso = found.lasso
         edges = [*lasso.stem, *lasso.cycle[:-1]]

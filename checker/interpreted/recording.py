@@ -6,7 +6,7 @@ from array import array
 
 from ..results.check_result import UNNAMED_ACTION, StateGraph
 from .program import State
-from .search import Search
+from .search import SearchRecord
 
 COLUMN = "I"
 """The array type code for an unsigned int, which has 32 bits on all supported platforms."""
@@ -33,7 +33,7 @@ class Recording:
             self.successor_states.append(successor)
 
 
-def state_graph(search: Search, recording: Recording) -> StateGraph:
+def state_graph(search: SearchRecord, recording: Recording) -> StateGraph:
     """Return the recorded states and steps in the form that reports use."""
     return StateGraph(
         tuple(variable.name for variable in search.problem.module.variables),

@@ -16,6 +16,7 @@ import time
 from collections import Counter
 from collections.abc import Callable, Iterable, Iterator
 from contextlib import AbstractContextManager, nullcontext
+from functools import cached_property
 from typing import Protocol
 
 from ...model.problem import NamedExpr, Problem
@@ -105,31 +106,20 @@ class Handover(Protocol):
         ...
 
 
-class Search(Struct, frozen=False):
-    """One breadth-first search. `states`, `parents` and `labels` are indexed by the order of discovery."""
+class SearchRecord(Struct, frozen=False):
+    """The statistics, states and violations of a search in any engine, from which results and errors are built.
+
+    `states`, `parents` and `labels` have the same indices. Of a compiled search, they hold only the replayed states.
+    """
 
     program: Program
-    limits: Limits
-    observer: Observer | None
-    identity: Identity
-    predicates: Predicates
-    graph: Graph | None = None
-    keep_going: bool = False
-    """True to continue the search after an invariant or action property is violated (`--continue`)."""
-    checkpoints: Checkpoints | None = None
-    handover: Handover | None = None
-    goes_on: Callable[[int], bool] = lambda _: True
-    """Called after each breadth-first level with the number of states found. The search stops if it returns False."""
+    identity: Identity = field(default_factory=Exact)
     findings: list[Finding] = field(default_factory=list)
     """The violations found: at most `most_findings` for each property, each with a shortest behaviour."""
     stats: Stats = field(default_factory=Stats)
     states: list[State] = field(default_factory=list)
     parents: list[int] = field(default_factory=list)
     labels: list[int] = field(default_factory=list)
-    generated_by: list[int] = field(default_factory=list)
-    """The number of states that each action has generated, indexed by the action's number."""
-    position: int = 0
-    """The number of the next state to expand."""
     level: int = 0
     """The breadth-first level of the state being expanded (1 for an initial state); 0 if there is none."""
     level_end: int = 0
@@ -148,13 +138,91 @@ class Search(Struct, frozen=False):
 
     The reported queue length does not count that state yet, because TLC queues a state only after these checks.
     """
-    has_all_initial: bool = False
-    """True once all initial states have been found."""
     is_complete: bool = False
     """True once every state has been expanded."""
-    _reported: float = 0.0
     dropped: list[NamedExpr] = field(default_factory=list)
     """With `keep_going`: the invariants and properties that were already violated, and so are no longer checked."""
+
+    @cached_property
+    def predicates(self) -> Predicates:
+        """The compiled constraints, invariants and properties, without those in `dropped`."""
+        return compile_predicates(self.program, self.dropped)
+
+    @property
+    def problem(self) -> Problem:
+        return self.program.problem
+
+    def violations(self) -> tuple[Violation, ...]:
+        """Return the violations found, each with its counterexample."""
+        return tuple(
+            Violation(one.verdict, one.violated, self.path(one.parent, one.state, one.label)) for one in self.findings
+        )
+
+    @property
+    def current_state(self) -> State | None:
+        """The state being expanded."""
+        return None if self.current is None else self.states[self.current]
+
+    @property
+    def waiting(self) -> int:
+        """The number of states on the queue."""
+        return len(self.states) - self.is_held - (0 if self.current is None else self.current + 1)
+
+    @property
+    def is_filling(self) -> bool:
+        """True if the search has already found a state of the next breadth-first level."""
+        return len(self.states) > self.level_end
+
+    @property
+    def initial_count(self) -> int:
+        return self.parents.count(-1)
+
+    def so_far(self) -> Counterexample | None:
+        """Return the behaviour that leads to the state being expanded or checked, if there is one."""
+        parent = -1 if self.current is None else self.current
+        if self.pending is not None and self.examining:
+            return self.path(parent, *self.pending)
+        return self.path(parent, None, None) if parent >= 0 else None
+
+    def path(self, parent: int, state: State | None, label: int | None) -> Counterexample:
+        """Return the behaviour that leads to the stored state number `parent`.
+
+        If `state` is given, add it as a last step, taken by the action number `label`.
+        """
+        visits: list[tuple[State, int | None]] = []
+        if state is not None:
+            visits.append((state, label if parent >= 0 else None))
+        while parent >= 0:
+            visits.append((self.states[parent], self.labels[parent] if self.parents[parent] >= 0 else None))
+            parent = self.parents[parent]
+        return behaviour(self.program, visits[::-1])
+
+    def forget(self) -> None:
+        """Free the memory of all states, and keep the statistics."""
+        self.identity = Exact()
+        for rows in (self.states, self.parents, self.labels):
+            rows.clear()
+
+
+class Search(SearchRecord, frozen=False):
+    """One breadth-first search. It numbers the states in the order of discovery."""
+
+    limits: Limits = Limits()
+    observer: Observer | None = None
+    graph: Graph | None = None
+    keep_going: bool = False
+    """True to continue the search after an invariant or action property is violated (`--continue`)."""
+    checkpoints: Checkpoints | None = None
+    handover: Handover | None = None
+    goes_on: Callable[[int], bool] = lambda _: True
+    """Called after each breadth-first level with the number of states found. The search stops if it returns False."""
+    generated_by: list[int] = field(default_factory=list)
+    """The number of states that each action has generated, indexed by the action's number."""
+    position: int = 0
+    """The number of the next state to expand."""
+    has_all_initial: bool = False
+    """True once all initial states have been found."""
+    _reported: float = 0.0
     most_findings: int = 1
     """With `keep_going`: the number of different violations of a predicate after which it is dropped."""
     check_memory: Callable[[], None] = lambda: None
@@ -182,10 +250,6 @@ class Search(Struct, frozen=False):
         if self.findings:
             return self.findings[0].verdict
         return Verdict.PASS if self.is_complete else Verdict.INCOMPLETE
-
-    @property
-    def problem(self) -> Problem:
-        return self.program.problem
 
     def _explore(self) -> bool:
         """Find or restore the initial states, and explore from them. Return whether the search was complete."""
@@ -390,56 +454,9 @@ class Search(Struct, frozen=False):
             counts[name] = (generated + self.generated_by[label], distinct + found[label])
         return counts
 
-    def violations(self) -> tuple[Violation, ...]:
-        """Return the violations found, each with its counterexample."""
-        return tuple(
-            Violation(one.verdict, one.violated, self.path(one.parent, one.state, one.label)) for one in self.findings
-        )
-
     def forget(self) -> None:
-        """Free the memory of all states, and keep the statistics."""
-        self.identity, self.graph, self._without = Exact(), None, {}
-        for rows in (self.states, self.parents, self.labels):
-            rows.clear()
-
-    @property
-    def current_state(self) -> State | None:
-        """The state being expanded."""
-        return None if self.current is None else self.states[self.current]
-
-    @property
-    def waiting(self) -> int:
-        """The number of states on the queue."""
-        return len(self.states) - self.is_held - (0 if self.current is None else self.current + 1)
-
-    @property
-    def is_filling(self) -> bool:
-        """True if the search has already found a state of the next breadth-first level."""
-        return len(self.states) > self.level_end
-
-    @property
-    def initial_count(self) -> int:
-        return self.parents.count(-1)
-
-    def so_far(self) -> Counterexample | None:
-        """Return the behaviour that leads to the state being expanded or checked, if there is one."""
-        parent = -1 if self.current is None else self.current
-        if self.pending is not None and self.examining:
-            return self.path(parent, *self.pending)
-        return self.path(parent, None, None) if parent >= 0 else None
-
-    def path(self, parent: int, state: State | None, label: int | None) -> Counterexample:
-        """Return the behaviour that leads to the stored state number `parent`.
-
-        If `state` is given, add it as a last step, taken by the action number `label`.
-        """
-        visits: list[tuple[State, int | None]] = []
-        if state is not None:
-            visits.append((state, label if parent >= 0 else None))
-        while parent >= 0:
-            visits.append((self.states[parent], self.labels[parent] if self.parents[parent] >= 0 else None))
-            parent = self.parents[parent]
-        return behaviour(self.program, visits[::-1])
+        self.graph, self._without = None, {}
+        super().forget()
 
 
 def behaviour(program: Program, visits: Iterable[tuple[State, int | None]]) -> Counterexample:

@@ -13,7 +13,7 @@ from ...model.diagnostics import SpecError
 from ..liveness.formula import Atom
 from ..liveness.plan import Obligation
 from ..results.check_result import Verdict, Violation
-from .search import Search
+from .search import SearchRecord
 
 if TYPE_CHECKING:
     from ..liveness.branches import Branch
@@ -43,7 +43,7 @@ class GraphQueries(NamedTuple):
 
 
 def temporal_violations(
-    behaviours_for: BehavioursFor, search: Search, obligations: Sequence[Obligation]
+    behaviours_for: BehavioursFor, search: SearchRecord, obligations: Sequence[Obligation]
 ) -> Iterator[Violation]:
     """Yield each violated temporal property with a counterexample, from the states that the search has found.
 

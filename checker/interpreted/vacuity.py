@@ -25,7 +25,7 @@ from ..codegen.coverage import Coverage, Point, place_of
 from ..results.check_result import UNNAMED_ACTION
 from .implied import has_types, implied_by_types
 from .program import Program
-from .search import Search
+from .search import SearchRecord
 
 NO_TYPES = "no invariant gives the type of a variable (`x \\in S`), so invariants that always hold are not recognised"
 MAX_WARNINGS = 20
@@ -74,7 +74,7 @@ def missing_arguments(coverage: Coverage) -> list[str]:
     ]
 
 
-def vacuity_warnings(search: Search, found: Sequence[Implication], *, is_all: bool = False) -> list[str]:
+def vacuity_warnings(search: SearchRecord, found: Sequence[Implication], *, is_all: bool = False) -> list[str]:
     """Return the vacuity warnings of a passing search. Unless `is_all`, one line sums up those beyond MAX_WARNINGS.
 
     This function evaluates invariants in extra states, which changes the coverage counts. A caller that reports those

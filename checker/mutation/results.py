@@ -6,6 +6,8 @@ from dataclasses import asdict, dataclass, replace
 from enum import StrEnum
 from typing import Any
 
+from ...model import exit_codes
+
 
 class Outcome(StrEnum):
     """The result for a mutant. If models disagree, the later of two outcomes holds."""
@@ -76,7 +78,7 @@ class MutationResult:
 
     @property
     def exit_code(self) -> int:
-        return int(any(one.reason is None for one in self.survivors))
+        return exit_codes.REFUTED if any(one.reason is None for one in self.survivors) else exit_codes.SUCCESS
 
     def __bool__(self) -> bool:
         return self.exit_code == 0

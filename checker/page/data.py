@@ -15,7 +15,7 @@ from .description import Description, describe
 from .diagram import Diagram
 from .inference import RESTART, name_of
 from .options import DiagramOptions
-from .run import MAX_FRAMES, Frame, Run, Variables
+from .run import MAX_FRAMES, Frame, ShownRun, Variables
 from .value_table import ValueTable
 
 MAX_CHANGES = 40
@@ -66,7 +66,7 @@ class Encoder:
         }
 
 
-def run_data(run: Run, options: DiagramOptions) -> Data:
+def run_data(run: ShownRun, options: DiagramOptions) -> Data:
     """Return the data of one run. If the diagram cannot be computed, `problems` in the result says why."""
     encoder = Encoder()
     cut = max(0, len(run.frames) - MAX_FRAMES)
@@ -99,7 +99,7 @@ def run_data(run: Run, options: DiagramOptions) -> Data:
 
 
 def _diagram_data(
-    run: Run, frames: Sequence[Frame], options: DiagramOptions, values: ValueTable, problems: list[str]
+    run: ShownRun, frames: Sequence[Frame], options: DiagramOptions, values: ValueTable, problems: list[str]
 ) -> Data | None:
     description, program = Description(), None
     if run.problem is not None:

@@ -51,7 +51,7 @@ class Mark:
 
 
 @dataclass(frozen=True, slots=True)
-class Run:
+class ShownRun:
     """A verdict and the behaviour that shows it. `frames` is empty if there is no such behaviour."""
 
     name: str

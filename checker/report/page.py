@@ -9,7 +9,7 @@ from dataclasses import replace
 from ...model.problem import Problem
 from ..interpreted.failures import prepared_interpreter
 from ..interpreted.program import Program
-from ..page.run import Frame, Mark, Run, StepTest
+from ..page.run import Frame, Mark, ShownRun, StepTest
 from ..results.check_result import CheckResult, Counterexample, Step, Verdict
 from ..results.explanation import ActionStatus, Explanation, Reason
 from .explanation_text import explanation_lines
@@ -17,10 +17,10 @@ from .styled import Text
 from .terminal import HEADLINES, UNNAMED, headline, statistics_line
 
 
-def check_runs(result: CheckResult, name: str, problem: Problem | None) -> list[Run]:
+def check_runs(result: CheckResult, name: str, problem: Problem | None) -> list[ShownRun]:
     """Return one run for each violation, or a single one for any other verdict."""
     places = (("assumption", result.violated_at), ("error", result.error and result.error.span))
-    first = Run(
+    first = ShownRun(
         name,
         headline(result),
         "pass" if result.verdict is Verdict.PASS else "open" if result.verdict is Verdict.INCOMPLETE else "fail",
@@ -42,7 +42,7 @@ def check_runs(result: CheckResult, name: str, problem: Problem | None) -> list[
     return runs
 
 
-def _explained(run: Run, explanation: Explanation | None) -> Run:
+def _explained(run: ShownRun, explanation: Explanation | None) -> ShownRun:
     if explanation is None:
         return run
     text = "\n".join([run.explanation, plain_text(explanation_lines(explanation))]).strip("\n")
@@ -83,7 +83,7 @@ def step_frames(steps: Sequence[Step], allows: StepTest | None) -> list[Frame]:
     ]
 
 
-def _with_behaviour(run: Run, behaviour: Counterexample, allows: StepTest | None) -> Run:
+def _with_behaviour(run: ShownRun, behaviour: Counterexample, allows: StepTest | None) -> ShownRun:
     frames = step_frames(behaviour.steps, allows)
     if (closing := behaviour.closing_step) is not None:
         frames.append(replace(step_frames([closing], allows)[0], number="↺", kind="loop"))

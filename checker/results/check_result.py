@@ -6,6 +6,7 @@ from collections.abc import Iterator, Mapping, Sequence
 from enum import StrEnum
 from typing import TYPE_CHECKING
 
+from ...model import exit_codes
 from ...model.diagnostics import SpecError
 from ...model.source import Span
 from ...model.structs import Struct, field
@@ -30,19 +31,16 @@ UNNAMED_ACTION = "Next"
 """The name that reports give to the disjuncts of Next that are not inside a named definition."""
 
 EXIT_CODES: dict[Verdict, int] = {
-    Verdict.PASS: 0,
-    Verdict.INCOMPLETE: 3,
-    Verdict.ASSUMPTION: 10,
-    Verdict.DEADLOCK: 11,
-    Verdict.INVARIANT: 12,
-    Verdict.ACTION: 13,
-    Verdict.PROPERTY: 13,
-    Verdict.ASSERT: 14,
+    Verdict.PASS: exit_codes.SUCCESS,
+    Verdict.INCOMPLETE: exit_codes.UNDECIDED,
+    Verdict.ASSUMPTION: exit_codes.ASSUMPTION,
+    Verdict.DEADLOCK: exit_codes.DEADLOCK,
+    Verdict.INVARIANT: exit_codes.INVARIANT,
+    Verdict.ACTION: exit_codes.PROPERTY,
+    Verdict.PROPERTY: exit_codes.PROPERTY,
+    Verdict.ASSERT: exit_codes.ASSERT,
 }
-"""The exit code for each verdict. The codes are TLC's (tlc2/output/EC.java), except 3 for an incomplete search.
-
-A result that holds an error exits with that error's code instead.
-"""
+"""The exit code for each verdict. A result that holds an error exits with that error's code instead."""
 
 
 class Step(Struct, eq=True):

@@ -19,11 +19,11 @@ from ..compiled.external.ranks import JOINED, Resources
 from ..compiled.generate.unit import Unit
 from ..compiled.optimise.effects import Dependence
 from ..engine.interface import DEPTH_FIRST, Limits, Simulation
-from ..interpreted.predicates import Predicates, compile_predicates
+from ..interpreted.predicates import compile_predicates
 from ..interpreted.recording import state_graph
 from ..interpreted.reduction import Exact
 from ..interpreted.runtime import EVALUATION_FAILURES
-from ..interpreted.search import Search
+from ..interpreted.search import SearchRecord
 from ..interpreted.temporal import GraphQueries
 from ..results.check_result import (
     UNNAMED_ACTION,
@@ -54,19 +54,8 @@ WORD_BITS = 64
 VERDICTS = {"pass": Verdict.PASS, "incomplete": Verdict.INCOMPLETE}
 
 
-def _not_compiled(*_states: object) -> int:
-    raise AssertionError("predicates of a compiled search are not evaluated here")
-
-
-NOT_COMPILED = Predicates(*[_not_compiled] * 5)
-"""A placeholder for the Python code of the invariants and constraints.
-
-A compiled search generates that code only if the interpreter has to confirm a violation or an error.
-"""
-
-
 class Finished(Struct, frozen=False):
-    """The final counts of a compiled search, for TLCGet in a postcondition. It implements `queries.Run`."""
+    """The final counts of a compiled search, for TLCGet in a postcondition. It implements `queries.Traversal`."""
 
     stats: Stats
     initial_count: int
@@ -101,7 +90,8 @@ class CompiledSearch:
 
     def check(self, unit: Unit, executable: Path, limits: Limits) -> CheckResult:
         run, checkpoints = self._run, self._checkpoints
-        search, registers = self._start_traversal(limits), run.program.registers
+        search = run.traversal = SearchRecord(run.program)
+        registers = run.program.registers
         temporal, callbacks = TemporalCheck(run, search), HostCallbacks(run.program, unit, self._labels(unit))
         registers.begin_attempt()
         saving = None if checkpoints is None else checkpoints.saving(unit, packs=self._plan.packs)
@@ -115,7 +105,8 @@ class CompiledSearch:
                     answer = self._in_memory(stack.enter_context(child), search, unit, temporal, spilling)
                 if answer is None or answer.verdict == OUTGROWN:
                     outgrown = (child, answer) if child and answer else None
-                    answer = spilling.search(executable, self._worker_count(unit), search, callbacks.answer, outgrown)
+                    workers = self._worker_count(unit)
+                    answer = spilling.search(executable, workers, search, limits, callbacks.answer, outgrown)
             self._require_consistent(answer, search.stats)
             not_saved = [*(child.not_saved if child else ()), *spilling.not_saved]
             search.stats = self._stats(unit, answer, time.monotonic() - search.started)
@@ -140,7 +131,12 @@ class CompiledSearch:
         return run.with_reports(result, search, has_all_hits=checkpoints is None or not checkpoints.lacks_hits)
 
     def _in_memory(
-        self, child: process.SearchProcess, search: Search, unit: Unit, temporal: TemporalCheck, spilling: Spilling
+        self,
+        child: process.SearchProcess,
+        search: SearchRecord,
+        unit: Unit,
+        temporal: TemporalCheck,
+        spilling: Spilling,
     ) -> Answer:
         """Wait for the answer of a search in memory. Raise Outgrown if the search must start again on disk."""
 
@@ -235,7 +231,7 @@ class CompiledSearch:
     # --- the recorded state graph (its modules load numpy, so they are imported late) ---------------------------------
 
     def _behaviours_in_child(
-        self, spilling: Spilling, search: Search, unit: Unit, child: process.SearchProcess
+        self, spilling: Spilling, search: SearchRecord, unit: Unit, child: process.SearchProcess
     ) -> GraphQueries:
         """Have the C++ process look for the behaviours that violate a temporal property.
 
@@ -270,7 +266,7 @@ class CompiledSearch:
 
         return GraphQueries(behaviours_for, ever_holds)
 
-    def _behaviours_copied(self, search: Search, unit: Unit, child: process.SearchProcess) -> GraphQueries:
+    def _behaviours_copied(self, search: SearchRecord, unit: Unit, child: process.SearchProcess) -> GraphQueries:
         """Copy the whole state graph from the C++ process, to check temporal properties on it.
 
         The copy is needed if Next depends on more than the current state, for example through TLCGet. The interpreter
@@ -290,7 +286,7 @@ class CompiledSearch:
 
         return GraphQueries.of(copied)
 
-    def _copy_graph(self, search: Search, unit: Unit, child: process.SearchProcess) -> StateGraph:
+    def _copy_graph(self, search: SearchRecord, unit: Unit, child: process.SearchProcess) -> StateGraph:
         from ..compiled.driver.behaviours import copy_graph
 
         return state_graph(search, copy_graph(child, search, self._labels(unit)))
@@ -303,7 +299,8 @@ class CompiledSearch:
         from ..interpreted.simulation import nothing_to_simulate
 
         run, registers = self._run, self._run.program.registers
-        search, total = self._start_traversal(Limits()), Stats(behaviours=0)
+        search = run.traversal = SearchRecord(run.program)
+        total = Stats(behaviours=0)
         callbacks = HostCallbacks(run.program, unit, self._labels(unit), is_simulation=True)
         workers, spread = self._worker_count(unit), None
         if (ranks := JOINED.get()) is not None:
@@ -343,16 +340,7 @@ class CompiledSearch:
 
     # --- shared by both -----------------------------------------------------------------------------------------------
 
-    def _start_traversal(self, limits: Limits) -> Search:
-        """Create an interpreter `Search` object without states, to hold the statistics of the compiled search.
-
-        The interpreter later uses this object to replay the counterexamples.
-        """
-        run = self._run
-        search = run.traversal = Search(run.program, limits, run.observer, Exact(), NOT_COMPILED)
-        return search
-
-    def _report(self, search: Search, stats: Stats) -> None:
+    def _report(self, search: SearchRecord, stats: Stats) -> None:
         search.stats = stats
         if self._run.observer is not None:
             self._run.observer.progress(stats)
@@ -364,7 +352,9 @@ class CompiledSearch:
         """Map each action number of the child process to the interpreter's number for the same action."""
         return [self._run.program.labels.index(label) for label in unit.labels]
 
-    def _replay(self, search: Search, answer: Answer, unit: Unit, callbacks: HostCallbacks) -> tuple[Violation, ...]:
+    def _replay(
+        self, search: SearchRecord, answer: Answer, unit: Unit, callbacks: HostCallbacks
+    ) -> tuple[Violation, ...]:
         """Confirm in the interpreter the violations that the C++ process found, and return them.
 
         Raise SpecError if the C++ process met an evaluation error.

@@ -8,20 +8,18 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING
 
+from ...model import exit_codes
 from ...model.diagnostics import EvaluationError, SpecError
 from ..interpreted.failures import checked_program, reproduced
 from ..interpreted.library import AssertionViolated
 from ..interpreted.predicates import compile_predicates
 from ..interpreted.program import Program, State
 from ..interpreted.reduction import viewed_states
-from ..interpreted.search import Search
+from ..interpreted.search import SearchRecord
 from ..results.check_result import Verdict
 
 if TYPE_CHECKING:
     from ..interpreted.simulation import RandomBehaviours
-
-PROPERTY_EXIT_CODE = 76
-"""TLC's exit code for an invariant or property that cannot be evaluated (tlc2/output/EC.java)."""
 
 
 def verdict_of(error: SpecError) -> Verdict:
@@ -29,7 +27,9 @@ def verdict_of(error: SpecError) -> Verdict:
     return Verdict.ASSERT if isinstance(error, AssertionViolated) else Verdict.ERROR
 
 
-def locate_failure(failure: Exception, program: Program, traversal: Search | RandomBehaviours | None) -> SpecError:
+def locate_failure(
+    failure: Exception, program: Program, traversal: SearchRecord | RandomBehaviours | None
+) -> SpecError:
     """Turn a Python exception from generated code into an error that points into the specification.
 
     `traversal` is the search or simulation in which it was raised, or None if none had started.
@@ -55,7 +55,7 @@ def _enumerate(checked: Program, state: State | None) -> None:
 
 
 def _locate_in_predicates(
-    failure: Exception, program: Program, checked: Program, traversal: Search | RandomBehaviours, successor: State
+    failure: Exception, program: Program, checked: Program, traversal: SearchRecord | RandomBehaviours, successor: State
 ) -> SpecError:
     """Locate a failure by evaluating the constraints, the VIEW and the properties on `successor` again.
 
@@ -66,7 +66,7 @@ def _locate_in_predicates(
 
     def evaluate() -> None:
         nonlocal in_property
-        predicates = compile_predicates(checked, traversal.dropped if isinstance(traversal, Search) else ())
+        predicates = compile_predicates(checked, traversal.dropped if isinstance(traversal, SearchRecord) else ())
 
         def constraints() -> None:
             if predicates.constraints(successor) < 0 and state is not None:
@@ -74,7 +74,7 @@ def _locate_in_predicates(
 
         if not program.registers.is_simulation:
             constraints()
-        if view is not None and isinstance(traversal, Search):
+        if view is not None and isinstance(traversal, SearchRecord):
             view_of = checked.compile_value(view.expr)
             for viewed in viewed_states(traversal.identity, successor):
                 view_of(viewed)
@@ -91,5 +91,5 @@ def _locate_in_predicates(
     error = reproduced(failure, program, lambda _: evaluate(), checked)
     if isinstance(error, EvaluationError) and in_property:
         # If a property fails to evaluate on an initial state, TLC exits with the same code as for an error in Init.
-        error.exit_code = EvaluationError.exit_code if state is None else PROPERTY_EXIT_CODE
+        error.exit_code = EvaluationError.exit_code if state is None else exit_codes.PROPERTY_ERROR
     return error

@@ -8,7 +8,7 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING
 
-from ..interpreted.search import Search
+from ..interpreted.search import Search, SearchRecord
 
 if TYPE_CHECKING:
     from ..interpreted.simulation import RandomBehaviours
@@ -26,10 +26,11 @@ def compile_seconds(shortest_seconds: float, generation_seconds: float) -> float
     return shortest_seconds * (1 + generation_seconds / GENERATION_SECONDS)
 
 
-def interpreter_seconds(traversal: Search | RandomBehaviours, spent_seconds: float) -> float:
+def interpreter_seconds(traversal: SearchRecord | RandomBehaviours, spent_seconds: float) -> float:
     """Estimate the whole time of a search or simulation. A short sample is never extrapolated far."""
-    if not isinstance(traversal, Search):
+    if not isinstance(traversal, SearchRecord):
         return spent_seconds * min(traversal.simulation.behaviours / (traversal.stats.behaviours or 1), 1 + DESCENDANTS)
+    assert isinstance(traversal, Search), "only the interpreter hands over"
     if traversal.is_complete:
         return spent_seconds / 2  # the temporal check imports numpy, which says nothing about the size of the model
     found, expanded, problem = len(traversal.states), traversal.position, traversal.problem

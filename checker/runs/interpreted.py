@@ -97,19 +97,20 @@ class InterpretedSearch(EngineSearch):
         checkpoints, identity = self._checkpoints(), run.make_identity()
         if run.options.record_graph or run.obligations():
             recording = Recording(keeps_states=bool(run.obligations()) and not isinstance(identity, Exact))
-        search = run.traversal = (DepthFirstSearch if run.options.search == DEPTH_FIRST else Search)(
+        search = (DepthFirstSearch if run.options.search == DEPTH_FIRST else Search)(
             run.program,
-            limits,
-            run.observer,
             identity,
-            compile_predicates(run.program),
-            recording,
-            run.options.keep_going,
-            checkpoints,
-            self._handover,
+            limits=limits,
+            observer=run.observer,
+            graph=recording,
+            keep_going=run.options.keep_going,
+            checkpoints=checkpoints,
+            handover=self._handover,
             most_findings=run.options.counterexamples,
             check_memory=budget_of(run.options.memory_bytes, None).require_room,
         )
+        # Compile the predicates before Init and Next: checkpoints depend on the order of their coverage counters.
+        search.predicates, run.traversal = compile_predicates(run.program), search
         return search, recording
 
     def _checkpoints(self) -> Checkpoints | None:

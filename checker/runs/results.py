@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Callable
 
+from ...model import exit_codes
 from ...model.diagnostics import EvaluationError
 from ...model.problem import NamedExpr
 from ...model.structs import replace
@@ -11,12 +12,9 @@ from ...model.values.core import FALSE, TRUE
 from ...model.values.text import brief
 from ..interpreted.failures import constant_value
 from ..interpreted.program import Program
-from ..interpreted.search import Search
+from ..interpreted.search import SearchRecord
 from ..results.check_result import ActionReport, CheckResult, Verdict
 from .errors import verdict_of
-
-ASSUMPTION_EXIT_CODE = 10
-"""TLC's exit code for an assumption or postcondition that is FALSE or cannot be evaluated."""
 
 
 def with_possible(program: Program, result: CheckResult, is_symmetric: Callable[[], bool]) -> CheckResult:
@@ -56,7 +54,7 @@ def with_postconditions(program: Program, result: CheckResult) -> CheckResult:
             if _holds(program, postcondition):
                 continue
         except EvaluationError as error:
-            error.exit_code = ASSUMPTION_EXIT_CODE
+            error.exit_code = exit_codes.ASSUMPTION
             if not is_violated:
                 return replace(result, verdict=verdict_of(error), error=error)
             return replace(result, warnings=(*result.warnings, str(error)))
@@ -75,7 +73,7 @@ def _holds(program: Program, postcondition: NamedExpr) -> bool:
     return value is TRUE
 
 
-def action_report(name: str, search: Search) -> ActionReport:
+def action_report(name: str, search: SearchRecord) -> ActionReport:
     """Evaluate each guard of the named action in every state of the search, for `--why`."""
     from ..interpreted.blocking import guards
 

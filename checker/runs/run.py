@@ -10,6 +10,7 @@ from __future__ import annotations
 from collections.abc import Callable, Iterable, Iterator
 from typing import TYPE_CHECKING
 
+from ...model import exit_codes
 from ...model.diagnostics import ConfigError, EvaluationError, InputError, MemoryExhausted, SpecError, did_you_mean
 from ...model.problem import Possible, Problem
 from ...model.semantics import ir
@@ -25,7 +26,7 @@ from ..interpreted.open_model import OpenModel
 from ..interpreted.program import Program
 from ..interpreted.quantifiers import constant_truth, instances
 from ..interpreted.reduction import Exact, Identity, OrbitView, Symmetric, SymmetricView, View
-from ..interpreted.search import Search
+from ..interpreted.search import SearchRecord
 from ..interpreted.symmetry_group import Group, generating_set, lists_permutations, symmetry_group
 from ..interpreted.vacuity import Implication, implications, missing_arguments, vacuity_warnings
 from ..liveness.plan import Obligation, atoms, make_plan, soundness_warnings
@@ -33,7 +34,7 @@ from ..results.check_result import UNNAMED_ACTION, CheckResult, Stats, Verdict, 
 from .errors import locate_failure, verdict_of
 from .growth import GrowthWatch
 from .plan import Plan
-from .results import ASSUMPTION_EXIT_CODE, action_report, with_display_states, with_possible, with_postconditions
+from .results import action_report, with_display_states, with_possible, with_postconditions
 
 if TYPE_CHECKING:
     from ..interpreted.simulation import RandomBehaviours
@@ -120,7 +121,7 @@ class Run(OpenModel):
         self.program.registers.constants = {}
         self._growth = GrowthWatch(self.program, observer)
         self.observer = None if observer is None else self._growth
-        self.traversal: Search | RandomBehaviours | None = None
+        self.traversal: SearchRecord | RandomBehaviours | None = None
         """The running search or simulation, whose counts and position are reported on an error or an interrupt."""
         self.warnings: list[str] = []
         self._unchecked: list[str] = []
@@ -245,7 +246,7 @@ class Run(OpenModel):
         try:
             violated = self.search.false_assumption()
         except EvaluationError as error:
-            error.exit_code = ASSUMPTION_EXIT_CODE
+            error.exit_code = exit_codes.ASSUMPTION
             raise
         if violated is not None:
             return CheckResult(Verdict.ASSUMPTION, Stats(), self.search.name, violated.name, violated_at=violated.span)
@@ -393,7 +394,7 @@ class Run(OpenModel):
         is_unfinished = result.verdict is Verdict.PASS and (result.unchecked or is_cut)
         return replace(result, verdict=Verdict.INCOMPLETE) if is_unfinished else result
 
-    def with_reports(self, result: CheckResult, search: Search, *, has_all_hits: bool = True) -> CheckResult:
+    def with_reports(self, result: CheckResult, search: SearchRecord, *, has_all_hits: bool = True) -> CheckResult:
         """Add the requested coverage and `--why` reports, vacuity warnings and arguments of edges to a result.
 
         `has_all_hits` is False if the search resumed a checkpoint without coverage counts. No vacuity warnings are
@@ -453,7 +454,7 @@ class Run(OpenModel):
         while error is not None:
             error.__traceback__ = None
             error = error.__context__
-        if isinstance(self.traversal, Search):
+        if isinstance(self.traversal, SearchRecord):
             self.traversal.forget()
         self.program.interned.clear()
         warnings = tuple(self.warnings)
@@ -463,7 +464,7 @@ class Run(OpenModel):
         return self.traversal.stats if self.traversal else Stats()
 
     def _violations(self) -> tuple[Violation, ...]:
-        return self.traversal.violations() if isinstance(self.traversal, Search) else ()
+        return self.traversal.violations() if isinstance(self.traversal, SearchRecord) else ()
 
     def _base_result(self, verdict: Verdict, stats: Stats, violations: tuple[Violation, ...]) -> CheckResult:
         is_cut_short = self.options.keep_going and violations and (verdict is Verdict.INCOMPLETE or stats.queue)

@@ -12,13 +12,11 @@ from functools import cache
 
 from ...model.diagnostics import SpecError
 from ...model.values.core import Value
-from ..engine.interface import Limits
 from ..interpreted.behaviours import recorded_behaviours
 from ..interpreted.failures import checked_program
 from ..interpreted.program import State
 from ..interpreted.recording import Recording
-from ..interpreted.reduction import Exact
-from ..interpreted.search import Search
+from ..interpreted.search import SearchRecord
 from ..interpreted.simulation import RandomBehaviours, Visit
 from ..results.check_result import Violation
 from .run import Run
@@ -75,10 +73,10 @@ class SampledSteps:
             self._run.traversal = search  # it has the path to the state in which the evaluation failed
             raise
 
-    def _graph(self) -> tuple[Search, Recording]:
+    def _graph(self) -> tuple[SearchRecord, Recording]:
         """Number the states breadth-first, as a search would, which makes counterexamples short."""
         simulation, recording = self._simulation, Recording(keeps_states=self._view is not None)
-        search = Search(self._run.program, Limits(), None, Exact(), simulation.predicates, stats=simulation.stats)
+        search = SearchRecord(self._run.program, stats=simulation.stats)
         numbers: dict[State, int] = {}
 
         def number(state: State, parent: int, label: int) -> int:

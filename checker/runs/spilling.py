@@ -18,7 +18,7 @@ from ..compiled.driver.budget import MARGIN_BYTES, QUEUE_SHARE, SPILL_SHARE, bud
 from ..compiled.external.ranks import JOINED, Ranks, Resources
 from ..compiled.generate.unit import Unit
 from ..engine.interface import DEPTH_FIRST, Checkpointing, Limits
-from ..interpreted.search import Search
+from ..interpreted.search import SearchRecord
 from ..results.check_result import Stats
 from .plan import Plan
 from .run import Run
@@ -89,7 +89,8 @@ class Spilling:
         self,
         executable: Path,
         workers: int,
-        traversal: Search,
+        traversal: SearchRecord,
+        limits: Limits,
         answering: process.Answering,
         outgrown: tuple[process.SearchProcess, Answer] | None,
     ) -> Answer:
@@ -104,7 +105,7 @@ class Spilling:
                 run.observer.progress(stats)
 
         leader = Leader(lambda: run.is_interrupted, answering, progress, self._publish, traversal.started)
-        job, search = self._job(traversal.limits), None
+        job, search = self._job(limits), None
         with ExitStack() as stack:
 
             def start(folder: Path) -> ExternalSearch:

@@ -6,20 +6,15 @@ import itertools
 import time
 from contextlib import nullcontext
 
+from ...model import exit_codes
 from ...model.diagnostics import EvaluationError, SpecError
 from ..analysis.repeatable import unrepeatable_uses
 from ..engine.interface import SearchFailed
-from ..interpreted.search import Search
+from ..interpreted.search import SearchRecord
 from ..interpreted.temporal import BehavioursFor, GraphQueries, temporal_violations
 from ..liveness.plan import atoms, untried_premises
 from ..results.check_result import Violation
 from .run import Run
-
-TEMPORAL_EXIT_CODE = 77
-"""TLC's documented exit code for an evaluation error in a temporal property.
-
-In practice TLC exits with 255 for most such errors.
-"""
 
 
 class TemporalCheck:
@@ -30,7 +25,7 @@ class TemporalCheck:
     is real.
     """
 
-    def __init__(self, run: Run, search: Search) -> None:
+    def __init__(self, run: Run, search: SearchRecord) -> None:
         self._run = run
         self._search = search
         self._early_violations: tuple[Violation, ...] = ()
@@ -99,7 +94,7 @@ class TemporalCheck:
                 found = tuple(violations if run.options.keep_going else itertools.islice(violations, 1))
         except EvaluationError as error:
             if type(error) is EvaluationError:
-                error.exit_code = TEMPORAL_EXIT_CODE
+                error.exit_code = exit_codes.TEMPORAL_ERROR
             raise
         finally:
             search.stats.seconds = time.monotonic() - search.started

@@ -51,11 +51,6 @@ def twin(bug: CatalogModel, dropped: frozenset[str] = frozenset()) -> CatalogMod
     return None
 
 
-def shows_need_for(bug: CatalogModel, guard: str) -> bool:
-    """Return whether `bug` drops `guard`, and a model that differs from it only by keeping `guard` passes."""
-    return guard in dropped_guards(bug) and twin(bug, dropped_guards(bug) - {guard}) is not None
-
-
 def _bounds(model: CatalogModel) -> tuple[object, ...]:
     """Return everything that determines the states of a model, except the dropped guards."""
     constants, statements, _ = _configuration(model.config)

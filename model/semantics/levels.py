@@ -147,10 +147,6 @@ class Levels:
         except RecursionError:
             raise UnsupportedError(TOO_DEEP, definition.span) from None
 
-    def argument_level(self, argument: ir.Argument) -> Level:
-        """Return the level of an argument, which may be an expression or an operator."""
-        return self.argument_info(argument).level
-
     def argument_info(self, argument: ir.Argument) -> Info:
         """Return the level information of an argument, which may be an expression or an operator."""
         if isinstance(argument, ir.OperatorRef | ir.Lambda):

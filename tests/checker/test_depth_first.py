@@ -105,7 +105,10 @@ def test_other_options_are_refused_by_name(guess, option):
     assert "--search" in result.output or "depth-first" in result.output
 
 
-@pytest.mark.parametrize("options", [{"search": "deep"}, {"search": "depth-first", "max_depth": 3}])
+@pytest.mark.parametrize(
+    "options",
+    [{"search": "deep"}, {"search": "depth-first", "max_depth": 3}, {"search": "depth-first", "engine": "symbolic"}],
+)
 def test_the_python_function_refuses_them_too(guess, options):
     with pytest.raises(ValueError, match="search"):
         api.check(guess, **options)

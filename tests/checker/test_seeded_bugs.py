@@ -15,6 +15,11 @@ from comitia.checker.targets.loading import load_problem
 PROTOCOLS = sorted({model.protocol for model in catalog()})
 
 
+def shows_need_for(bug, guard):
+    """Return whether `bug` drops `guard`, and a model that differs from it only by keeping `guard` passes."""
+    return guard in seeded.dropped_guards(bug) and seeded.twin(bug, seeded.dropped_guards(bug) - {guard}) is not None
+
+
 def named(name: str) -> CatalogModel:
     return next(model for model in catalog() if model.name == name)
 
@@ -28,7 +33,7 @@ def test_each_seeded_bug_has_a_passing_twin(protocol: str) -> None:
 def test_a_model_catches_each_guard(protocol: str) -> None:
     bugs, guards = seeded.seeded_bugs(protocol), seeded.guards(protocol)
     assert {guard for bug in bugs for guard in seeded.dropped_guards(bug)} == set(guards)
-    assert [guard for guard in guards if not any(seeded.shows_need_for(bug, guard) for bug in bugs)] == []
+    assert [guard for guard in guards if not any(shows_need_for(bug, guard) for bug in bugs)] == []
 
 
 @pytest.mark.parametrize("protocol", PROTOCOLS)

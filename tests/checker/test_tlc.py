@@ -10,6 +10,8 @@ from comitia.checker.commands import tlc_runner as tlc
 from comitia.checker.results.check_result import Verdict
 from comitia.model.diagnostics import InputError
 
+from ..differential import tlc_constants
+
 COUNTER = """---- MODULE Counter ----
 EXTENDS Integers, TLC
 VARIABLES x, y
@@ -96,7 +98,7 @@ def test_the_states_of_a_counterexample(tmp_path: Path) -> None:
 
 @pytest.mark.slow
 def test_constant_expressions_fail_one_by_one() -> None:
-    printed = tlc.evaluate_constants(
+    printed = tlc_constants.evaluate_constants(
         [
             "1 + 2",
             '1 + "a"',
@@ -107,7 +109,7 @@ def test_constant_expressions_fail_one_by_one() -> None:
         ],
         timeout_seconds=60,
     )
-    assert [None if isinstance(value, tlc.TlcError) else value for value in printed] == [
+    assert [None if isinstance(value, tlc_constants.TlcError) else value for value in printed] == [
         "3",
         None,
         "<<1, 2>>",
@@ -119,7 +121,7 @@ def test_constant_expressions_fail_one_by_one() -> None:
 
 def test_expressions_that_do_not_parse() -> None:
     with pytest.raises(InputError, match="cannot parse"):
-        tlc.evaluate_constants(["1 +"], timeout_seconds=60)
+        tlc_constants.evaluate_constants(["1 +"], timeout_seconds=60)
 
 
 def test_without_tlc_the_message_says_how_to_install_it(monkeypatch: pytest.MonkeyPatch) -> None:

@@ -15,6 +15,7 @@ from comitia.model.diagnostics import InputError, SpecError
 from comitia.model.modules.loader import load_module
 from comitia.model.problem import Problem
 
+from . import tlc_constants
 from .found_expressions import FOUND
 from .generator.filters import filter_use
 from .generator.unguarded import expressions
@@ -74,7 +75,7 @@ def test_expressions_that_once_differed(tmp_path: Path) -> None:
 
 def compare(batch: list[str], tmp_path: Path) -> None:
     """Assert that Comitia and TLC give the same value for each expression."""
-    theirs = tlc.evaluate_constants(batch, timeout_seconds=TLC_SECONDS)
+    theirs = tlc_constants.evaluate_constants(batch, timeout_seconds=TLC_SECONDS)
     differences = [
         f"{expression}\n    TLC:     {expected}\n    comitia: {actual}"
         for expression, expected, actual in zip(batch, map(normalise, theirs), evaluate(batch, tmp_path), strict=True)
@@ -89,8 +90,8 @@ def evaluate(batch: list[str], folder: Path) -> list[str]:
     Each expression is translated to Python twice, with and without error checks. Both versions must give the same
     result.
     """
-    file = folder / f"{tlc.CONSTANTS_MODULE}.tla"
-    file.write_text(tlc.constants_module(batch), encoding="utf-8")
+    file = folder / f"{tlc_constants.CONSTANTS_MODULE}.tla"
+    file.write_text(tlc_constants.constants_module(batch), encoding="utf-8")
     module = load_module(file)
     values.set_string_order(module.strings)
     results: list[str] = []
@@ -116,9 +117,9 @@ def value_of(program: Program, body: object) -> str:
         return f"bug: {type(bug).__name__}: {bug}"
 
 
-def normalise(printed: str | tlc.TlcError) -> str:
+def normalise(printed: str | tlc_constants.TlcError) -> str:
     """Make printed values comparable: drop spaces outside strings, expand intervals, and map failures to `error`."""
-    if isinstance(printed, tlc.TlcError):
+    if isinstance(printed, tlc_constants.TlcError):
         return "error"
     parts = STRING.split(printed)
     return "".join(

@@ -13,6 +13,7 @@ from comitia.model.diagnostics import InputError
 from comitia.model.modules.library import STANDARD_FOLDER
 
 from ..checker.interpreted.test_library import SUPPORT, expressions_of, value_of
+from . import tlc_constants
 from .library_expressions import APPLICATIONS, application
 from .test_expressions import normalise
 
@@ -34,7 +35,7 @@ def test_operators(module: str) -> None:
     if not names:
         pytest.skip("every operator of this module differs from TLC on purpose")
     texts = [application(module, name, random) for _ in range(ROUNDS) for name in names]
-    theirs = tlc.evaluate_constants(texts, [*SUPPORT.split(", "), module], TLC_SECONDS, [STANDARD_FOLDER])
+    theirs = tlc_constants.evaluate_constants(texts, [*SUPPORT.split(", "), module], TLC_SECONDS, [STANDARD_FOLDER])
     problem, expressions = expressions_of(module, texts)
     differences = [
         f"{text}\n    TLC:     {normalise(expected)}\n    comitia: {actual}"

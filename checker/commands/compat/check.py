@@ -11,6 +11,7 @@ from contextlib import ExitStack, contextmanager, redirect_stderr
 from pathlib import Path
 from tempfile import TemporaryDirectory
 
+from ....model import exit_codes
 from ....model.config import read_config
 from ....model.diagnostics import InputError, InternalError, MemoryExhausted, ParseError, SpecError
 from ....model.files import is_file, is_folder, read_source
@@ -28,9 +29,8 @@ from ...engine.interface import (
     Options,
     Simulation,
 )
-from ...engine.interrupts import STOP_REQUESTS, TIME_IS_UP
+from ...engine.interrupts import STOP_REQUESTS
 from ...results.check_result import CheckResult, Counterexample, StateGraph, Stats, Verdict
-from ...runs.temporal import TEMPORAL_EXIT_CODE
 from ...targets.catalog import Settings, Target, find_target
 from ..output import (
     naming_errors,
@@ -116,9 +116,9 @@ class Check:
         self._report.outcome(shown)
         code = result.exit_code
         if result.verdict is Verdict.INCOMPLETE:
-            code = 0 if STOP_REQUESTS.exit_code in (None, TIME_IS_UP) else STOP_REQUESTS.exit_code
+            code = 0 if STOP_REQUESTS.exit_code in (None, exit_codes.UNDECIDED) else STOP_REQUESTS.exit_code
             if result.unchecked and not code:
-                code = TEMPORAL_EXIT_CODE
+                code = exit_codes.TEMPORAL_ERROR
             if self._trace is not None and not code:
                 self.output.message(Code.GENERAL, f"Nothing is violated along the trace in {self._trace.path}.")
             elif not (self._flags.simulates or result.has_exited):
@@ -293,7 +293,7 @@ class Check:
 
     def _not_loaded(self, error: SpecError | None) -> int:
         if error is None:
-            return STOP_REQUESTS.exit_code or TIME_IS_UP
+            return STOP_REQUESTS.exit_code or exit_codes.UNDECIDED
         # SANY's format has no excerpt, and the module that is generated for a Toolbox model is gone by now.
         if error.exit_code == ParseError.exit_code and self._spec.suffix != ".launch":
             self._parsing(sany.error_lines(self._spec, error))

@@ -6,6 +6,7 @@ import os
 from collections.abc import Iterable, Iterator, Sequence
 from pathlib import Path
 
+from ....model import exit_codes
 from ....model.diagnostics import InputError, ParseError, SpecError
 from ....model.files import read_source
 from ....model.modules.loader import load_module
@@ -15,7 +16,6 @@ from .flags import unsupported
 from .jvm import Jvm, version_line
 from .messages import module_of, place
 
-FAILED = 255
 CHANGED = {
     "outdated": "The PlusCal algorithm in module {} has changed since its last translation.",
     "edited": "The TLA+ translation in module {} has changed since its last translation.",
@@ -42,7 +42,7 @@ def run(arguments: Sequence[str], jvm: Jvm) -> int:
                 print(f"*** Warnings: {len(warnings)}", *warnings, sep="\n\n")
         except SpecError as error:
             print(*error_lines(path, error), sep="\n")
-            code = FAILED
+            code = exit_codes.FAILED
     return code
 
 

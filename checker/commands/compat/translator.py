@@ -6,6 +6,7 @@ import re
 from collections.abc import Sequence
 from pathlib import Path
 
+from ....model import exit_codes
 from ....model.diagnostics import InputError, SpecError
 from ....model.editable_file import EditableFile
 from ....model.files import is_file, read_data
@@ -18,7 +19,6 @@ from ..output import naming_errors
 from .jvm import Jvm, version_line
 from .sany import description
 
-FAILED = 255
 NO_ALGORITHM = "Beginning of algorithm string --algorithm not found."
 """The VS Code extension runs the translator on every module, and ignores the error with this text."""
 DELIMITER = "\\* Add statements after this line."
@@ -48,7 +48,7 @@ def run(arguments: Sequence[str], _jvm: Jvm) -> int:
         print(f"\nUnrecoverable error:\n -- {'; '.join(description(error).splitlines())}")
         if error.span is not None and error.span.source.path is not None:
             print(f"    line {error.span.line}, column {error.span.column}.")
-        return FAILED
+        return exit_codes.FAILED
     return 0
 
 

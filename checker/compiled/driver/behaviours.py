@@ -25,7 +25,7 @@ from ....model.values.order import string_order
 from ...interpreted.behaviours import Behaviours, behaviour_graph
 from ...interpreted.program import Program, State, Values
 from ...interpreted.recording import Recording
-from ...interpreted.search import Search, all_found
+from ...interpreted.search import SearchRecord, all_found
 from ...liveness.branches import Branch
 from ...liveness.check import LivenessViolation, violations
 from ...liveness.digraph import BoolArray, Numbers
@@ -197,7 +197,7 @@ class RecordedSearch(Struct, frozen=False):
 
 
 def copy_graph(
-    process: SearchProcess, search: Search, labels: Sequence[int], *, keeps_states: bool = False
+    process: SearchProcess, search: SearchRecord, labels: Sequence[int], *, keeps_states: bool = False
 ) -> Recording:
     """Copy all states of a compiled search into `search`, and return the steps between them.
 
@@ -235,7 +235,7 @@ class ReplayedBehaviours(Behaviours):
             raise self.candidate.unconfirmed()
         return found
 
-    def placed(self, search: Search, number: int) -> int:
+    def placed(self, search: SearchRecord, number: int) -> int:
         """Replay the shortest path from Init to state `number`, and append the path's states to `search.states`.
 
         Return the index that the path's last state has in that list.
@@ -252,7 +252,7 @@ class ReplayedBehaviours(Behaviours):
             way.append(parent)
         return way[::-1]
 
-    def counterexample(self, search: Search, found: LivenessViolation) -> Counterexample:
+    def counterexample(self, search: SearchRecord, found: LivenessViolation) -> Counterexample:
         shown = Behaviours.counterexample(self, search, found)
         lasso = found.lasso
         edges = [*lasso.stem, *lasso.cycle]
@@ -278,7 +278,7 @@ class ReplayedBehaviours(Behaviours):
                 shown = "\n\n".join(map(self.program.show_state, (before, after)))
                 raise AssertionError(f"the compiled engine found a step that the interpreter does not find:\n{shown}")
 
-    def _only(self, search: Search, before: int, edges: Sequence[int], cycle: int) -> Behaviours:
+    def _only(self, search: SearchRecord, before: int, edges: Sequence[int], cycle: int) -> Behaviours:
         """Build a graph that holds a single behaviour, so that the interpreter can check that behaviour again.
 
         The behaviour starts with the last `before` states of `search.states`, and continues along `edges`. The last
@@ -339,7 +339,7 @@ class CompiledBehaviours(ReplayedBehaviours):
         raise error_for_fault(answer["fault"], answer["what"])
 
 
-def add_found(search: Search, states: Sequence[State], parents: Sequence[int], labels: Sequence[int]) -> None:
+def add_found(search: SearchRecord, states: Sequence[State], parents: Sequence[int], labels: Sequence[int]) -> None:
     """Append the states of safety counterexamples to `search`, and point its recorded violations at the new indices."""
     first = len(search.states)
     # Make a new list, because the graph for liveness checking still refers to the old `search.states`.

@@ -56,8 +56,8 @@ class Validity(StrEnum):
 class HostCallbacks:
     """Answers the child process's requests to evaluate operators in Python.
 
-    It also implements `queries.Run`, through which TLCGet reads the depth and counts of the child's search. `labels`
-    maps the child's action label numbers to the interpreter's.
+    It also implements `queries.Traversal`, through which TLCGet reads the depth and counts of the child's search.
+    `labels` maps the child's action label numbers to the interpreter's.
     """
 
     def __init__(self, program: Program, unit: Unit, labels: Sequence[int], *, is_simulation: bool = False) -> None:

@@ -17,6 +17,7 @@ from contextlib import contextmanager, suppress
 from pathlib import Path
 from typing import Any
 
+from ....model import exit_codes
 from ....model.diagnostics import InputError, SpecError
 from ....model.structs import Struct
 from ...engine.interface import FINGERPRINTS, Interruption, Limits, SearchFailed, Simulation, damaged_checkpoint
@@ -51,7 +52,7 @@ class DiskFailed(SearchFailed):
     """A file that holds part of the search could not be written or read. The exit code is TLC's ERROR_SYSTEM."""
 
     kind = "disk"
-    exit_code = 153
+    exit_code = exit_codes.DISK_FULL
 
 
 def disk_failure(reason: str, checkpoint: Path | None, hint: str = DISK_HINT) -> DiskFailed:

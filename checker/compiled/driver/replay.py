@@ -17,7 +17,7 @@ from ....model.values.order import string_order
 from ....model.values.text import brief
 from ...interpreted.predicates import compile_predicates
 from ...interpreted.program import State
-from ...interpreted.search import Finding, Search, all_found
+from ...interpreted.search import Finding, SearchRecord, all_found
 from ...results.check_result import Verdict
 from ..notation import Reader
 from .answer import Answer, Found
@@ -54,7 +54,7 @@ class NotReplayable(EvaluationError):
     """An evaluation failed in an ordered search. Only a search from the start may be able to reproduce the error."""
 
 
-def replay(search: Search, answer: Answer, unrepeatable: Unrepeatable | None = None) -> None:
+def replay(search: SearchRecord, answer: Answer, unrepeatable: Unrepeatable | None = None) -> None:
     """Replay the violations that the child process found, and record them and their paths in `search`.
 
     If the child met an evaluation error, raise the interpreter's exception for it. The current state of `search` is
@@ -64,7 +64,7 @@ def replay(search: Search, answer: Answer, unrepeatable: Unrepeatable | None = N
         _replay(search, answer, unrepeatable)
 
 
-def _replay(search: Search, answer: Answer, unrepeatable: Unrepeatable | None) -> None:
+def _replay(search: SearchRecord, answer: Answer, unrepeatable: Unrepeatable | None) -> None:
     for violation in answer.violations:
         _examined(search, violation, unrepeatable)
         search.findings.append(_finding(search, violation, unrepeatable))
@@ -90,7 +90,7 @@ def _replay(search: Search, answer: Answer, unrepeatable: Unrepeatable | None) -
     search.examining = False
 
 
-def _examined(search: Search, last: Found, unrepeatable: Unrepeatable | None) -> None:
+def _examined(search: SearchRecord, last: Found, unrepeatable: Unrepeatable | None) -> None:
     """Replay a counterexample, and set up `search` as if it were checking the invariants on the last state."""
     names = string_order()
     states = [_read(text, names, search) for _, text in last.path]
@@ -101,14 +101,14 @@ def _examined(search: Search, last: Found, unrepeatable: Unrepeatable | None) ->
     search.examining = True
 
 
-def _read(text: str, names: list[str], search: Search) -> State:
+def _read(text: str, names: list[str], search: SearchRecord) -> State:
     reader = Reader(text, names)
     interned = search.program.interned
     return tuple(interned[reader.value()] for _ in range(search.program.variable_count))
 
 
 def follow(
-    search: Search,
+    search: SearchRecord,
     states: Sequence[State],
     ordinals: Sequence[int],
     stored: int,
@@ -131,7 +131,7 @@ def follow(
     return labels
 
 
-def _labels_found(search: Search, states: Sequence[State], ordinals: Sequence[int]) -> list[int]:
+def _labels_found(search: SearchRecord, states: Sequence[State], ordinals: Sequence[int]) -> list[int]:
     problem = search.problem
     assert problem.init is not None and problem.next is not None
     labels: list[int] = []
@@ -184,7 +184,7 @@ def _label_of(state: State, ordinal: int, enumerate_states: Callable[..., None],
     return first
 
 
-def _end_of_enumeration(search: Search, answer: Answer, unrepeatable: Unrepeatable | None) -> None:
+def _end_of_enumeration(search: SearchRecord, answer: Answer, unrepeatable: Unrepeatable | None) -> None:
     """Confirm a deadlock and record it, or raise the error of a failed evaluation of Init or Next."""
     found = _enumerated(search) if unrepeatable is None else []
     if answer.found == "enumeration":
@@ -202,7 +202,7 @@ def _end_of_enumeration(search: Search, answer: Answer, unrepeatable: Unrepeatab
     )
 
 
-def _enumerated(search: Search) -> list[tuple[State, int]]:
+def _enumerated(search: SearchRecord) -> list[tuple[State, int]]:
     """Return the successors of the current state. If there is no current state, return the initial states."""
     problem = search.problem
     assert problem.init is not None and problem.next is not None
@@ -212,7 +212,7 @@ def _enumerated(search: Search) -> list[tuple[State, int]]:
     return list(all_found(search.program.compile_next(problem.next), state))
 
 
-def _examine(search: Search) -> None:
+def _examine(search: SearchRecord) -> None:
     """Reproduce an evaluation error by checking the constraints and invariants on the successor `search.pending`.
 
     They are evaluated in the same order as during a search.
@@ -229,7 +229,7 @@ def _examine(search: Search) -> None:
         predicates.steps(before, successor)
 
 
-def _finding(search: Search, last: Found, unrepeatable: Unrepeatable | None) -> Finding:
+def _finding(search: SearchRecord, last: Found, unrepeatable: Unrepeatable | None) -> Finding:
     assert search.pending is not None
     state, label = search.pending
     if unrepeatable is None:
@@ -239,7 +239,7 @@ def _finding(search: Search, last: Found, unrepeatable: Unrepeatable | None) -> 
     return Finding(VERDICTS[last.found], name, state, parent, None if parent < 0 else label)
 
 
-def _confirm(search: Search, last: Found, state: State) -> None:
+def _confirm(search: SearchRecord, last: Found, state: State) -> None:
     """Raise AssertionError unless the interpreter finds `state` to violate the predicate that the child reported."""
     before, predicates = search.current_state, search.predicates
     if last.found == "action":
@@ -255,7 +255,7 @@ def _confirm(search: Search, last: Found, state: State) -> None:
         )
 
 
-def _named(search: Search, last: Found) -> NamedExpr:
+def _named(search: SearchRecord, last: Found) -> NamedExpr:
     """Return the predicate that a violation refers to."""
     problem = search.problem
     kinds = {

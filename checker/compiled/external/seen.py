@@ -42,7 +42,7 @@ def boundaries(ranks: int, kind: np.dtype[Any]) -> Keys:
     return keys_of(words.tobytes(), kind)
 
 
-class Run(NamedTuple):
+class SortedRun(NamedTuple):
     """The keys of a sorted file from position `start` to `stop`, and the first key of each of their pages."""
 
     file: File
@@ -78,7 +78,7 @@ class Run(NamedTuple):
         return are_new
 
 
-def write_run(scratch: Scratch, chunks: Iterable[Keys]) -> Run:
+def write_run(scratch: Scratch, chunks: Iterable[Keys]) -> SortedRun:
     """Write ascending keys, at least one, to a new file."""
     pages: list[Keys] = []
     size = 0
@@ -91,10 +91,10 @@ def write_run(scratch: Scratch, chunks: Iterable[Keys]) -> Run:
             yield chunk.view(np.uint8).data
 
     file = scratch.write("seen", pieces())
-    return Run(file, 0, size, np.concatenate(pages))
+    return SortedRun(file, 0, size, np.concatenate(pages))
 
 
-def owned_part(stored: Run, rank: int, ranks: int) -> Run | None:
+def owned_part(stored: SortedRun, rank: int, ranks: int) -> SortedRun | None:
     """Index the part of a checkpoint's run that belongs to `rank`. Return None if it is empty."""
 
     def position(key: Any) -> int:
@@ -126,7 +126,7 @@ def merged(streams: Sequence[Iterator[Keys]]) -> Iterator[Keys]:
         yield chunk
 
 
-def with_keys(scratch: Scratch, runs: Sequence[Run], keys: Keys) -> tuple[Run, ...]:
+def with_keys(scratch: Scratch, runs: Sequence[SortedRun], keys: Keys) -> tuple[SortedRun, ...]:
     """Return the runs after adding sorted, new keys."""
     if len(keys) == 0:
         return tuple(runs)
@@ -138,7 +138,7 @@ def with_keys(scratch: Scratch, runs: Sequence[Run], keys: Keys) -> tuple[Run, .
     return (*runs[:kept], write_run(scratch, merged([added, *(run.chunks() for run in runs[kept:])])))
 
 
-def select_new(runs: Sequence[Run], batches: Sequence[Keys], threads: int = 1) -> tuple[list[Mask], Keys]:
+def select_new(runs: Sequence[SortedRun], batches: Sequence[Keys], threads: int = 1) -> tuple[list[Mask], Keys]:
     """Flag the keys of each sorted batch that are in no run and no earlier batch. Also return those keys, sorted."""
     keys, order = batches[0], None
     if len(batches) > 1:
@@ -163,7 +163,7 @@ def select_new(runs: Sequence[Run], batches: Sequence[Keys], threads: int = 1) -
     return np.split(are_new, np.cumsum([len(batch) for batch in batches[:-1]], dtype=np.int64)), new
 
 
-def least_distance(runs: Sequence[Run]) -> int:
+def least_distance(runs: Sequence[SortedRun]) -> int:
     """Return the smallest gap between two 64-bit keys."""
     least, last = (1 << 64) - 1, np.empty(0, np.uint64)
     for chunk in merged([run.chunks() for run in runs]):

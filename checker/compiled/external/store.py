@@ -15,7 +15,7 @@ import numpy as np
 
 from ...engine.interface import damaged_checkpoint
 from .files import File, Scratch
-from .seen import Run, owned_part
+from .seen import SortedRun, owned_part
 
 BLOCK_HEADER = struct.Struct("II")
 """The number of states in a block and the size of its body; see `runtime/search/blocks.hpp`."""
@@ -48,7 +48,7 @@ class Segment(NamedTuple):
 class Store(NamedTuple):
     """An immutable view of the files. A step that fails leaves the previous view valid."""
 
-    runs: tuple[Run, ...] = ()
+    runs: tuple[SortedRun, ...] = ()
     queue: tuple[Segment, ...] = ()
     links: tuple[File, ...] = ()
     is_sealed: bool = True
@@ -112,7 +112,9 @@ def restore(folder: Path, stores: Sequence[Mapping[str, Any]], rank: int, ranks:
     """Return this rank's share of the stores in a checkpoint, which any number of ranks may have written."""
     files = _files(folder, stores)
     runs, queue, links = ([one for store in stores for one in store[part]] for part in ("runs", "queue", "links"))
-    owned = (owned_part(Run(files[name], start, stop, np.empty(0, kind)), rank, ranks) for name, start, stop in runs)
+    owned = (
+        owned_part(SortedRun(files[name], start, stop, np.empty(0, kind)), rank, ranks) for name, start, stop in runs
+    )
     return Store(
         tuple(sorted(filter(None, owned), key=lambda run: -run.size)),
         tuple(Segment(files[name], *numbers) for name, *numbers in queue[rank::ranks]),

@@ -10,7 +10,7 @@ from pathlib import PurePath
 
 from ....model.diagnostics import SpecError
 from ...interpreted.program import State
-from ...page.run import MAX_FRAMES, Frame, Mark, Run
+from ...page.run import MAX_FRAMES, Frame, Mark, ShownRun
 from ..binding.events import Step
 from ..diagnosis.explanation import Kind
 from ..replay.search import Search, StepLimitReached, Taken, steps_of
@@ -18,7 +18,7 @@ from ..trace import Event
 from ..validation import Result, Verdict
 
 
-def trace_run(run: Run, result: Result, search: Search) -> Run:
+def trace_run(run: ShownRun, result: Result, search: Search) -> ShownRun:
     """Add to `run` the behaviour that matches the longest prefix of the trace, which `search` has found."""
     rows = _Rows(search)
     refusal = result.refusals[0] if result.refusals else None

@@ -31,7 +31,7 @@ NOT_COLLECTED = -1
 """TLC's value for the extended statistics of a simulation."""
 
 
-class Run(Protocol):
+class Traversal(Protocol):
     """The properties of a running search or simulation that TLCGet and TLCExt's Trace read."""
 
     stats: Stats
@@ -65,7 +65,7 @@ class Queried(Protocol):
 
     problem: Problem | None
     split_next: Callable[[], SplitNext | None]
-    run: Run | None
+    run: Traversal | None
     simulation: Simulation | None
     schedule: Schedule
     seed: int

@@ -34,7 +34,7 @@ from ...results.check_result import Counterexample, Step
 from ..deadline import allows_handover
 from ..runtime import as_function, pairs_of, truth
 from .journal import Journal
-from .queries import Queries, Run, described
+from .queries import Queries, Traversal, described
 from .schedule import Schedule
 
 if TYPE_CHECKING:
@@ -87,7 +87,7 @@ class Registers:
         """Runs the evaluation of a constant, and compiles it if it is slow. See `runs.constants`."""
         self.problem: Problem | None = None
         self.split_next: Callable[[], SplitNext | None] = lambda: None
-        self.run: Run | None = None
+        self.run: Traversal | None = None
         self.will_search = False
         """True in an exhaustive check, whose assumptions already have statistics."""
         self.is_searching = False
@@ -174,7 +174,7 @@ class Registers:
         return reset
 
     @contextmanager
-    def searching(self, run: Run) -> Iterator[None]:
+    def searching(self, run: Traversal) -> Iterator[None]:
         """Within a `with` block, make TLCGet report the statistics of `run`, the running search or simulation.
 
         TLCGet keeps reporting these statistics after the block, because a POSTCONDITION may read them.

@@ -9,6 +9,7 @@ import sys
 from collections.abc import Callable
 from itertools import permutations as all_orders
 
+from ....model import exit_codes
 from ....model.diagnostics import EvaluationError
 from ....model.values.core import (
     FALSE,
@@ -34,7 +35,7 @@ class AssertionViolated(EvaluationError):
     """The second argument of Assert, in TLA+ notation."""
 
     kind = "assert"
-    exit_code = 14
+    exit_code = exit_codes.ASSERT
 
 
 def single(key: Value, item: Value) -> Value:

@@ -12,6 +12,7 @@ import time
 from collections.abc import Callable, Iterator, Sequence
 from contextlib import contextmanager, suppress
 
+from ....model import exit_codes
 from ....model.diagnostics import EvaluationError, SpecError, UnsupportedError
 from ....model.problem import NamedExpr, Possible, Problem
 from ....model.semantics import ir
@@ -23,9 +24,8 @@ from ...interpreted.deadline import DeadlineExceeded, deadline
 from ...interpreted.program import NO_VALUES, Program, Values
 from ...liveness.formula import Atom, Formula
 from ...results.check_result import CheckResult, Counterexample, Stats, Step, Verdict, Violation
-from ...runs.errors import PROPERTY_EXIT_CODE, verdict_of
+from ...runs.errors import verdict_of
 from ...runs.run import Engine, EngineSearch, Run
-from ...runs.temporal import TEMPORAL_EXIT_CODE
 from ..circuit import YES, Assignment, Circuit, Lit
 from ..finite import Bounds, Encoder, Fault, State, Transition
 from ..finite.shrinking import small_assignment
@@ -232,7 +232,9 @@ class _Search(EngineSearch):
         is_action = verdict is Verdict.ACTION
         positions = LAST_STEP if is_action else LAST_STATE
         for predicate in predicates:
-            holds = self._truth(predicate.expr, positions, YES, PROPERTY_EXIT_CODE if len(self._path) > 1 else None)
+            holds = self._truth(
+                predicate.expr, positions, YES, exit_codes.PROPERTY_ERROR if len(self._path) > 1 else None
+            )
             if self._is_possible(-holds):
                 states = tuple(value for state in self._states() for value in state)
                 steps = self._replayed(small_assignment(self._encoder.space, self._solver, [-holds], states))
@@ -283,7 +285,7 @@ class _Search(EngineSearch):
     def _atom(self, expr: ir.Expr, atom: Atom, positions: Sequence[int], reached: Lit) -> Lit:
         key = (atom, tuple(positions), reached)
         if key not in self._atoms:
-            self._atoms[key] = self._truth(expr, positions, reached, TEMPORAL_EXIT_CODE, atom.values)
+            self._atoms[key] = self._truth(expr, positions, reached, exit_codes.TEMPORAL_ERROR, atom.values)
         return self._atoms[key]
 
     # --- counterexamples ----------------------------------------------------------------------------------------------

@@ -15,7 +15,7 @@ from comitia.checker.symbolic.quorums import SECTIONS, Claim
 
 def test_quorums() -> None:
     result = CliRunner().invoke(main, ["prove", "quorums"])
-    assert result.exit_code == commands.AS_CLAIMED
+    assert result.exit_code == 0
     lines = result.stdout.splitlines()
     claims = [claim for claims in SECTIONS.values() for claim in claims]
     assert sum(line.startswith("  proved ") for line in lines) == sum(claim.holds for claim in claims)
@@ -28,14 +28,14 @@ def test_quorums() -> None:
 @pytest.mark.parametrize(
     ("answer", "claimed", "code"),
     [
-        (Answer.PROVED, True, commands.AS_CLAIMED),
-        (Answer.PROVED, False, commands.NOT_AS_CLAIMED),
-        (Answer.REFUTED, True, commands.NOT_AS_CLAIMED),
-        (Answer.REFUTED, False, commands.AS_CLAIMED),
-        (Answer.VACUOUS, True, commands.NOT_AS_CLAIMED),
-        (Answer.VACUOUS, False, commands.NOT_AS_CLAIMED),
-        (Answer.UNDECIDED, True, commands.UNDECIDED),
-        (Answer.UNDECIDED, False, commands.UNDECIDED),
+        (Answer.PROVED, True, 0),
+        (Answer.PROVED, False, 1),
+        (Answer.REFUTED, True, 1),
+        (Answer.REFUTED, False, 0),
+        (Answer.VACUOUS, True, 1),
+        (Answer.VACUOUS, False, 1),
+        (Answer.UNDECIDED, True, 3),
+        (Answer.UNDECIDED, False, 3),
     ],
 )
 def test_exit_codes(monkeypatch: pytest.MonkeyPatch, answer: Answer, claimed: bool, code: int) -> None:
@@ -44,11 +44,11 @@ def test_exit_codes(monkeypatch: pytest.MonkeyPatch, answer: Answer, claimed: bo
     monkeypatch.setattr(commands, "decide", lambda _: Decision(answer))
     result = CliRunner().invoke(main, ["prove", "quorums"])
     assert result.exit_code == code
-    assert ("claimed:" in result.stdout) is (code != commands.AS_CLAIMED)
+    assert ("claimed:" in result.stdout) is (code != 0)
 
 
 def test_an_undecided_claim_does_not_hide_a_failed_one() -> None:
-    assert commands.exit_code([None, False, True]) == commands.NOT_AS_CLAIMED
+    assert commands.exit_code([None, False, True]) == 1
 
 
 def test_importing_the_command_does_not_load_z3() -> None:

@@ -1,0 +1,48 @@
+"""Decides which options of a check can be combined, for the command line and for the Python functions.
+
+The tables name an option as `max_depth`, and an option with a certain value as `engine=symbolic`.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Mapping
+
+_SEARCHING = (
+    "search memory spill queue_megabytes max_states continue counterexamples dump coverage no_vacuity why "
+    "checkpoint checkpoint_minutes resume"
+)
+EXCLUDES = {
+    "engine=symbolic": f"{_SEARCHING} workers distributed fingerprint emit_cpp simulate show seed num depth",
+    "simulate": f"{_SEARCHING} max_depth",
+    "engine=interpreted": "memory spill distributed",
+    "search=depth-first": "max_depth checkpoint resume spill queue_megabytes distributed",
+    "emit_cpp": "html",
+}
+ONE_COUNTEREXAMPLE = ("engine=compiled", "checkpoint", "resume", "memory", "spill", "distributed")
+"""The options that rule out several counterexamples for one invariant."""
+NEEDS = {
+    "engine=symbolic": ("max_depth",),
+    "cinit": ("engine=symbolic",),
+    "checkpoint_minutes": ("checkpoint", "resume"),
+    **dict.fromkeys(("num", "depth", "show"), ("simulate",)),
+}
+"""For an option, the others of which one must be given too."""
+
+
+def conflict(options: Mapping[str, object], spell: Callable[[str], str] = str) -> str | None:
+    """Describe the first invalid combination of options, with the names that `spell` gives, or return None.
+
+    An option whose value is None or False was not given.
+    """
+    given = {name for name, value in options.items() if value is not None and value is not False}
+    given |= {f"{name}={options[name]}" for name in given}
+    pairs = [(name, mode) for mode in EXCLUDES if mode in given for name in EXCLUDES[mode].split()]
+    if "counterexamples=1" not in given:
+        pairs += [("counterexamples", other) for other in ONE_COUNTEREXAMPLE if other in given]
+    for name, other in pairs:
+        if name in given:
+            return f"{spell(name)} cannot be used with {spell(other)}"
+    for name, needed in NEEDS.items():
+        if name in given and given.isdisjoint(needed):
+            return f"{spell(name)} cannot be used without {spell(needed[0])}"
+    return None
