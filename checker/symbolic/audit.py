@@ -15,9 +15,10 @@ from .solver import SolverOptions
 UNCONFIRMED = "z3 proves it, but cvc5 does not confirm that"
 GROUND = ({"rlimit-per": "200000000"},)
 QUANTIFIED = (
-    {"rlimit-per": "300000", "enum-inst": "true"},
+    {"rlimit-per": "300000", "enum-inst": "true", "cbqi": "false"},
     {"rlimit-per": "300000", "enum-inst": "true", "enum-inst-interleave": "true"},
     {"rlimit-per": "300000", "mbqi": "true"},
+    {"rlimit-per": "1000000", "enum-inst": "true"},
 )
 """The settings of cvc5 that are tried in turn, for queries without and with quantifiers."""
 
