@@ -6,6 +6,8 @@ import pytest
 from comitia.impl.protocols import REGISTERED, find_protocol
 from comitia.impl.replication import Proposal, Read, Receipt, Tick
 
+from .timed_cluster import adapters_of
+
 
 def test_each_registered_protocol_describes_itself() -> None:
     for name in REGISTERED:
@@ -33,16 +35,17 @@ class Cluster:
             for node, ticks in {"a": 10, "b": 17, "c": 20}.items()
         }
         self.delay, self.now, self.sent, self.reads, self.due = delay, 0, 0, [], defaultdict(list)
+        self._adapters = adapters_of(self.cores, self._send, lambda _, effects: self.reads.extend(effects.reads))
 
     def tick(self, *requests, away="", copies=1):
-        self.now += 1
+        self.now, self._copies = self.now + 1, copies
         for node in sorted(set("abc") - {away}):
             for cause in [Tick(), *self.due.pop((self.now, node), ()), *(requests if node == "a" else ())]:
-                effects = self.cores[node].handle([cause])
-                self.reads += effects.reads
-                self.sent += len(effects.send)
-                for message in effects.send:
-                    self.due[self.now + self.delay, message.dest] += [Receipt(message)] * copies
+                self._adapters[node].give(cause)
+
+    def _send(self, message):
+        self.sent += 1
+        self.due[self.now + self.delay, message.dest] += [Receipt(message)] * self._copies
 
 
 def test_epaxos_answers_steady_reads_when_a_round_trip_exceeds_the_timeout() -> None:

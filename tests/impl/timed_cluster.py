@@ -14,10 +14,11 @@ from comitia.impl.multipaxos import MultiPaxosCore
 from comitia.impl.paxos.log import PaxosLog
 from comitia.impl.raft import inputs as raft_inputs
 from comitia.impl.replication import Compaction, Decided, Effects, Input, Proposal, Read, Receipt, Tick
+from comitia.impl.simulator.adapters import ReplicationAdapter
 from comitia.impl.zab import ZabCore
 
 
-class RaftAdapter:
+class ReplicatingRaft:
     """Gives a `RaftCore` with the service configuration the interface of `comitia.impl.replication`.
 
     It keeps nothing durable, so a restarted server begins empty.
@@ -29,6 +30,10 @@ class RaftAdapter:
     @property
     def leader(self) -> str | None:
         return self._core.leader
+
+    @property
+    def has_more(self) -> bool:
+        return self._core.has_more
 
     def durable_state(self) -> None:
         return None
@@ -58,12 +63,22 @@ class RaftAdapter:
 
 
 CORES: dict[str, Any] = {
-    "raft": RaftAdapter,
+    "raft": ReplicatingRaft,
     "multipaxos": MultiPaxosCore,
     "zab": ZabCore,
     "paxos": partial(PaxosLog, retained_slots=0),
     "epaxos": EPaxosCore,
 }
+
+
+def adapters_of(
+    cores: dict[str, Any], send: Callable[[Any], None], observe: Callable[[str, Effects], None]
+) -> dict[str, ReplicationAdapter]:
+    """Return an adapter for each core. `observe` gets the name of the core with its effects."""
+    return {
+        name: ReplicationAdapter(core, core.durable_state(), lambda _, message: send(message), partial(observe, name))
+        for name, core in cores.items()
+    }
 
 
 def snapshot_bytes(message: object) -> int:
@@ -92,7 +107,7 @@ class TimedCluster:
         self.in_flight: dict[int, list[Any]] = defaultdict(list)
         self._make_core, self._settings, self._delay = make_core, settings, delay
         self._random = random.Random(seed)
-        self._disks: dict[str, Any] = {}
+        self._adapters: dict[str, ReplicationAdapter] = {}
         self._busy_until: dict[tuple[str, str], int] = {}
         for name in names:
             self.restart(name)
@@ -100,9 +115,12 @@ class TimedCluster:
     def restart(self, name: str) -> None:
         """Replace a server by one that has only its durable state."""
         peers = [peer for peer in self.names if peer != name]
-        core = self._make_core(name, peers, self._draw_timeout, self._disks.get(name), **self._settings)
+        disk = self._adapters[name].disk if name in self._adapters else None
+        core = self._make_core(name, peers, self._draw_timeout, disk, **self._settings)
         self.cores[name], self.applied[name] = core, []
-        self._disks.setdefault(name, core.durable_state())
+        if disk is None:
+            self._adapters |= adapters_of({name: core}, self._send, self._observe)
+        self._adapters[name].core = core
 
     def _draw_timeout(self) -> int:
         return self._random.randint(10, 20) * self._delay
@@ -114,17 +132,14 @@ class TimedCluster:
         self.passes = lambda message: True
 
     def give(self, name: str, *inputs: Input) -> Effects:
-        effects = self.cores[name].handle(inputs)
-        if effects.persist is not None:
-            self._disks[name] = self._disks[name].after(effects.persist)
+        return self._adapters[name].give(*inputs)
+
+    def _observe(self, name: str, effects: Effects) -> None:
         if effects.restore is not None:
             self.applied[name] = effects.restore.rstrip(b"\0").split()
             self.restores[name] += 1
         self.applied[name] += [decided.command for decided in effects.apply]
         self.reads.update((context, list(self.applied[name])) for context in effects.reads)
-        for message in effects.send:
-            self._send(message)
-        return effects
 
     def _send(self, message: Any) -> None:
         size, link = snapshot_bytes(message), (message.source, message.dest)

@@ -23,6 +23,8 @@ from comitia.impl.replication import Compaction, Effects, Proposal, Read, Receip
 from hypothesis import given
 from hypothesis import strategies as st
 
+from ..timed_cluster import adapters_of
+
 NODES = ("a", "b", "c")
 NEVER = 10**6
 
@@ -40,15 +42,16 @@ class Cluster:
         self.reads: list[object] = []
         self.sent: deque = deque()
         self.count = 0
+        self._adapters = adapters_of(self.cores, self.sent.append, self._observe)
 
     def give(self, node: str, *inputs) -> Effects:
-        effects = self.cores[node].handle(inputs)
-        self.sent += effects.send
+        return self._adapters[node].give(*inputs)
+
+    def _observe(self, node: str, effects: Effects) -> None:
         self.count += len(effects.send)
         self.applied[node] += [one.command for one in effects.apply]
         self.numbers[node] += [one.number for one in effects.apply]
         self.reads += effects.reads
-        return effects
 
     def deliver(self, without: str = "none") -> int:
         """Deliver all messages except those to or from `without`. Return the number of message delays."""

@@ -10,6 +10,8 @@ from comitia.impl.replication import Compaction, Decided, Proposal, Read, Receip
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
+from ..timed_cluster import adapters_of
+
 NODES = ("a", "b", "c")
 
 
@@ -18,7 +20,8 @@ class Cluster:
 
     def __init__(self) -> None:
         self.cores = {node: self.make(node) for node in NODES}
-        self.disks = {node: PROTOCOL.durable_type() for node in NODES}
+        self._in_flight = []
+        self.adapters = adapters_of(self.cores, self._in_flight.append, self._observe)
         self.applied: dict[str, list[Decided]] = {node: [] for node in NODES}
         self.states = dict.fromkeys(NODES, b"")
         self.away: set[str] = set()
@@ -30,29 +33,26 @@ class Cluster:
         return PaxosLog(node, [peer for peer in NODES if peer != node], lambda: 5, durable)
 
     def give(self, node, *inputs):
-        waiting = [(node, inputs)]
-        while waiting:
-            node, inputs = waiting.pop(0)
-            effects = self.cores[node].handle(inputs)
-            if effects.persist is not None:
-                self.disks[node] = self.disks[node].after(effects.persist)
-            assert self.disks[node] == self.cores[node].durable_state()
-            self.sent += len(effects.send)
-            if effects.restore is not None:
-                self.states[node] = effects.restore
-            self.applied[node] += effects.apply
-            self.done += [(node, one.context) for one in effects.apply if one.context is not None]
-            self.done += [(node, context) for context in effects.reads]
-            self.undecided += effects.undecided
-            if node in self.away:
-                continue
-            waiting += [(one.dest, (Receipt(one),)) for one in effects.send if one.dest not in self.away]
-            waiting += [(node, ())] * self.cores[node].has_more
+        self.adapters[node].give(*inputs)
+        while self._in_flight:
+            message = self._in_flight.pop(0)
+            if self.away.isdisjoint((message.source, message.dest)):
+                self.adapters[message.dest].receive(message)
+
+    def _observe(self, node, effects):
+        assert self.adapters[node].disk == self.cores[node].durable_state()
+        self.sent += len(effects.send)
+        if effects.restore is not None:
+            self.states[node] = effects.restore
+        self.applied[node] += effects.apply
+        self.done += [(node, one.context) for one in effects.apply if one.context is not None]
+        self.done += [(node, context) for context in effects.reads]
+        self.undecided += effects.undecided
 
     def restart(self, node):
         self.applied[node].clear()
         self.states[node] = b""
-        self.cores[node] = self.make(node, self.disks[node])
+        self.cores[node] = self.adapters[node].core = self.make(node, self.adapters[node].disk)
         self.give(node)
 
     def wait(self, ticks=20):
@@ -101,7 +101,7 @@ def test_a_server_that_lags_far_gets_the_state():
         cluster.give("a", Proposal(b"%d" % number))
     cluster.give("a", Compaction(b"state"))
     cluster.give("b", Compaction(b"state"))
-    assert not cluster.disks["a"].chosen
+    assert not cluster.adapters["a"].disk.chosen
     cluster.away = set()
     cluster.give("a", Proposal(b"last"))
     cluster.wait()

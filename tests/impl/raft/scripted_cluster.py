@@ -20,6 +20,7 @@ from comitia.impl.raft import (
     VoteRequest,
     VoteResponse,
 )
+from comitia.impl.simulator.adapters import RaftAdapter
 
 TIMEOUT_TICKS = 10
 
@@ -109,17 +110,22 @@ class ScriptedCluster:
         self._carry_out(message.dest, self._cores[message.dest].step(message))
 
     def _carry_out(self, node: str, effects: Effects) -> None:
+        adapter = RaftAdapter(
+            self._cores[node], self._durable[node], lambda _, one: self._pending.append(one), self._describe
+        )
+        adapter.carry_out(effects)
+        self._durable[node] = adapter.disk
+
+    def _describe(self, effects: Effects) -> None:
         if effects.refused is not None:
             self._tell(f"  refuses: {effects.refused.value}")
         if effects.persist is not None:
             persist = effects.persist
-            self._durable[node] = self._durable[node].after(persist)
             cut = "" if persist.truncate_from is None else f", without {persist.truncate_from} and on"
             added = "" if not persist.entries else f", adding {describe_entries(persist.entries)}"
             self._tell(f"  persists term {persist.term}, vote {persist.voted_for or 'none'}{cut}{added}")
         for message in effects.send:
             self._tell(f"  sends to {message.dest} {describe(message)}")
-        self._pending += effects.send
         for committed in effects.apply:
             self._tell(f"  applies {committed.index} {describe_entries([committed.entry])}")
 

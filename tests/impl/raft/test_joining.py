@@ -15,6 +15,7 @@ from comitia.impl.raft import (
     Role,
     VoteRequest,
 )
+from comitia.impl.simulator.adapters import RaftAdapter
 
 
 class Cluster:
@@ -39,11 +40,9 @@ class Cluster:
         self.start(name)
 
     def call(self, name, method, *arguments):
-        effects = getattr(self.cores[name], method)(*arguments)
-        assert effects.refused is None
-        if effects.persist:
-            self.disks[name] = self.disks[name].after(effects.persist)
-        self.in_flight += [*effects.early, *effects.send]
+        adapter = RaftAdapter(self.cores[name], self.disks[name], lambda _, message: self.in_flight.append(message))
+        assert adapter.carry_out(getattr(adapter.core, method)(*arguments)).refused is None
+        self.disks[name] = adapter.disk
 
     def run(self, ticks, clocks=None):
         for _ in range(ticks):

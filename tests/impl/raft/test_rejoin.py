@@ -5,25 +5,34 @@ from __future__ import annotations
 from dataclasses import replace
 
 import pytest
-from comitia.impl.raft import Config, Membership, Message, RaftCore
+from comitia.impl.raft import Config, DurableState, Membership, Message, RaftCore
 from comitia.impl.raft.inputs import Change, Input, Proposal, Receipt, Tick
 from comitia.impl.raft.messages import AppendResponse
+from comitia.impl.simulator.adapters import RaftAdapter
 
 
 class Cluster:
     """Three servers, led by a. If `has_old_member` is set, c drops `joined_at`, as an earlier release does."""
 
     def __init__(self, has_old_member: bool) -> None:
-        self.cores = {name: make_core(name, "abc") for name in "abc"}
+        self.cores: dict[str, RaftCore] = {}
+        self._adapters: dict[str, RaftAdapter] = {}
+        for name in "abc":
+            self.start(name, "abc")
         self.in_flight: list[Message] = []
         self._has_old_member = has_old_member
         self.run(25)
 
+    def start(self, name: str, voters: str) -> None:
+        self.cores[name] = make_core(name, voters)
+        self._adapters[name] = RaftAdapter(self.cores[name], DurableState(), self._send)
+
     def give(self, name: str, *inputs: Input) -> None:
-        effects = self.cores[name].handle(inputs)
-        for message in (*effects.early, *effects.send):
-            is_old = self._has_old_member and name == "c" and isinstance(message, AppendResponse)
-            self.in_flight.append(replace(message, joined_at=0) if is_old else message)
+        self._adapters[name].carry_out(self.cores[name].handle(inputs))
+
+    def _send(self, _dest: str, message: Message) -> None:
+        is_old = self._has_old_member and message.source == "c" and isinstance(message, AppendResponse)
+        self.in_flight.append(replace(message, joined_at=0) if is_old else message)
 
     def run(self, ticks: int) -> None:
         for _ in range(ticks):
@@ -45,7 +54,7 @@ def test_a_late_acknowledgement_of_the_wiped_member_does_not_count(has_old_membe
     late = [one for one in cluster.in_flight if one.source == "c" and isinstance(one, AppendResponse)][-1]
     cluster.give("a", Change(Membership(frozenset("ab"))))
     cluster.run(20)
-    cluster.cores["c"] = make_core("c", "")
+    cluster.start("c", "")
     cluster.give("a", Change(Membership(frozenset("ab"), frozenset("c"))))
     cluster.run(ticks_late)
     cluster.give("a", Receipt(late))

@@ -25,6 +25,8 @@ from comitia.impl.zab.messages import (
 from hypothesis import given
 from hypothesis import strategies as st
 
+from ..timed_cluster import adapters_of
+
 NODES = ("a", "b", "c")
 
 
@@ -48,22 +50,24 @@ class Cluster:
         self.applied: dict[str, list[bytes]] = {node: [] for node in NODES}
         self.sent: list = []
         self.answered: list[object] = []
+        self._adapters = adapters_of(self.cores, self.sent.append, self._observe)
+
+    def _observe(self, node, effects) -> None:
+        if effects.restore is not None:
+            self.applied[node] = [effects.restore]
+        self.applied[node] += [decided.command for decided in effects.apply]
+        self.answered += [*effects.reads, *(one.context for one in effects.apply if one.context is not None)]
 
     def settle(self, **inputs) -> int:
         """Give the inputs, then deliver messages until none is left. Return the number of rounds."""
         rounds = 0
         while inputs:
-            sent = []
+            before = len(self.sent)
             for node, batch in inputs.items():
-                effects = self.cores[node].handle(batch)
-                sent += effects.send
-                if effects.restore is not None:
-                    self.applied[node] = [effects.restore]
-                self.applied[node] += [decided.command for decided in effects.apply]
-                self.answered += [*effects.reads, *(one.context for one in effects.apply if one.context is not None)]
+                self._adapters[node].give(*batch)
+            sent = self.sent[before:]
             inputs = {node: [Receipt(one) for one in sent if one.dest == node] for node in NODES}
             inputs = {node: receipts for node, receipts in inputs.items() if receipts}
-            self.sent += sent
             rounds += bool(inputs)
         return rounds
 
