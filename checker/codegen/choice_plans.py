@@ -9,11 +9,10 @@ from __future__ import annotations
 
 from collections.abc import Collection, Iterable, Iterator
 from enum import IntEnum
-from typing import NamedTuple
 
 from ...model.semantics import ir
 from ...model.semantics.names import bound_by
-from ...model.structs import replace
+from ...model.structs import Struct, replace
 from ..analysis.reachable import nodes_of
 from .context import Context, Deferred, Evaluated
 from .paths import Formula, PathWriter
@@ -38,7 +37,7 @@ class Reads(IntEnum):
     r"""It tests each value that x lacks on its own, as `T \subseteq x` does."""
 
 
-class Test(NamedTuple):
+class Test(Struct):
     """A conjunct that qualifies. If `is_action`, TLC evaluates all its branches, and not only until one is TRUE.
 
     If `follows_size`, a probe may have a size that an earlier conjunct rejects, so it must not count for coverage.
@@ -51,7 +50,7 @@ class Test(NamedTuple):
     follows_size: bool = False
 
 
-class ForAll(NamedTuple):
+class ForAll(Struct):
     r"""An `\A` whose instances are tested one by one. `bindings` are to receive the values of its bound variables."""
 
     bounds: tuple[ir.Bound, ...]
@@ -169,7 +168,7 @@ class Planner:
         if not self._has_size or not _prunes(test):
             return test
         has_branches = test.is_action and self._emitter.has_several_ways(*test.formula)
-        return None if has_branches and self._walk.is_step else test._replace(follows_size=True)
+        return None if has_branches and self._walk.is_step else replace(test, follows_size=True)
 
     def _for_all(self, node: ir.Quantifier, context: Context, *, is_action: bool) -> ForAll | None:
         domain = ir.LocalRef(node.span, ir.Local("domain"))

@@ -6,15 +6,15 @@ No switch should change a verdict or a state count. If one does, the bug is in t
 from __future__ import annotations
 
 import os
-from typing import NamedTuple
 
 from ...model.diagnostics import InputError
+from ...model.structs import Struct, names_of, replace
 
 DISABLE_VARIABLE = "COMITIA_DISABLE"
 """The environment variable that lists the optimisations to switch off, separated by commas."""
 
 
-class Optimisations(NamedTuple):
+class Optimisations(Struct, eq=True):
     """The optimisations that the generators and the compiled search may use. docs/architecture.md describes them."""
 
     # Both engines
@@ -50,7 +50,7 @@ class Optimisations(NamedTuple):
 
     def without(self, *names: str) -> Optimisations:
         """Return a copy with the named optimisations switched off."""
-        return self._replace(**dict.fromkeys(names, False))
+        return replace(self, **dict.fromkeys(names, False))
 
     def keeping_all_evaluations(self) -> Optimisations:
         """Return a copy without the optimisations that skip, repeat or reorder evaluations.
@@ -76,14 +76,17 @@ class Optimisations(NamedTuple):
         kept = self.keeping_all_evaluations()
         if not self.ordered_caches:
             return kept
-        return kept._replace(memoisation=self.memoisation, invariant_cache=self.invariant_cache)
+        return replace(kept, memoisation=self.memoisation, invariant_cache=self.invariant_cache)
+
+
+SWITCHES = names_of(Optimisations())
 
 
 def configured() -> Optimisations:
     """Return all optimisations except those that the environment switches off."""
     names = os.environ.get(DISABLE_VARIABLE, "").replace(",", " ").split()
     for name in names:
-        if name not in Optimisations._fields:
-            known = ", ".join(Optimisations._fields)
+        if name not in SWITCHES:
+            known = ", ".join(SWITCHES)
             raise InputError(f"{DISABLE_VARIABLE} names the unknown optimisation `{name}`", hint=f"use one of {known}")
     return Optimisations().without(*names)

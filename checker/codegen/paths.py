@@ -32,7 +32,7 @@ class Continuation(NamedTuple):
     """The conjuncts with which the rest begins, as far as they are known."""
 
 
-class Instances(NamedTuple):
+class Instances(Struct):
     """The combinations of values for the bound variables of an `\\A`. Each combination is called an instance.
 
     `size` is the code for the number of instances. `bind(i)` binds the variables to the values of instance number i.

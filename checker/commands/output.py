@@ -20,7 +20,7 @@ STANDARD_OUTPUT = "-"
 INPUT_SUFFIXES = (".tla", ".cfg", ".checkpoint")
 RECORDING_SUFFIXES = (".ndjson", ".jsonl", ".edn", ".gz", ".itf.json", ".log", ".txt", ".toml")
 """The suffixes of traces, histories, logs and mappings."""
-REPORT_START = re.compile(rb'\s*(?:<\?xml|<!doctype html>|\{\s*"(?:exit_code|format)"\s*:|\Z)')
+REPORT_START = rb'\s*(?:<\?xml|<!doctype html>|\{\s*"(?:exit_code|format)"\s*:|\Z)'
 """Matches the start of a JSON, JUnit, HTML or coverage report, or an empty file."""
 
 
@@ -56,7 +56,7 @@ def require_report(
     suffixes = {Path(one).suffix for one in recordings if os.path.isfile(one)}
     if has_any_name or destination.endswith(RECORDING_SUFFIXES) or Path(destination).suffix in suffixes:
         with naming_errors(destination), open(destination, "rb") as file:
-            if not REPORT_START.match(file.read(1024)):
+            if not re.match(REPORT_START, file.read(1024)):
                 raise InputError(
                     f"will not overwrite {destination}, which looks like an input file",
                     hint="the option takes the name of the report; put one after it, or delete this file",

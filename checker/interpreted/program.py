@@ -26,6 +26,7 @@ from ...model.problem import Problem
 from ...model.semantics import ir
 from ...model.semantics.levels import TOO_DEEP
 from ...model.source import Span
+from ...model.structs import Struct
 from ...model.values import sets
 from ...model.values.core import LazyFunction, Value
 from ...model.values.enumeration import announce_enumeration
@@ -80,7 +81,7 @@ class _Frame(NamedTuple):
     calls: Sequence[ir.Call]
 
 
-class _Deferred(NamedTuple):
+class _Deferred(Struct):
     """A constant that was not evaluated within `steps`. Generated code calls `value` for it."""
 
     steps: int

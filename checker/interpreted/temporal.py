@@ -7,9 +7,10 @@ from __future__ import annotations
 
 from collections.abc import Callable, Iterator, Sequence
 from functools import cache
-from typing import TYPE_CHECKING, NamedTuple
+from typing import TYPE_CHECKING
 
 from ...model.diagnostics import SpecError
+from ...model.structs import Struct
 from ..liveness.formula import Atom
 from ..liveness.plan import Obligation
 from ..results.check_result import Verdict, Violation
@@ -28,7 +29,7 @@ satisfies that disjunct.
 """
 
 
-class GraphQueries(NamedTuple):
+class GraphQueries(Struct):
     """The questions that an engine answers about its state graph."""
 
     behaviours_for: BehavioursFor

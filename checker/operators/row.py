@@ -3,7 +3,9 @@
 from __future__ import annotations
 
 from enum import IntEnum, IntFlag, auto
-from typing import Final, NamedTuple
+from typing import Final
+
+from ...model.structs import Struct
 
 Key = tuple[str | None, str]
 """The module and the name of an operator. The module is None for the operators that are built into TLA+ itself."""
@@ -52,7 +54,7 @@ class Trait(IntFlag):
     """No bundled TLA+ definition computes what the override does, so the compiled engine must not translate one."""
 
 
-class Row(NamedTuple):
+class Row(Struct, eq=True):
     """The implementations and properties of one operator."""
 
     python: str

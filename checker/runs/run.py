@@ -19,7 +19,6 @@ from ..analysis.apalache import stand_in_warnings
 from ..analysis.repeatable import unrepeatable_uses
 from ..codegen.coverage import Coverage
 from ..engine.interface import Interrupted, Limits, Observer, Options, Simulation
-from ..interpreted.canonical import Canonical
 from ..interpreted.failures import false_assumption
 from ..interpreted.library import Registers
 from ..interpreted.open_model import OpenModel
@@ -335,6 +334,8 @@ class Run(OpenModel):
         view = self.program.compile_value(self.problem.view.expr) if self.problem.view else None
         group = self.symmetry_group()
         if group.sets and self.program.optimisations.canonical_states:
+            from ..interpreted.canonical import Canonical
+
             order = self.problem.module.comparison_order
             return Canonical(group.sets) if view is None else OrbitView(group, self.program.interned, view, order)
         if group and view is not None:

@@ -50,5 +50,7 @@ def read_topics(table: Mapping[str, Sequence[str] | bool]) -> Counter[Topic]:
 
 def expected_among(warnings: Sequence[str], expected: Counter[Topic]) -> tuple[str, ...]:
     """Return the expected warnings. If a topic has too many, any of them may be the new one, so none is returned."""
+    if not expected:
+        return ()  # without compiling the patterns
     covered = {topic for topic, count in count_topics(warnings).items() if count <= expected[topic]}
     return tuple(warning for warning in warnings if topic_of(warning) in covered)

@@ -23,7 +23,7 @@ TOKEN = re.compile(
     re.VERBOSE,
 )
 SPACE = re.compile(r"(?:[ \t\r\n\f]+|\\\*[^\r\n]*)+")
-BACKSLASH = re.compile(r'"(?:[^"\\\r\n]|\\[ntrf\\"])*\\(?![\r\n])')
+BACKSLASH = r'"(?:[^"\\\r\n]|\\[ntrf\\"])*\\(?![\r\n])'
 """Matches a string literal up to its first invalid escape."""
 COMMENT_MARK = re.compile(r"\(\*|\*\)")
 END = "end of file"
@@ -83,7 +83,7 @@ def tokens_of(source: Source) -> list[Token]:
             tokens.append(Token(match.lastgroup, match[0], span(at, match.end()), at))
             at = match.end()
         elif text[at] == '"':
-            stray = BACKSLASH.match(text, at)
+            stray = re.compile(BACKSLASH).match(text, at)
             if stray is not None:
                 raise ConfigError(
                     "this backslash does not start a valid escape",

@@ -12,15 +12,16 @@ import re
 from collections.abc import Iterable, Sequence
 from functools import cache
 from pathlib import Path
-from typing import Any, NamedTuple
+from typing import Any
 
 from ..files import is_file
 from ..semantics.operators import BUILT_IN_MODULES, EXPORTS, STANDARD_VARIABLES
+from ..structs import Struct
 
 SUFFIX = ".tla"
 STANDARD_FOLDER = Path(__file__).parent / "standard"
 """The folder of the TLA+ modules that are bundled with Comitia."""
-_DEFINITION = re.compile(r"^([A-Za-z]\w*)(?:\[[^\]]*\]|\([^=]*\))? ==", re.MULTILINE)
+_DEFINITION = r"(?m)^([A-Za-z]\w*)(?:\[[^\]]*\]|\([^=]*\))? =="
 
 
 class Library:
@@ -50,7 +51,7 @@ def standard_text(name: str) -> Path | None:
     return path if path.is_file() else None
 
 
-class LibraryModule(NamedTuple):
+class LibraryModule(Struct):
     """Facts about TLC's version of a library module that affect TLC's order of strings and of variables."""
 
     extends: Sequence[str]
@@ -78,7 +79,7 @@ def library_module(name: str) -> LibraryModule:
     facts = _library_names().get(name)
     if facts is None:
         text = standard_text(name)
-        defined = _DEFINITION.findall(text.read_text(encoding="utf-8")) if text else []
+        defined = re.findall(_DEFINITION, text.read_text(encoding="utf-8")) if text else []
         exports = [*defined, *(row.name for row in BUILT_IN_MODULES.get(name, ()))]
         return LibraryModule([other for other in EXPORTS.get(name, ()) if other != name], (), exports, (), exports, ())
     extends, instances, exports, words = (
@@ -95,7 +96,7 @@ def _homes() -> dict[str, str]:
     """
     homes: dict[str, str] = {}
     for path in sorted(STANDARD_FOLDER.glob(f"*{SUFFIX}"), key=lambda path: (len(path.stem), path.stem)):
-        for match in _DEFINITION.finditer(path.read_text(encoding="utf-8")):
+        for match in re.finditer(_DEFINITION, path.read_text(encoding="utf-8")):
             homes.setdefault(match[1], path.stem)
     return homes
 

@@ -14,10 +14,11 @@ MAX_NESTING = 8
 COMMENT = r"\(\*(?:(?!\(\*|\*\))[\s\S]|" * MAX_NESTING + "(?!)" + r")*+\*\)" * MAX_NESTING
 GAP = rf"(?:\s|\\\*[^\n]*|{COMMENT})++"
 """White space and comments, which may be nested MAX_NESTING deep."""
+# These patterns are compiled when they are used, because most modules have no algorithm.
 ALGORITHM = rf"--(?P<fair>fair{GAP})?algorithm{GAP}(?P<name>\w+)"
-BODY = re.compile(r"\s*(?:\{|\(\*|\\\*|(?:variables?|define|macro|procedure|process|fair|begin)\b)")
-BEGIN = re.compile(r"^[^\n]*?\\\*+[ \t]*BEGIN[ \t]+TRANSLATION\b[^\n]*\n", re.MULTILINE)
-END = re.compile(r"^[^\n]*?\\\*+[ \t]*END[ \t]+TRANSLATION\b", re.MULTILINE)
+BODY = r"\s*(?:\{|\(\*|\\\*|(?:variables?|define|macro|procedure|process|fair|begin)\b)"
+BEGIN = r"(?m)^[^\n]*?\\\*+[ \t]*BEGIN[ \t]+TRANSLATION\b[^\n]*\n"
+END = r"(?m)^[^\n]*?\\\*+[ \t]*END[ \t]+TRANSLATION\b"
 
 
 class Translated(Struct):
@@ -32,7 +33,7 @@ def find_algorithm(source: Source, start: int = 0) -> re.Match[str] | None:
     text = source.text
     for match in re.compile(ALGORITHM).finditer(text, start) if "--algorithm" in text or "--fair" in text else ():
         before = text[text.rfind("\n", 0, match.start()) + 1 : match.start()]
-        if "\\*" not in before and (not before.strip("(* \t") or BODY.match(text, match.end())):
+        if "\\*" not in before and (not before.strip("(* \t") or re.compile(BODY).match(text, match.end())):
             return match
     return None
 
@@ -42,6 +43,6 @@ def find_markers(source: Source) -> tuple[re.Match[str], re.Match[str]] | None:
 
     Of several lines that look like the beginning, the one nearest to the end counts. The others are prose.
     """
-    begin = BEGIN.search(source.text)
-    end = begin and END.search(source.text, begin.end())
-    return (list(BEGIN.finditer(source.text, 0, end.start()))[-1], end) if end else None
+    begin = re.compile(BEGIN).search(source.text)
+    end = begin and re.compile(END).search(source.text, begin.end())
+    return (list(re.compile(BEGIN).finditer(source.text, 0, end.start()))[-1], end) if end else None

@@ -51,7 +51,7 @@ def site_of(source: Source, header: re.Match[str]) -> Site:
 
 def lone_marker_error(source: Source) -> ParseError | None:
     """Return an error if the file has a marker of a translation, but not a pair of them."""
-    lone = None if find_markers(source) else BEGIN.search(source.text) or END.search(source.text)
+    lone = None if find_markers(source) else re.search(BEGIN, source.text) or re.search(END, source.text)
     if lone is None:
         return None
     expected = "a line `\\* BEGIN TRANSLATION` and a later line `\\* END TRANSLATION`"

@@ -8,9 +8,9 @@ from __future__ import annotations
 
 import io
 import os
-import pickle
 import sys
 import zlib
+from _pickle import Pickler, Unpickler  # `pickle` also defines them in Python, which slows down start-up
 from collections.abc import Callable
 from functools import cache
 from pathlib import Path
@@ -60,7 +60,7 @@ def _version(folder: Path | None = None) -> str:
     return f"{sys.version_info[:2]} {sorted((stat.st_mtime_ns, stat.st_size) for stat in stats)}"
 
 
-class _Writer(pickle.Pickler):
+class _Writer(Pickler):
     """Pickles a syntax tree without its source text.
 
     Pickle's `persistent_id` could do the same, but loading would then cost one Python call per source span.
@@ -70,7 +70,7 @@ class _Writer(pickle.Pickler):
         return (Source, ()) if isinstance(obj, Source) else NotImplemented
 
 
-class _Reader(pickle.Unpickler):
+class _Reader(Unpickler):
     def __init__(self, data: bytes, source: Source) -> None:
         super().__init__(io.BytesIO(data))
         self._source = source
@@ -82,5 +82,5 @@ class _Reader(pickle.Unpickler):
 
 def _pickled(module: object) -> bytes:
     data = io.BytesIO()
-    _Writer(data, pickle.HIGHEST_PROTOCOL).dump(module)
+    _Writer(data, protocol=-1).dump(module)
     return data.getvalue()

@@ -14,7 +14,7 @@ from dataclasses import asdict, replace
 from pathlib import Path
 
 import pytest
-from comitia.checker.codegen.optimisations import Optimisations
+from comitia.checker.codegen.optimisations import SWITCHES
 from comitia.model.diagnostics import InputError
 
 from ..tools.campaigns import engines as campaign
@@ -75,8 +75,8 @@ def test_the_sample_has_the_same_results_with_each_optimisation_off(bench: Bench
     found: list[str] = []
     for line in ANSWERS.read_text(encoding="utf-8").splitlines():
         seed, _, fields = json.loads(line)
-        spec, (turn, index) = generate(seed), divmod(seed, len(Optimisations._fields))
-        bench.disabled = Optimisations._fields[index]
+        spec, (turn, index) = generate(seed), divmod(seed, len(SWITCHES))
+        bench.disabled = SWITCHES[index]
         outcomes = {TLC: Outcome(**fields)} | bench.run(spec, ["interpreted", "translated" if turn else "compiled"])
         found += [f"seed {seed} without {bench.disabled}: {one}" for one in differences(spec, outcomes) if not one.rule]
     assert found == []

@@ -19,7 +19,7 @@ from queue import SimpleQueue
 from threading import Event, Lock
 from typing import Any
 
-from comitia.checker.codegen.optimisations import Optimisations
+from comitia.checker.codegen.optimisations import SWITCHES
 
 from ...differential.generator.specs import FOCUSES, Spec, generate
 from ...differential.runner.bench import RUNS, UNCOMPILED, Bench, Setup
@@ -83,7 +83,7 @@ class Campaign:
         spec = generate(seed, self.options.focus)
         bench.seconds.clear()
         if self.options.disable_each:
-            bench.disabled = Optimisations._fields[seed % len(Optimisations._fields)]
+            bench.disabled = SWITCHES[seed % len(SWITCHES)]
         # With --coverage, also run specs that use TLCSet in the compiled engine. They exercise the Python code that
         # decodes values sent from C++, and that code runs only during a compiled search.
         is_compiled = self.options.coverage and "TLCSet" in "".join(spec.files.values())
