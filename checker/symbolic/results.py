@@ -5,6 +5,7 @@ from __future__ import annotations
 from dataclasses import dataclass
 from enum import StrEnum
 
+from ...model import exit_codes
 from ...model.diagnostics import SpecError
 from ..results.check_result import Counterexample
 from ..results.explanation import Explanation
@@ -111,5 +112,8 @@ class ProofResult:
 
     @property
     def exit_code(self) -> int:
-        """0 if proved, 3 if undecided, and otherwise 1."""
-        return {Answer.PROVED: 0, Answer.UNDECIDED: 3}.get(self.answer, 1)
+        return exit_code_of(self.answer)
+
+
+def exit_code_of(answer: Answer) -> int:
+    return {Answer.PROVED: exit_codes.SUCCESS, Answer.UNDECIDED: exit_codes.UNDECIDED}.get(answer, exit_codes.REFUTED)

@@ -24,7 +24,7 @@ from ..finite import Bounds, Encoder, prepared
 from ..induction import prove_inductive
 from ..parts import conjuncts_of, lemmas_of
 from ..replay import Replay, failure_of
-from ..results import Answer, Goal, Obligation, ProofResult
+from ..results import Answer, Goal, Obligation, ProofResult, exit_code_of
 from ..solver import Solver, SolverOptions
 from .atoms import GIVEN, Atoms
 from .clauses import Clause
@@ -90,8 +90,7 @@ class Inference:
 
     @property
     def exit_code(self) -> int:
-        """0 if proved, 3 if undecided, and otherwise 1."""
-        return {Answer.PROVED: 0, Answer.UNDECIDED: 3}.get(self.answer, 1)
+        return exit_code_of(self.answer)
 
 
 def infer_lemmas(
