@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping
+from collections.abc import Callable, Mapping
 from dataclasses import dataclass, field, replace
 from typing import Any
 
@@ -21,7 +21,17 @@ class Argument:
     """An operator's argument, with the names in scope at the call. It is translated at each use, as TLA+ requires."""
 
     node: ir.Argument
-    names: Mapping[Name, Value | Argument]
+    names: Mapping[Name, Value | Argument | Hook]
+
+
+@dataclass(frozen=True)
+class Hook:
+    """A recursive definition or one of its parameters, within its body. `translate` gives the value of a use."""
+
+    state: State
+    """The state of the outer call. The name means nothing in another one."""
+    translate: Callable[[ir.Expr, Context], Value]
+    is_function: bool = False
 
 
 @dataclass(frozen=True)
@@ -38,13 +48,13 @@ class Context:
     state: State = field(default_factory=dict)
     successor: State = field(default_factory=dict)
     """The primed variables that have a value so far."""
-    names: Mapping[Name, Value | Argument] = field(default_factory=dict)
+    names: Mapping[Name, Value | Argument | Hook] = field(default_factory=dict)
     path: Term = TRUE
     """The condition under which evaluation gets here, from left to right."""
     requirements: list[Requirement] | None = None
     """The list that collects the requirements, or None if they are not needed."""
 
-    def binding(self, names: Mapping[Any, Value | Argument]) -> Context:
+    def binding(self, names: Mapping[Any, Value | Argument | Hook]) -> Context:
         return replace(self, names={**self.names, **names})
 
     def assuming(self, *conditions: Term) -> Context:

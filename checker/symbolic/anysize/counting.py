@@ -4,41 +4,37 @@ First-order logic cannot count. A comparison such as `2 * Cardinality(S) > Cardi
 threshold: if it stays true as S grows, it says that S contains a quorum, where a quorum is any set that passes the
 threshold. All that the solver learns about quorums is proved here from the threshold and the specification's
 assumptions, by linear arithmetic over the regions of a Venn diagram (see `symbolic.cardinality`). The size of a set is
-its cardinality or the sum of a weight that is never negative.
+its cardinality or the sum of a weight that is never negative. Any other use of a size relies on the laws in `sums`.
 """
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterator, Sequence
+from collections.abc import Callable, Collection, Iterator, Sequence
 from dataclasses import dataclass, replace
-from functools import cache, reduce
-from itertools import combinations_with_replacement, product
+from functools import cache
+from itertools import combinations_with_replacement, permutations, product
 
 from . import terms
-from .sets import is_member, scalar_sort, subset_sort, such_that
-from .terms import BOOL, FALSE, INT, TRUE, Term, and_, arithmetic, eq, exists, forall, implies, le, literal, not_, or_
-from .values import ELEMENT, Branch, Set, contains, equal, for_some, scalars, unknown
+from .sets import bounds_of, is_member, single_branch, subset_sort, such_that, width
+from .sums import ONE, ZERO, Sums, total, varies
+from .terms import BOOL, INT, TRUE, Term, and_, arithmetic, eq, exists, forall, implies, le, literal, not_, or_
+from .values import ELEMENT, Branch, Set, equal, for_some, scalars, unknown
 
-ZERO, ONE = literal(0), literal(1)
 HOLE = terms.variable(INT, "size")
+MAX_LISTED = 4
+"""The largest number for which "a constant set has at least so many elements" is spelled out."""
 MAX_CONSTANT_SUBSETS = 4
 """The most constant subsets of one sort that are related to quorums. Each one doubles the number of regions."""
 
 
 @dataclass(frozen=True)
 class Size:
-    """The size of a set of model values. `weight` is a term over the variable `_element(sort)`."""
+    """The size of a set of model values. `weight` and `member` are terms over the variable `_element(sort)`."""
 
     sort: str
     weight: Term
-    elements: Set
+    member: Term
     text: str
-
-    @property
-    def member(self) -> Term:
-        """The condition under which `_element(sort)` is in the set."""
-        x = terms.variable(self.sort)  # a fresh variable, because the set's predicate may count another set
-        return terms.substitute(contains(self.elements, x), {x: _element(self.sort)})
 
 
 @dataclass(frozen=True)
@@ -66,21 +62,13 @@ def _element(sort: str) -> Term:
     return terms.variable(sort, "counted")
 
 
-def _total(summands: Sequence[Term]) -> Term:
-    return reduce(lambda a, b: arithmetic("+", a, b), summands) if summands else ZERO
-
-
-def element_sort(elements: Set) -> str | None:
-    """Return the generalised set that contains all the elements, as a sort, or None if there is none."""
-    sort = scalar_sort(elements)
-    return sort if sort is not None and sort.startswith(ELEMENT) else None
-
-
 class Counting:
     """Translates sizes and their comparisons. `follows` tests whether a formula follows from the assumptions."""
 
     def __init__(self, follows: Callable[[Term], bool]) -> None:
         self._follows = cache(follows)
+        self.sums = Sums()
+        self._listings: dict[Fact, None] = {}
         self._sizes: dict[Term, Size] = {}
         self._counted: dict[Term, Set] = {}
         """The set for each term that is a cardinality."""
@@ -90,37 +78,46 @@ class Counting:
 
     def cardinality(self, elements: Set, text: str) -> Term:
         """Return the cardinality of a finite set. `text` names the set in reports."""
-        sort = element_sort(elements)
-        if sort is not None:
-            size = self._size(Size(sort, ONE, elements, text))
+        if (bounds := bounds_of(elements)) is not None:
+            return width(*bounds)
+        if (row := single_branch(elements)) is not None:
+            size = self.sum(elements, text, replace(row, element=ONE))
         else:
             size = unknown("Cardinality", elements).term(INT) if elements.branches else ZERO
         self._counted[size] = elements
         return size
 
-    def sum(self, elements: Set, text: str, x: Term, weight: Term) -> Term:
-        """Return the sum of `weight`, a term over the variable x, for x in a set of model values."""
-        return self._size(Size(x.sort, terms.substitute(weight, {x: _element(x.sort)}), elements, text))
-
-    def _size(self, size: Size) -> Term:
-        if (member := size.member) is FALSE:
-            return ZERO
-        term = unknown("size", Set((Branch((_element(size.sort),), member, size.weight),))).term(INT)
-        self._sizes.setdefault(term, size)
+    def sum(self, elements: Set, text: str, summands: Branch) -> Term:
+        """Return a sum over a finite set. `summands` is its `single_branch`, with a weight in place of the element."""
+        term = self.sums.define(elements, summands)
+        match summands:
+            case Branch([x], member, Term() as weight) if x.sort.startswith(ELEMENT) and term is not ZERO:
+                weight, member = (terms.renamed(part, {x: _element(x.sort)}) for part in (weight, member))
+                self._sizes.setdefault(term, Size(x.sort, weight, member, text))
+            case _:
+                pass
         return term
 
-    def is_counted(self, *numbers: Term) -> bool:
-        """Test whether one of the numbers depends on the size of a set that is not constant."""
-        return any((one in self._sizes or one in self._counted) and _varies(one) for one in terms.subterms(*numbers))
+    def equal(self, left: Term, right: Term, text: str) -> Term:
+        """Translate `left = right`. An equation with the size of a set is read as two comparisons."""
+        if not any(one in self._sizes or one in self._counted for one in terms.subterms(left, right)):
+            return eq(left, right)
+        both = and_(self.at_most(left, right, text), self.at_most(right, left, text))
+        return eq(left, right) if both is and_(le(left, right), le(right, left)) else both
 
     def at_most(self, left: Term, right: Term, text: str) -> Term:
         """Translate `left <= right`. `text` is the source of the comparison."""
         for size, limit, is_lower in ((right, terms.number(left), True), (left, terms.number(right), False)):
-            if size in self._counted and _varies(size) and limit is not None and limit + (not is_lower) <= 2:
-                enough = _at_least(self._counted[size], limit + (not is_lower))
-                return enough if is_lower else not_(enough)
+            if size not in self._counted or limit is None or not size.is_uninterpreted:
+                continue
+            count, elements = limit + (not is_lower), self._counted[size]
+            if varies(size) and count <= 2:
+                return _at_least(elements, count) if is_lower else not_(_at_least(elements, count))
+            if not varies(size) and size in self._sizes and count <= MAX_LISTED:
+                listing = eq(le(literal(count), size), _at_least(elements, count))
+                self._listings[Fact(listing, frozenset({size.name}))] = None
         plain = le(left, right)
-        varying = [term for term in terms.subterms(plain) if term in self._sizes and _varies(term)]
+        varying = [term for term in terms.subterms(plain) if term in self._sizes and varies(term)]
         if len(varying) != 1:
             return plain
         size, condition = self._sizes[varying[0]], terms.substitute(plain, {varying[0]: HOLE})
@@ -150,7 +147,7 @@ class Counting:
 
     def _is_majority(self, threshold: Threshold) -> bool:
         whole = self.cardinality(scalars(threshold.sort), threshold.sort.removeprefix(ELEMENT))
-        natural = (le(ZERO, size) for size in self._counted if not _varies(size))
+        natural = (le(ZERO, size) for size in self._counted if not varies(size))
         return self._follows(implies(and_(threshold.condition, *natural), not_(le(arithmetic("+", HOLE, HOLE), whole))))
 
     def _has_natural_weights(self, size: Size) -> bool:
@@ -172,25 +169,37 @@ class Counting:
         facts = [
             Fact(forall(size.free, le(ZERO, size)), frozenset({size.name}))
             for size in self._counted
-            if size.is_uninterpreted and (size not in self._sizes or _varies(size))
+            if size.is_uninterpreted and (size not in self._sizes or varies(size))
         ]
         for sort in dict.fromkeys(size.sort for size in self._sizes.values()):
             constant = {
                 term: size
                 for term, size in self._sizes.items()
-                if size.sort == sort and not _varies(term) and self._has_natural_weights(size)
+                if size.sort == sort and not varies(term) and self._has_natural_weights(size)
             }
             thresholds = {one: text for one, text in self._thresholds.items() if one.sort == sort}
             facts += _Diagram(sort, constant, thresholds, self._follows).facts()
-        return facts
+        return [*facts, *self._listings]
+
+    def laws(self, formulas: Collection[Term]) -> dict[Term, int]:
+        """Return the laws about the sums in a query, each with the generation in which the search should use it."""
+        found, free = self.sums.within(formulas), {x for formula in formulas for x in formula.free}
+        # Constant sizes of sets of model values need no more than their Venn diagram.
+        kinds = {one.variables for one in found if varies(one.value) or one.value not in self._sizes}
+        found = [one for one in found if one.variables in kinds]
+        laws = {law: max(1, count - 1) for law, count in self.sums.laws(found, free)}
+        for one, threshold in product(found, self._thresholds):
+            if [x.sort for x in one.variables] == [threshold.sort]:
+                one = one.substituted({one.variables[0]: _element(threshold.sort)})
+                if one.weight is threshold.weight:
+                    passes = terms.substitute(threshold.condition, {HOLE: one.value})
+                    link = eq(passes, _contains_quorum(one.member, threshold))
+                    laws[forall([x for x in link.free if x not in free], link)] = 1
+        return laws
 
 
 def _negated(text: str) -> str:
     return text[2:-1] if text.startswith("~(") else f"~({text})"
-
-
-def _varies(size: Term) -> bool:
-    return size.reads_state or bool(size.free)
 
 
 def _at_least(elements: Set, count: int) -> Term:
@@ -246,7 +255,7 @@ class _Diagram:
             is_inside = member in self._columns
             column = self._columns[member if is_inside else not_(member)]
             regions = [region for region in regions if region[column] == is_inside]
-        return _total([self._measure(weight, region) for region in regions])
+        return total([self._measure(weight, region) for region in regions])
 
     def _passes(self, threshold: Threshold, member: Term, *quorums: int) -> Term:
         return terms.substitute(threshold.condition, {HOLE: self._size(threshold.weight, member, *quorums)})
@@ -271,10 +280,26 @@ class _Diagram:
                 yield from self._intersection([threshold])
         for pair in combinations_with_replacement(self._thresholds, 2):
             yield from self._intersection(pair)
+        for pair in permutations(self._thresholds, 2):
+            yield from self._removal(*pair)
+
+    def _removal(self, large: Threshold, small: Threshold) -> Iterator[Fact]:
+        """Relate two thresholds that are one apart: a large quorum without any one element contains a small one."""
+        is_next = eq(small.condition, terms.substitute(large.condition, {HOLE: arithmetic("+", HOLE, ONE)}))
+        if large.weight is small.weight is ONE and self._follows(is_next):
+            x, y, quorum = _element(self._sort), terms.variable(self._sort), terms.variable(subset_sort(self._sort))
+            is_large, is_small, member = large.is_quorum(quorum), small.is_quorum(quorum), is_member(quorum, x)
+            for law in (
+                implies(is_large, _contains_quorum(and_(member, not_(eq(x, y))), small)),
+                implies(and_(is_small, not_(is_member(quorum, y))), _contains_quorum(or_(member, eq(x, y)), large)),
+            ):
+                yield Fact(forall([quorum, y], law), frozenset({is_large.name, is_small.name}))
 
     def _existence(self, threshold: Threshold) -> Iterator[Fact]:
         x, quorum = _element(self._sort), terms.variable(subset_sort(self._sort))
         is_quorum = threshold.is_quorum(quorum)
+        if self._follows(implies(self._laws, not_(self._passes(threshold, TRUE)))):
+            yield Fact(forall([quorum], not_(is_quorum)), frozenset({is_quorum.name}))
         for member, _ in self._where(lambda member: self._passes(threshold, member)):
             formula = exists([quorum], and_(is_quorum, forall([x], implies(is_member(quorum, x), member))))
             yield Fact(formula, frozenset({is_quorum.name}))

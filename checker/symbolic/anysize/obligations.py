@@ -105,18 +105,21 @@ class Encoding:
                 routes = (Route(self._consequence(one.name, self._predicate(one)).queries),)
                 self.tasks.append(Task(Goal.IMPLICATION, one.name, None, routes, None, self.statements.find(one.name)))
         self.search.facts = [*self.translator.choices, *self.translator.counting.facts()]
+        self.search.laws = self.translator.counting.laws
 
     def _first_state(self) -> State:
         state: dict[ir.Variable, Value] = {}
-        for lemma in self.lemmas:
-            for variable, conjunct, context in self._typings(lemma.expr, Context()):
-                if variable not in state:
-                    bound = conjunct.args[1]
-                    assert isinstance(bound, ir.Expr)
-                    elements = self.translator.set(bound, context)
-                    elements = elements if conjunct.operator.name == r"\in" else sets.powerset(elements)
-                    state[variable] = sets.pick(elements, Unknown(f"variable {variable.index}", reads_state=True))
-                    self._typing.add(lemma.name)
+        found = [(lemma, *one) for lemma in self.lemmas for one in self._typings(lemma.expr, Context())]
+        typings = [(self._variables_of(Argument(one[2].args[1], one[3].names)), *one) for one in found]
+        # Constant types come first. Another type can be used once the variables in it have theirs.
+        while usable := [one for one in typings if one[0] <= state.keys() and one[2] not in state]:
+            _, lemma, variable, conjunct, context = min(usable, key=lambda one: bool(one[0]))
+            bound = conjunct.args[1]
+            assert isinstance(bound, ir.Expr)
+            elements = self.translator.set(bound, Context(state, names=context.names))
+            elements = elements if conjunct.operator.name == r"\in" else sets.powerset(elements)
+            state[variable] = sets.pick(elements, Unknown(f"variable {variable.index}", reads_state=True))
+            self._typing.add(lemma.name)
         for variable in self._problem.module.variables:
             if variable not in state:
                 state[variable] = Unknown(f"variable {variable.index}", reads_state=True)
@@ -124,7 +127,7 @@ class Encoding:
         return state
 
     def _typings(self, expr: ir.Expr, context: Context) -> Iterator[tuple[ir.Variable, ir.Builtin, Context]]:
-        r"""Yield x, the conjunct and its context for each conjunct `x \in S` or `x \subseteq S` with a constant S."""
+        r"""Yield x, the conjunct and its context for each conjunct `x \in S` or `x \subseteq S`."""
         self.translator.count_step(expr.span)
         if (inlined := self.translator.inlined(expr, context)) is not None:
             yield from self._typings(*inlined)
@@ -132,18 +135,18 @@ class Encoding:
             for item in expr.items:
                 yield from self._typings(item, context)
         elif isinstance(expr, ir.Builtin) and expr.operator.name in (r"\in", r"\subseteq"):
-            (subject, bound), inner = expr.args, context
+            subject, inner = expr.args[0], context
             assert isinstance(subject, ir.Expr)
             while (inlined := self.translator.inlined(subject, inner)) is not None:
                 subject, inner = inlined
-            if isinstance(subject, ir.VariableRef) and not self._reads_state(Argument(bound, context.names)):
+            if isinstance(subject, ir.VariableRef):
                 yield subject.variable, expr, context
 
-    def _reads_state(self, argument: Argument) -> bool:
-        """Test whether an expression mentions a variable, directly or through definitions and parameters."""
+    def _variables_of(self, argument: Argument) -> set[ir.Variable]:
+        """Return the variables that an expression mentions, directly or through definitions and parameters."""
         used = mentioned(self._problem, [argument.node])
         passed = (one for name, one in argument.names.items() if name in used and isinstance(one, Argument))
-        return any(isinstance(name, ir.Variable) for name in used) or any(map(self._reads_state, passed))
+        return {name for name in used if isinstance(name, ir.Variable)}.union(*map(self._variables_of, passed))
 
     def _types(self) -> tuple[Term, ...]:
         return tuple(formula for name, formula in self._known.items() if name in self._typing)

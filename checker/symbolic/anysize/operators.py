@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Callable
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 
 from ....model.semantics import ir
 from . import sequences, sets, terms, values
@@ -61,11 +61,9 @@ def _comparison(is_reversed: bool, is_negated: bool) -> Callable[[Call], Value]:
 
 
 def _equality(call: Call) -> Term:
-    """Translate `=`. An equation with the size of a set is read as two comparisons."""
     a, b = call.args
-    if isinstance(a, Term) and isinstance(b, Term) and a.sort == b.sort == INT and call.counting.is_counted(a, b):
-        text = call.node.span.brief(100)
-        return and_(call.counting.at_most(a, b, text), call.counting.at_most(b, a, text))
+    if isinstance(a, Term) and isinstance(b, Term) and a.sort == b.sort == INT:
+        return call.counting.equal(a, b, call.node.span.brief(100))
     return equal(a, b)
 
 
@@ -103,7 +101,21 @@ def _subsequence(call: Call) -> Value:
     return call.sequence(lambda whole, _: call.integers(lambda i, j: sequences.subsequence(whole, i, j), 1))
 
 
-COMPARISONS = frozenset({"=", "#", "<", ">", r"\leq", r"\geq"})
+def _merge(call: Call) -> Value:
+    """Translate `f @@ g`."""
+
+    def merged(left: Value, right: Value) -> Value:
+        if not all(isinstance(one, values.Record | values.Function) for one in (left, right)):
+            return call.abstract()
+        rules = (
+            replace(row, element=tuple_of(row.element, values.apply(one, row.element)))
+            for one in (left, right)
+            for row in map(values.Branch.opened, values.domain_of(one).branches)
+        )
+        return values.Function(sets.union(values.domain_of(left), values.domain_of(right)), tuple(rules))
+
+    return values.by_cases(call.args[0], lambda f: values.by_cases(call.args[1], lambda g: merged(f, g)))
+
 
 OPERATORS: dict[str, Callable[[Call], Value]] = {
     "BOOLEAN": lambda c: values.enumeration([FALSE, TRUE]),
@@ -134,9 +146,11 @@ OPERATORS: dict[str, Callable[[Call], Value]] = {
     r"\geq": _comparison(is_reversed=True, is_negated=False),
     ">": _comparison(is_reversed=False, is_negated=True),
     "<": _comparison(is_reversed=True, is_negated=True),
-    "..": lambda c: c.integers(sets.interval),
+    "..": lambda c: c.integers(c.counting.sums.interval),
     "IsFiniteSet": lambda c: values.is_finite(c.set(0)),
     "Cardinality": _cardinality,
+    ":>": lambda c: values.Function(values.enumeration(c.args[:1]), (values.Branch((), TRUE, tuple_of(*c.args)),)),
+    "@@": _merge,
     "Seq": lambda c: sequences.sequences(c.set(0)),
     "Len": lambda c: c.sequence(lambda _, n: n),
     "Head": _not_empty(lambda whole, _: values.apply(whole, ONE)),

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Iterator, Mapping, Sequence
+from collections.abc import Callable, Collection, Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, replace
 from enum import Enum
 from functools import cache, partial
@@ -78,6 +78,8 @@ class Search:
         self._names: dict[Term, frozenset[str]] = {}
         self.assumptions: list[Term] = []
         self.facts: list[Fact] = []
+        self.laws: Callable[[Collection[Term]], dict[Term, int]] = lambda _: {}
+        """Gives further valid formulas for those of a query, with their generations."""
         self.queries = self.cached = 0
 
     def follows(self, formula: Term) -> bool:
@@ -142,7 +144,7 @@ class Search:
             names = frozenset[str]().union(*map(self._names_in, formulas))
             relevant = [fact for fact in facts if fact.formula not in formulas and fact.symbols <= names]
             if not relevant:
-                return formulas
+                return self.laws(formulas) | formulas
             formulas |= {fact.formula: EXISTENCE_GENERATION if fact.formula.is_a("exists") else 0 for fact in relevant}
 
     def _names_in(self, formula: Term) -> frozenset[str]:

@@ -7,11 +7,12 @@ from dataclasses import replace
 from itertools import product
 
 from . import terms
-from .terms import BOOL, FALSE, INT, TRUE, Term, and_, le, literal, or_
+from .terms import BOOL, FALSE, INT, TRUE, Term, and_, le, literal, not_, or_
 from .values import (
     ELEMENT,
     Branch,
     Function,
+    Record,
     Set,
     Unknown,
     Value,
@@ -41,16 +42,32 @@ def interval(low: Term, high: Term) -> Set:
     return scalars(INT, lambda x: _between(low, x, high), TRUE)
 
 
-def length_of_domain(domain: Set) -> Term | None:
-    """Return the size of a set of the form 1..n, or None for any other set."""
-    match domain.branches:
-        case [Branch([x], guard, element)] if element is x and x.sort == INT:
-            for atom in terms.operands("and", guard):
-                if atom.is_a("<=") and x not in (n := atom.args[1]).free and guard is _between(literal(1), x, n):
-                    return terms.ite(le(literal(0), n), n, literal(0))
+def width(low: Term, high: Term) -> Term:
+    """Return the size of `low..high`."""
+    zero, one = literal(0), literal(1)
+    n = high if low is one else terms.arithmetic("+", terms.arithmetic("-", high, low), one)
+    return terms.ite(le(zero, n), n, zero)
+
+
+def bounds_of(elements: Set) -> tuple[Term, Term] | None:
+    """Return the ends of a set of the form m..n, or None for any other set."""
+    match elements.branches:
+        case [Branch([x], guard, element)] if element is x and guard.is_a("and") and len(guard.args) == 2:
+            above, below = guard.args
+            if below.is_a("<=") and (above.is_a("<=") or not_(above).is_a("<=")):
+                low = above.args[0] if above.is_a("<=") else terms.arithmetic("+", not_(above).args[1], literal(1))
+                high = below.args[1]
+                if x.sort == INT and x not in (*low.free, *high.free) and guard is _between(low, x, high):
+                    return low, high
         case _:
             pass
     return None
+
+
+def length_of_domain(domain: Set) -> Term | None:
+    """Return the size of a set of the form 1..n, or None for any other set."""
+    bounds = bounds_of(domain)
+    return width(*bounds) if bounds and bounds[0] is literal(1) else None
 
 
 def union(left: Set, right: Set) -> Set:
@@ -95,6 +112,25 @@ def merged(elements: Set) -> Set:
     if sort is None or sort == BOOL or len(elements.branches) == 1:
         return elements
     return scalars(sort, lambda x: contains(elements, x), is_finite(elements))
+
+
+def single_branch(elements: Set) -> Branch | None:
+    """Describe a set by one branch that has each element once. The elements must be scalars or records of one form."""
+
+    def pattern(examples: Sequence[Value], keeps_literals: bool) -> Value | None:
+        first = examples[0]
+        if isinstance(first, Term) and all(isinstance(one, Term) and one.sort == first.sort for one in examples):
+            if keeps_literals and first.kind is terms.Kind.LITERAL and all(one is first for one in examples):
+                return first
+            return None if first.sort == BOOL else terms.variable(first.sort)
+        rows = [dict(one.fields) for one in examples if isinstance(one, Record)]
+        if len(rows) < len(examples) or any(row.keys() != rows[0].keys() for row in rows):
+            return None
+        fields = [(key, field) for key in rows[0] if (field := pattern([row[key] for row in rows], True))]
+        return record(fields) if len(fields) == len(rows[0]) else None
+
+    element = pattern([branch.element for branch in elements.branches], False) if elements.branches else None
+    return element and Branch(unknown("", element).args, contains(elements, element), element)
 
 
 def scalar_sort(elements: Set) -> str | None:

@@ -8,23 +8,26 @@ operation gives an `Unknown`. Every operation with such a result is listed as ab
 from __future__ import annotations
 
 from collections.abc import Callable, Collection, Iterator, Sequence
+from contextlib import contextmanager
 from dataclasses import replace
-from functools import reduce
+from functools import partial, reduce
 
 from ....model.problem import Problem
 from ....model.semantics import ir
-from ....model.semantics.names import Name, free_names, referent
+from ....model.semantics.names import free_names, referent
 from ....model.semantics.operators import Operator
 from ....model.source import Span
-from ...operators import Effect, effect_of
-from ..parts import is_inlinable, is_placeholder
-from . import sets, terms, values
+from ...operators import Effect, effect_of, key_of, native_of
+from ..parts import is_placeholder
+from . import library, sets, terms, values
 from .constants import Constants
-from .context import Argument, Context, unsupported
-from .counting import Counting, Fact, element_sort
-from .operators import COMPARISONS, OPERATORS, Call
-from .terms import FALSE, INT, TRUE, Term, and_, forall, implies, literal, not_, or_
-from .values import Branch, Set, Unknown, Value, as_set, choice, contains, for_some, truth, tuple_of, unknown
+from .context import Argument, Context, Hook, unsupported
+from .counting import Counting, Fact
+from .operators import OPERATORS, Call
+from .recursion import Recursion
+from .shapes import Untranslatable
+from .terms import FALSE, TRUE, Term, and_, forall, implies, literal, not_, or_
+from .values import Branch, Set, Unknown, Value, as_set, choice, for_some, truth, tuple_of, unknown
 
 MAX_STEPS = 300_000
 """The most expressions that one proof may translate. Definitions are inlined, which can take exponential time."""
@@ -46,19 +49,41 @@ class Translator:
         self.parameters: set[Term] = set()
         """The variables that stand for the parameters of actions. Queries treat them as constants."""
         self.choices: list[Fact] = []
-        """The properties of the values that CHOOSE gives."""
+        """The properties of the values that CHOOSE, SelectSeq and recursive definitions give."""
+        self.chosen: list[Value] = []
+        """The result of each CHOOSE so far."""
         self.abstracted: dict[str, Span] = {}
         """The constructs that were replaced by unknown values, each with its first place."""
-        self._follows = follows
+        self.follows = follows
+        self._recursion = Recursion(self)
+        self._dead_ends: list[Term] = []
+        """The paths on which a record was asked for a field that it lacks."""
         self._steps = 0
         self._numbers: dict[object, int] = {}
 
     def formula(self, expr: ir.Expr, context: Context, branches: bool = False) -> Term:
         """Translate a formula. With `branches`, all disjuncts must be defined, as in an action that still assigns."""
-        return truth(self.value(expr, context, branches))
+        start = len(self._dead_ends)
+        with self.tentatively() as abstracted:
+            result = truth(self.value(expr, context, branches))
+        if context.path in self._dead_ends[start:]:
+            return FALSE  # a requirement says that evaluation does not get here
+        self.abstracted |= {name: span for name, span in abstracted.items() if name not in self.abstracted}
+        return result
 
     def set(self, expr: ir.Expr, context: Context) -> Set:
         return as_set(self.value(expr, context))
+
+    def add_axiom(self, formula: Term, *symbols: str) -> None:
+        """Give a valid formula to the queries that mention all the symbols."""
+        self.choices.append(
+            Fact(forall([x for x in formula.free if x not in self.parameters], formula), frozenset(symbols))
+        )
+
+    def add_definition(self, formula: Term, source: Unknown) -> None:
+        """Give a valid formula to the queries that mention any part of `source`."""
+        for name in dict.fromkeys(term.name for term in terms.subterms(formula) if term.name.startswith(source.name)):
+            self.add_axiom(formula, name)
 
     def count_step(self, span: Span) -> None:
         self._steps += 1
@@ -75,7 +100,7 @@ class Translator:
             case ir.VariableRef():
                 return self._variable(expr, context)
             case ir.LocalRef() | ir.Call():
-                return self._name(expr, context)
+                return self._name(expr, context, branches)
             case ir.Builtin():
                 return self._listed(self._builtin(expr, context, branches), expr.span, context)
             case ir.Junction():
@@ -84,7 +109,7 @@ class Translator:
                 return self._quantifier(expr, context, branches)
             case ir.If() | ir.Case():
                 arms = [(test, self.value(body, inner, branches)) for test, body, inner in self.arms(expr, context)]
-                last = arms.pop()[1] if arms else self._abstract("CASE", expr, context)
+                last = arms.pop()[1] if arms else self.abstract("CASE", expr, context)
                 return reduce(lambda rest, arm: choice(*arm, rest), reversed(arms), last)
             case ir.Prime():
                 return self.value(expr.expr, replace(context, state=context.successor, successor={}))
@@ -113,19 +138,15 @@ class Translator:
                 return Set(tuple(replace(row, element=self.value(expr.element, inner)) for row, inner in rows), finite)
             case ir.Choose():
                 return self._choose(expr, context)
-            case ir.FunctionConstructor() if expr.this is None:
-                return self._function(expr, context)
             case ir.FunctionConstructor():
-                return self._abstract("a recursive function", expr, context)
+                return self._or_abstract("a recursive function", expr, context, lambda: self._function(expr, context))
             case ir.FunctionApplication():
-                return self._apply(
-                    self.value(expr.function, context), self.value(expr.arg, context), expr.span, context
-                )
+                return self._application(expr, context)
             case ir.Except():
                 function = self.value(expr.function, context)
                 return reduce(lambda old, one: self._updated(old, one.path, one, context), expr.updates, function)
             case _:
-                return self._abstract(f"`{expr.span.brief(30)}`", expr, context)
+                return self.abstract(f"`{expr.span.brief(30)}`", expr, context)
 
     # --- names --------------------------------------------------------------------------------------------------------
 
@@ -141,23 +162,23 @@ class Translator:
         if not isinstance(expr, ir.LocalRef | ir.Call):
             return None
         args = [Argument(arg, context.names) for arg in getattr(expr, "args", ())]
-        target = self._meaning(referent(expr), context)
+        target, passed = self._meaning(referent(expr), context), None
         while isinstance(target, Argument):
             context = replace(context, names=target.names)
             if isinstance(target.node, ir.Lambda):
                 return target.node.body, context.binding(dict(zip(target.node.params, args, strict=True)))
             if not isinstance(target.node, ir.OperatorRef):
                 return target.node, context
-            target = self._meaning(target.node.target, context)
-        if isinstance(target, ir.Definition) and is_inlinable(target):
-            return target.body, context.binding(dict(zip(target.params, args, strict=True)))
-        if isinstance(target, Operator | ir.Definition) and isinstance(referent(expr), ir.Local):
+            target = self._meaning(passed := target.node.target, context)
+        if isinstance(target, ir.Definition) and (exact := library.inlinable(self.problem, target)):
+            return exact.body, context.binding(dict(zip(exact.params, args, strict=True)))
+        if passed is not None:
             params = [ir.Local("argument") for _ in args]
             refs = tuple(ir.LocalRef(expr.span, param) for param in params)
             call = (
-                ir.Builtin(expr.span, target, refs)
-                if isinstance(target, Operator)
-                else ir.Call(expr.span, target, refs)
+                ir.Builtin(expr.span, passed, refs)
+                if isinstance(passed, Operator)
+                else ir.Call(expr.span, passed, refs)
             )
             return call, context.binding(dict(zip(params, args, strict=True)))
         return None
@@ -166,7 +187,8 @@ class Translator:
         if name in context.names:
             return context.names[name]  # type: ignore[index]  # the test above shows that it is a key
         if isinstance(name, ir.Constant | ir.Definition) and name in self.constants:
-            return self.constants.meaning(name)
+            meaning = self.constants.meaning(name)
+            return context.names.get(meaning, meaning) if isinstance(meaning, ir.Definition) else meaning
         return name
 
     def _variable(self, expr: ir.VariableRef, context: Context) -> Value:
@@ -174,30 +196,41 @@ class Translator:
             raise unsupported(f"reading `{expr.variable.name}` before it is given a value", expr.span)
         return context.state[expr.variable]
 
-    def _name(self, expr: ir.LocalRef | ir.Call, context: Context) -> Value:
+    def _name(self, expr: ir.LocalRef | ir.Call, context: Context, branches: bool) -> Value:
         """Translate a name that cannot be inlined."""
         target = self._meaning(referent(expr), context)
         if isinstance(target, Value):
             return target
+        if isinstance(target, Hook):
+            return _hooked(target, expr, context)
         assert isinstance(target, ir.Definition) and isinstance(expr, ir.Call)
-        if (total := self._sum(target, expr, context)) is not None:
-            return total
-        return self._abstract(f"`{target.name}`", expr, context)
+        if target.is_recursive and native_of(target) is None:
+            return self._or_abstract(
+                f"`{target.name}`", expr, context, lambda: self._recursion.call(target, expr, context, branches)
+            )
+        return self._library(target, expr, context)
 
-    def _sum(self, definition: ir.Definition, call: ir.Call, context: Context) -> Term | None:
-        """Translate a call of a recursive sum over a set of model values. Return None for any other call."""
-        if (found := _summand(definition)) is None or not isinstance(argument := call.args[0], ir.Expr):
-            return None
-        elements = self.set(argument, context)
-        if (sort := element_sort(elements)) is None:
-            return None if elements.branches else literal(0)
-        x = terms.variable(sort)
-        weight = self.value(found[1], context.binding({found[0]: x}).assuming(contains(elements, x)))
-        if not isinstance(weight, Term) or weight.sort != INT:
-            return None
-        return self.counting.sum(elements, argument.span.brief(), x, weight)
+    def _library(self, target: ir.Definition | Operator, expr: ir.Call | ir.Builtin, context: Context) -> Value:
+        translate = library.HIGHER_ORDER.get(key_of(target))
+        result = translate and translate(library.Call(self, expr, context))
+        return result or self.abstract(f"`{target.name}`", expr, context)
 
     # --- abstraction --------------------------------------------------------------------------------------------------
+
+    @contextmanager
+    def tentatively(self) -> Iterator[dict[str, Span]]:
+        """Keep what the block abstracts out of the report, and yield it instead."""
+        reported, self.abstracted = self.abstracted, {}
+        try:
+            yield self.abstracted
+        finally:
+            self.abstracted = reported
+
+    def _or_abstract(self, construct: str, expr: ir.Expr, context: Context, translate: Callable[[], Value]) -> Value:
+        try:
+            return translate()
+        except Untranslatable:
+            return self.abstract(construct, expr, context)
 
     def _listed(self, result: Value, span: Span, context: Context) -> Value:
         """Return the result of an operation. List the operation as abstracted if the result may be an unknown value."""
@@ -206,7 +239,7 @@ class Translator:
             self.abstracted.setdefault(f"`{span.brief()}`", span)
         return result
 
-    def _abstract(self, construct: str, expr: ir.Expr, context: Context) -> Unknown:
+    def abstract(self, construct: str, expr: ir.Expr, context: Context) -> Unknown:
         """Return an unknown function of everything that `expr` reads."""
         self.abstracted.setdefault(construct, expr.span)
         if not isinstance(expr, ir.Call | ir.Builtin):
@@ -237,6 +270,8 @@ class Translator:
                 pending += [(one, context) for one in (*ir.children(part), name) if one is not None]
                 continue
             target = self._meaning(part, context)
+            if isinstance(target, Hook):
+                raise Untranslatable
             if isinstance(target, Operator | ir.Definition) and effect_of(target) is not Effect.NONE:
                 raise unsupported(f"`{target.name}`", span)
             if isinstance(target, ir.Definition):
@@ -262,12 +297,9 @@ class Translator:
             context.require(self.formula(operands[0], context), expr.span, "the assertion may fail")
             return TRUE
         if name not in OPERATORS:
-            return self._abstract(f"`{name}`", expr, context)
+            return self._library(expr.operator, expr, context)
         args = [self.value(operand, context) for operand in operands]
-        result = OPERATORS[name](Call(expr, args, context, self.counting))
-        if name in COMPARISONS and isinstance(result, Term) and self.counting.is_counted(result):
-            self.abstracted.setdefault(f"the size in `{expr.span.brief()}`", expr.span)
-        return result
+        return OPERATORS[name](Call(expr, args, context, self.counting))
 
     def _junction(self, expr: ir.Junction, context: Context, branches: bool) -> Term:
         if branches and not expr.is_and:
@@ -316,7 +348,7 @@ class Translator:
         if not bound.is_tuple:
             return context.binding({bound.locals[0]: element})
         parts = enumerate(bound.locals, 1)
-        items = {local: self._apply(element, literal(i), bound.span, context) for i, local in parts}
+        items = {local: self.apply(element, literal(i), bound.span, context) for i, local in parts}
         return context.binding({local: self._listed(item, bound.span, context) for local, item in items.items()})
 
     def _quantifier(self, expr: ir.Quantifier, context: Context, branches: bool) -> Term:
@@ -350,10 +382,8 @@ class Translator:
             is_defined = and_(values.is_finite(base), for_some(base, lambda _: TRUE))
             failure = "the set may be empty or infinite"
         context.require(is_defined, expr.span, failure)
-        axiom = implies(is_defined, is_candidate)
-        axiom = forall([x for x in axiom.free if x not in self.parameters], axiom)
-        names = dict.fromkeys(term.name for term in terms.subterms(axiom) if term.name.startswith(source.name))
-        self.choices += [Fact(axiom, frozenset({name})) for name in names]
+        self.add_definition(implies(is_defined, is_candidate), source)
+        self.chosen.append(element)
         return element
 
     def _is_extremum(self, expr: ir.Choose, base: Set, context: Context) -> bool:
@@ -374,7 +404,7 @@ class Translator:
             and_(or_(related(x, y), related(y, x)), implies(and_(related(x, y), related(y, z)), related(x, z)))
             for _, _, (x, y, z) in sets.combinations([base] * 3)
         )
-        return self._follows(and_(*claims))
+        return self.follows(and_(*claims))
 
     def _function(self, expr: ir.FunctionConstructor, context: Context) -> Value:
         rows = list(self.rows(expr.bounds, context))
@@ -382,12 +412,32 @@ class Translator:
             domain = self.set(expr.bounds[0].set, context)
         else:
             domain = Set(tuple(row.opened() for row, _ in rows))
-        rules = (replace(row, element=tuple_of(row.element, self.value(expr.body, inner))) for row, inner in rows)
+
+        def result(key: Value, inner: Context) -> Value:
+            return (
+                self._recursion.application(expr, key, expr.span, inner) if expr.this else self.value(expr.body, inner)
+            )
+
+        rules = (replace(row, element=tuple_of(row.element, result(row.element, inner))) for row, inner in rows)
         return values.Function(domain, tuple(rules), sets.length_of_domain(domain))
 
-    def _apply(self, function: Value, argument: Value, span: Span, context: Context) -> Value:
+    def _application(self, expr: ir.FunctionApplication, context: Context) -> Value:
+        function, inner = expr.function, context
+        while (inlined := self.inlined(function, inner)) is not None:
+            function, inner = inlined
+        if isinstance(hook := self._meaning(referent(function), inner), Hook) and hook.is_function:
+            return _hooked(hook, expr, context)
+        if isinstance(function, ir.FunctionConstructor) and function.this:
+            translate = partial(self._recursion.application, function, self.value(expr.arg, context), expr.span, inner)
+            return self._or_abstract("a recursive function", expr, context, translate)
+        return self.apply(self.value(function, inner), self.value(expr.arg, context), expr.span, context)
+
+    def apply(self, function: Value, argument: Value, span: Span, context: Context) -> Value:
         if context.requirements is not None:
             context.require(values.is_applicable(function, argument), span, "the argument may be outside the domain")
+        is_field = isinstance(argument, Term) and (argument.kind, argument.sort) == (terms.Kind.LITERAL, terms.STRING)
+        if is_field and isinstance(function, values.Record) and values.is_applicable(function, argument) is FALSE:
+            self._dead_ends.append(context.path)
         return values.apply(function, argument)
 
     def _updated(self, old: Value, path: Sequence[ir.Expr], update: ir.Update, context: Context) -> Value:
@@ -398,37 +448,7 @@ class Translator:
         return values.updated(old, key, self._updated(values.apply(old, key), path[1:], update, inner))
 
 
-def _summand(definition: ir.Definition) -> tuple[Name, ir.Expr] | None:
-    r"""Return `i` and `e` if the definition has this form, and None otherwise.
-
-    F(S) == IF S = {} THEN 0 ELSE LET i == CHOOSE x \in S : TRUE IN e + F(S \ {i})
-    """
-    match definition.params, definition.body:
-        case [whole], ir.If(
-            condition=ir.Builtin(operator=Operator(name="="), args=[tested, ir.SetEnumeration(elements=[])]),
-            then=ir.Literal(value=0 as zero),
-            otherwise=ir.Let(
-                definitions=[
-                    ir.Definition(
-                        params=[], body=ir.Choose(bound=ir.Bound(is_tuple=False) as bound, body=ir.Literal(value=True))
-                    ) as one
-                ],
-                body=ir.Builtin(operator=Operator(name="+"), args=summands),
-            ),
-        ) if zero is not False and referent(tested) is whole is referent(bound.set):
-            for term, rest in (summands, summands[::-1]):
-                is_free = isinstance(term, ir.Expr) and not {whole, definition} & set(free_names(term))
-                if is_free and _is_rest(rest, definition, one):
-                    return one, term  # type: ignore[return-value]  # see is_free
-        case _:
-            pass
-    return None
-
-
-def _is_rest(expr: ir.Argument, definition: ir.Definition, element: ir.Definition) -> bool:
-    r"""Test for `F(S \ {i})`, where F is the definition, S is its parameter and i is `element`."""
-    match expr:
-        case ir.Call(args=[ir.Builtin(operator=Operator(name="\\"), args=[whole, ir.SetEnumeration(elements=[one])])]):
-            return (expr.target, referent(whole), referent(one)) == (definition, definition.params[0], element)
-        case _:
-            return False
+def _hooked(hook: Hook, expr: ir.Expr, context: Context) -> Value:
+    if context.state is not hook.state:
+        raise Untranslatable
+    return hook.translate(expr, context)

@@ -1,0 +1,138 @@
+"""Translates the library operators that take operators, and lists those whose TLA+ definition can be inlined."""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from dataclasses import dataclass, replace
+from typing import TYPE_CHECKING
+
+from ....model.problem import Problem
+from ....model.semantics import ir
+from ...operators import Key, effective_definition, key_of, native_of
+from ..parts import is_inlinable
+from . import sequences, sets, terms, values
+from .constants import mentioned
+from .context import Argument, Context
+from .sums import ONE, addend
+from .terms import INT, Term, and_, arithmetic, eq, forall, implies, le, not_
+from .values import Set, Value, contains
+
+if TYPE_CHECKING:
+    from .translate import Translator
+
+EXACT = {
+    "Functions": "Range IsInjective FoldFunction SumFunction SumFunctionOnSet",
+    "FiniteSetsExt": "ReduceSet SumSet MapThenSumSet Quantify",
+    "SequencesExt": "ToSet Contains IsSorted Cons Last Reverse InsertAt Remove ReplaceAll "
+    "Prefixes IsPrefix FoldSeq Zip",
+}
+"""The overridden operators that the engines can evaluate wherever their bundled definition has a value."""
+
+
+def inlinable(problem: Problem, definition: ir.Definition) -> ir.Definition | None:
+    """Return the definition whose body a call stands for, if there is one."""
+    if is_inlinable(definition):
+        return definition
+    module, name = key_of(definition)
+    if native_of(definition) is None or name not in EXACT.get(module or "", "").split():
+        return None
+    bundled = effective_definition(definition)
+    # An override ignores the configuration's replacements within the body.
+    return bundled if mentioned(problem, [bundled.body]).isdisjoint(problem.overrides) else None
+
+
+@dataclass(frozen=True)
+class Call:
+    """A call whose arguments are not yet translated."""
+
+    translator: Translator
+    node: ir.Call | ir.Builtin
+    context: Context
+
+    def value(self, position: int) -> Value:
+        argument = self.node.args[position]
+        assert isinstance(argument, ir.Expr)
+        return self.translator.value(argument, self.context)
+
+    def assuming(self, condition: Term) -> Call:
+        return replace(self, context=self.context.assuming(condition))
+
+    def apply(self, position: int, *operands: Value) -> Value:
+        """Apply the operator that is passed at `position`."""
+        operator, span = ir.Local("operator", len(operands)), self.node.span
+        names = {ir.Local("operand"): operand for operand in operands}
+        call = ir.Call(span, operator, tuple(ir.LocalRef(span, name) for name in names))
+        passed = Argument(self.node.args[position], self.context.names)
+        return self.translator.value(call, self.context.binding({**names, operator: passed}))
+
+    def at(self, position: int, key: Value) -> Value:
+        return self.translator.apply(self.value(position), key, self.node.span, self.context)
+
+
+def _fold(call: Call, base: Value, elements: Value, step: Callable[[Call, Value, Term], Value]) -> Value | None:
+    """Translate a fold whose step adds a number, so that the order does not matter. Return None for any other."""
+    if not isinstance(elements, Set):
+        return None
+    if not elements.branches:
+        return base
+    row, rest = sets.single_branch(elements), terms.variable(INT)
+    if row is None or not (isinstance(base, Term) and base.sort == INT):
+        return None
+    result = step(call.assuming(row.guard), row.element, rest)
+    if not isinstance(result, Term) or (weight := addend(result, rest)) is None:
+        return None
+    call.context.require(values.is_finite(elements), call.node.span, "the set may be infinite")
+    summands = replace(row, element=weight)
+    return arithmetic("+", base, call.translator.counting.sum(elements, call.node.span.brief(), summands))
+
+
+def _indices(call: Call, position: int) -> Value:
+    whole = call.value(position)
+    return sequences.with_length(whole, lambda _, n: sets.interval(ONE, n), lambda: values.unknown("indices", whole))
+
+
+def _select(call: Call) -> Value:
+    """Translate SelectSeq by an increasing bijection from its indices to those of the elements that pass."""
+    whole = call.value(0)
+
+    def selection(items: Value, n: Term) -> Value:
+        i, j = terms.variable(INT), terms.variable(INT)
+        is_index = contains(sets.interval(ONE, n), j)
+        passes = and_(is_index, values.truth(call.assuming(is_index).apply(1, values.apply(items, j))))
+        kept = Set((values.Branch((j,), passes, j),), terms.TRUE)
+        length, source = call.translator.counting.cardinality(kept, ""), values.unknown("SelectSeq", kept)
+        indices, place = sets.interval(ONE, length), source.part("place", j).term(INT)
+
+        def origin(index: Term) -> Term:
+            return source.part("origin", index).term(INT)
+
+        is_before = and_(le(ONE, i), not_(le(j, i)), le(j, length))
+        laws = and_(
+            le(length, n),
+            forall([i], implies(contains(indices, i), contains(kept, origin(i)))),
+            forall([j], implies(passes, and_(contains(indices, place), eq(origin(place), j)))),
+            forall([i, j], implies(is_before, not_(le(origin(j), origin(i))))),
+        )
+        for name in (origin(i).name, *([length.name] if length.is_uninterpreted else [])):
+            call.translator.add_axiom(laws, name)
+        return sequences.sequence(length, lambda index: values.apply(items, origin(index)))
+
+    return sequences.with_length(
+        whole, selection, lambda: call.translator.abstract("`SelectSeq`", call.node, call.context)
+    )
+
+
+HIGHER_ORDER: dict[Key, Callable[[Call], Value | None]] = {
+    ("Sequences", "SelectSeq"): _select,
+    ("FiniteSetsExt", "FoldSet"): lambda c: _fold(c, c.value(1), c.value(2), lambda c, x, rest: c.apply(0, x, rest)),
+    ("Functions", "FoldFunctionOnSet"): lambda c: _fold(
+        c, c.value(1), c.value(3), lambda c, x, rest: c.apply(0, c.at(2, x), rest)
+    ),
+    ("SequencesExt", "FoldLeft"): lambda c: _fold(
+        c, c.value(1), _indices(c, 2), lambda c, i, rest: c.apply(0, rest, c.at(2, i))
+    ),
+    ("SequencesExt", "FoldRight"): lambda c: _fold(
+        c, c.value(2), _indices(c, 1), lambda c, i, rest: c.apply(0, c.at(1, i), rest)
+    ),
+}
+"""The translation of each operator, which gives None if it does not apply."""

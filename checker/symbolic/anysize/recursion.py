@@ -1,0 +1,446 @@
+"""Translates calls of recursive operators and functions.
+
+The body is translated for arbitrary arguments, with an unknown value for each recursive call. Its requirements, and
+that each call descends, become requirements of the outer call. By induction, that call then has a value.
+
+The equation of a definition can be contradictory, as `F(n) == F(n) + 1` is. So it becomes an axiom only where the
+assumptions alone show that the recursion is well founded. Three kinds of descent are recognised:
+
+- An integer moves towards a bound. The solver gets the equation, and a few instances of induction.
+- A sequence loses elements at one end. This is a recursion on its length.
+- A finite set loses elements. Sums, maxima and minima are exact. Of any other result only the shape is known.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterator, Sequence
+from dataclasses import dataclass, replace
+from typing import TYPE_CHECKING
+
+from ....model.semantics import ir
+from ....model.semantics.names import Name, referent
+from ....model.source import Span
+from . import sequences, sets, terms, values
+from .context import Argument, Context, Hook, Requirement
+from .shapes import Shape, Untranslatable, any_value, joined, shape_of
+from .sums import ONE, ZERO, addend
+from .terms import BOOL, FALSE, INT, TRUE, Term, and_, arithmetic, eq, exists, forall, implies, ite, le, not_, or_
+from .values import Branch, Set, Unknown, Value, contains, equal, for_all, for_some, tuple_of, unknown
+
+if TYPE_CHECKING:
+    from .translate import Translator
+
+MAX_WIDENINGS = 4
+"""The most times that the shape of a result may grow."""
+PLACEHOLDER = "recursive call"
+ENDLESS = "the recursion may not end"
+
+Row = Sequence[Value]
+"""The values of the parameters that change from call to call."""
+
+
+@dataclass(frozen=True)
+class _Call(Requirement):
+    """A recursive call, which is made unless `formula` holds."""
+
+    name: Name
+    args: Row
+    result: Value
+
+
+@dataclass(frozen=True)
+class _Recursive:
+    """A definition. `arguments` translates those of a recursive call, and `domain` tests them."""
+
+    name: Name
+    params: Sequence[ir.Local]
+    body: ir.Expr
+    context: Context
+    span: Span
+    arguments: Callable[[ir.Expr, Context], Row]
+    depth: int
+    """The number of recursions that enclose this one."""
+    domain: Callable[[Row], Term] = lambda _: TRUE
+    branches: bool = False
+    """See `Translator.formula`."""
+
+    def placeholder(self, shape: Shape, row: Row) -> Value:
+        """Return an unknown result for a recursive call."""
+        return any_value(shape, replace(unknown(f"{PLACEHOLDER} {self.depth}", *row), reads_state=True))
+
+
+@dataclass(frozen=True)
+class _Body:
+    """One translation of a definition's body."""
+
+    value: Value
+    calls: list[_Call]
+    requirements: list[Requirement]
+    chosen: list[Value]
+    """The results of the CHOOSEs in it."""
+
+    def each_call(self, test: Callable[[Row], Term]) -> Term:
+        return and_(*(or_(call.formula, test(call.args)) for call in self.calls))
+
+
+@dataclass(frozen=True)
+class _View:
+    """Describes the values of a parameter by an integer, its rank: `value(rank)`, for ranks that are `valid`."""
+
+    value: Callable[[Term], Value]
+    rank: Callable[[Value], Term]
+    valid: Callable[[Term], Term] = lambda _: TRUE
+
+
+@dataclass(frozen=True)
+class _Defined:
+    """A scalar that is defined by a recursion on `variables[0]`, down to `low`."""
+
+    value: Term
+    variables: tuple[Term, ...]
+    low: Term
+
+
+class Recursion:
+    """Translates the recursive calls of one proof. The methods raise Untranslatable for any other kind of descent."""
+
+    def __init__(self, translator: Translator) -> None:
+        self._translator = translator
+        self._depth = 0
+        self._defined: dict[Name, dict[Term, _Defined]] = {}
+
+    def call(self, definition: ir.Definition, call: ir.Call, context: Context, branches: bool) -> Value:
+        """Translate a call of a RECURSIVE operator."""
+        given = {param: Argument(arg, context.names) for param, arg in zip(definition.params, call.args, strict=True)}
+        changed = set(_changed_parameters(definition, definition.body))
+
+        def operands(expr: ir.Expr, inner: Context) -> Iterator[Value]:
+            assert isinstance(expr, ir.Call)
+            for param, arg in zip(definition.params, expr.args, strict=True):
+                if param in changed and isinstance(arg, ir.Expr):
+                    yield self._translator.value(arg, inner)
+                elif param in changed or not (
+                    inner is context or (_passes(arg, param) and inner.names[param] is given[param])
+                ):
+                    raise Untranslatable
+
+        params = [param for param in definition.params if param in changed]
+        one = _Recursive(
+            definition,
+            params,
+            definition.body,
+            context.binding(given),
+            call.span,
+            lambda *at: [*operands(*at)],
+            self._depth,
+        )
+        return self._value(replace(one, branches=branches), [*operands(call, context)])
+
+    def application(self, function: ir.FunctionConstructor, key: Value, span: Span, context: Context) -> Value:
+        """Translate the application of a recursive function."""
+        translator = self._translator
+        if any(bound.is_tuple for bound in function.bounds):
+            raise Untranslatable
+        domains = {x: translator.set(bound.set, context) for bound in function.bounds for x in bound.locals}
+
+        def domain(row: Row) -> Term:
+            return and_(*map(contains, domains.values(), row))
+
+        def split(key: Value, span: Span, inner: Context) -> Row:
+            if len(domains) > 1 and values.length_of(key) is not terms.literal(len(domains)):
+                raise Untranslatable
+            row = [key] if len(domains) == 1 else [values.apply(key, terms.literal(i + 1)) for i in range(len(domains))]
+            inner.require(domain(row), span, "the argument may be outside the domain")
+            return row
+
+        def arguments(expr: ir.Expr, inner: Context) -> Row:
+            if not isinstance(expr, ir.FunctionApplication):
+                raise Untranslatable
+            return split(translator.value(expr.arg, inner), expr.span, inner)
+
+        assert function.this is not None
+        one = _Recursive(function.this, [*domains], function.body, context, span, arguments, self._depth, domain)
+        return self._value(one, split(key, span, context))
+
+    def _value(self, one: _Recursive, args: Row) -> Value:
+        with self._translator.tentatively():
+            first = self._body(one, args, lambda row: one.placeholder(None, row))
+        if not first.calls:
+            body = self._body(one, args, lambda row: one.placeholder(None, row))
+            _require(one, body, TRUE)
+            return body.value
+        for position, arg in enumerate(args):
+            if isinstance(arg, Set) and (result := self._on_set(one, args, position)) is not None:
+                return result
+            for view in _views(arg):
+                if (result := self._on_rank(one, args, position, view)) is not None:
+                    return result
+        raise Untranslatable
+
+    # --- the body -----------------------------------------------------------------------------------------------------
+
+    def _body(self, one: _Recursive, args: Row, result: Callable[[Row], Value]) -> _Body:
+        """Translate the body, with `result` for each recursive call."""
+
+        def recursive_call(expr: ir.Expr, inner: Context) -> Value:
+            value = result(row := one.arguments(expr, inner))
+            if inner.requirements is not None:
+                inner.requirements.append(_Call(not_(inner.path), expr.span, ENDLESS, one.name, row, value))
+            return value
+
+        state, start = one.context.state, len(self._translator.chosen)
+        names = {param: Hook(state, lambda *_, arg=arg: arg) for param, arg in zip(one.params, args, strict=True)}
+        found: list[Requirement] = []
+        context = one.context.binding({**names, one.name: Hook(state, recursive_call, isinstance(one.name, ir.Local))})
+        self._depth += 1
+        try:
+            value = self._translator.value(one.body, replace(context, path=TRUE, requirements=found), one.branches)
+        finally:
+            self._depth -= 1
+        calls = [call for call in found if isinstance(call, _Call) and call.name is one.name]
+        others = [other for other in found if not (isinstance(other, _Call) and other.name is one.name)]
+        if calls and any(isinstance(other, _Call) for other in others):
+            raise Untranslatable  # it calls both itself and an enclosing recursion
+        return _Body(value, calls, others, self._translator.chosen[start:])
+
+    def _typed(self, one: _Recursive, args: Row) -> tuple[Shape, _Body]:
+        """Find a shape that the body has if all recursive calls have it."""
+        shape: Shape = None
+        for _ in range(MAX_WIDENINGS + 1):
+            with self._translator.tentatively() as abstracted:
+                body = self._body(one, args, lambda row, shape=shape: one.placeholder(shape, row))
+            if (wider := joined(shape, shape_of(body.value, skips_unknown=True))) == shape:
+                if abstracted or joined(shape, shape_of(body.value)) != shape:
+                    break
+                return shape, body
+            shape = wider
+        raise Untranslatable
+
+    # --- integers and sequences ---------------------------------------------------------------------------------------
+
+    def _on_rank(self, one: _Recursive, args: Row, position: int, view: _View) -> Value | None:
+        """Translate a recursion in which the rank of one parameter descends. Return None if it may not."""
+        if (others := _other_variables(args, position)) is None:
+            return None
+        rank, top = terms.variable(INT), view.rank(args[position])
+        generic = [*others[:position], view.value(rank), *others[position:]]
+        shape, body = self._typed(one, generic)
+
+        def ranked(row: Row) -> list[Term]:
+            return [view.rank(row[position]), *_like(others, row, position)]
+
+        def descends(low: Term) -> Term:
+            def test(row: Row) -> Term:
+                lower = ranked(row)[0]
+                return and_(le(low, lower), not_(le(rank, lower)), equal(row[position], view.value(lower)))
+
+            return body.each_call(test)
+
+        variables, is_valid = (rank, *others), and_(view.valid(rank), one.domain(generic))
+        described = Set((Branch(variables, is_valid, tuple_of(*generic, body.value)),))
+        source = unknown("recursion", described)
+        for low in _lower_bounds(body, rank, source.args):
+            if self._translator.follows(implies(and_(is_valid, le(low, rank)), descends(low))):
+                break
+        else:
+            return None
+
+        def result(row: Sequence[Term]) -> Value:
+            return any_value(shape, source.part("at", *row))
+
+        body = self._body(one, generic, lambda row: result(ranked(row)))
+        makes_no_call = body.each_call(lambda _: FALSE)
+        makes_no_call = forall([x for x in makes_no_call.free if x not in (*variables, *source.args)], makes_no_call)
+        ends = or_(le(low, rank), makes_no_call)
+        is_first = and_(*map(eq, variables, ranked(args)))
+        one.context.require(implies(is_first, ends), one.span, ENDLESS)
+        _require(one, body, and_(is_valid, or_(is_first, and_(le(low, rank), not_(le(top, rank))))))
+        value = result(variables)
+        self._translator.add_definition(implies(and_(is_valid, ends), equal(value, body.value)), source)
+        if isinstance(value, Term) and not self._depth:
+            self._add_inductions(one.name, _Defined(value, variables, low), is_valid)
+        return result(ranked(args))
+
+    def _add_inductions(self, name: Name, new: _Defined, is_valid: Term) -> None:
+        """State induction for some likely claims: about the sign, and about the same definition in another state."""
+        parameters, known = self._translator.parameters, self._defined.setdefault(name, {})
+
+        def quantified(one: _Defined) -> list[Term]:
+            return [x for x in one.value.args if x not in parameters]
+
+        def add(claim: Term, *symbols: Term) -> None:
+            law = _induction(implies(is_valid, claim), new.variables, new.low)
+            self._translator.add_axiom(law, *(symbol.name for symbol in symbols))
+
+        slots = {x: terms.variable(x.sort, f"slot {i}") for i, x in enumerate(quantified(new))}
+        if (key := terms.renamed(new.value, slots)) in known:
+            return
+        if new.value.sort == INT:
+            add(le(ZERO, new.value), new.value)
+        for old in known.values():
+            if [x.sort for x in (old.value, *quantified(old))] != [x.sort for x in (new.value, *slots)]:
+                continue
+            other, rank = terms.renamed(old.value, dict(zip(quantified(old), slots, strict=True))), new.variables[0]
+            if other.sort == BOOL:
+                claims = [implies(other, new.value), implies(new.value, other)]
+            else:
+                claims = [eq(other, new.value)]
+            if other.sort == INT:  # appending to a sequence raises the rank of each suffix by one
+                gap = arithmetic("-", terms.substitute(new.value, {rank: arithmetic("+", rank, ONE)}), other)
+                claims.append(eq(gap, terms.substitute(gap, {rank: new.low})))
+            for claim in claims:
+                add(claim, other, new.value)
+        known[key] = new
+
+    # --- sets ---------------------------------------------------------------------------------------------------------
+
+    def _on_set(self, one: _Recursive, args: Row, position: int) -> Value | None:
+        """Translate a recursion on the subsets of one argument. Return None if the others are not scalars."""
+        whole, others = values.as_set(args[position]), _other_variables(args, position)
+        if others is None:
+            return None
+        row = sets.single_branch(whole)
+        (subsets,) = sets.powerset(whole if row is None else Set((row,), values.is_finite(whole))).branches
+        subset = values.as_set(subsets.element)
+        generic = [*others[:position], subset, *others[position:]]
+        shape, body = self._typed(one, generic)
+
+        def descends(row: Row) -> Term:
+            _like(others, row, position)
+            if not isinstance(part := row[position], Set):
+                raise Untranslatable
+            return and_(values.is_subset(part, subset), not_(values.is_subset(subset, part)))
+
+        one.context.require(values.is_finite(whole), one.span, "the set may be infinite")
+        one.context.require(implies(one.domain(generic), body.each_call(descends)), one.span, ENDLESS)
+        _require(one, body, one.domain(generic))
+        described = Set((Branch((*subsets.variables, *others), TRUE, tuple_of(*generic, body.value)),))
+        source = unknown("recursion", described, *args)
+        fold = None if row is None or others else self._fold(body, subsets, row.opened())
+        return (fold and self._closed_form(fold, whole, source, one.span)) or any_value(shape, source)
+
+    def _fold(self, body: _Body, subsets: Branch, row: Branch) -> _Fold | None:
+        r"""Recognise `IF S = {} THEN base ELSE step(x, F(S \ {x}))` for a chosen x and an integer result."""
+        if not (isinstance(value := body.value, Term) and value.sort == INT and body.chosen and body.calls):
+            return None
+        subset, chosen, call = values.as_set(subsets.element), body.chosen[0], body.calls[0]
+        components, _ = terms.solve(row.variables, equal(row.element, chosen))
+        if len(components) < len(row.variables) or not isinstance(call.result, Term):
+            return None
+        is_filled, rest = for_some(subset, lambda _: TRUE), terms.variable(INT)
+        base, step = (terms.substitute(value, {is_filled: case, not_(is_filled): not_(case)}) for case in (FALSE, TRUE))
+        step = terms.substitute(step, {call.result: rest, **{term: x for x, term in components.items()}})
+        if subsets.variables[0] in (*base.free, *step.free) or any(one.result is not call.result for one in body.calls):
+            return None
+        # The call must descend, so the chosen element is in the set.
+        remainder = sets.such_that(subset, lambda x: not_(equal(chosen, x)))
+        is_removed = unknown("", call.args[0]) == unknown("", remainder)
+        return _Fold(base, row, rest, step) if is_removed and call.result not in terms.subterms(base) else None
+
+    def _closed_form(self, fold: _Fold, whole: Set, source: Unknown, span: Span) -> Term | None:
+        """Return the value of a fold that is a sum, a maximum or a minimum, and None for any other."""
+        if (weight := addend(fold.step, fold.rest)) is not None:
+            found = self._translator.counting.sum(whole, span.brief(), replace(fold.row, element=weight))
+            return found if fold.base is ZERO else arithmetic("+", fold.base, found)
+        item = next((arm for arm in fold.step.args[1:] if fold.rest not in arm.free), None)
+        if item is None or not fold.step.is_a("ite"):
+            return None
+        result = source.term(INT)
+        items = Set((replace(fold.row, element=item), Branch((), TRUE, fold.base)))
+        for precedes in (le, lambda a, b: le(b, a)):
+            if self._translator.follows(eq(fold.step, ite(precedes(item, fold.rest), fold.rest, item))):
+                is_last = for_all(items, lambda x, precedes=precedes: precedes(_integer(x), result))
+                law = implies(values.is_finite(whole), and_(contains(items, result), is_last))
+                self._translator.add_definition(law, source)
+                return result
+        return None
+
+
+@dataclass(frozen=True)
+class _Fold:
+    """`step` combines the element of `row` with `rest`, the result for the other elements."""
+
+    base: Term
+    row: Branch
+    rest: Term
+    step: Term
+
+
+def _passes(argument: ir.Argument, param: ir.Local) -> bool:
+    return referent(argument) is param and not isinstance(argument, ir.Call)
+
+
+def _changed_parameters(definition: ir.Definition, node: ir.Node) -> Iterator[ir.Local]:
+    """Yield the parameters that a recursive call within `node` does not simply pass on."""
+    if isinstance(node, ir.Call) and node.target is definition:
+        yield from (param for param, arg in zip(definition.params, node.args, strict=True) if not _passes(arg, param))
+    for child in ir.children(node):
+        yield from _changed_parameters(definition, child)
+
+
+def _require(one: _Recursive, body: _Body, is_reached: Term) -> None:
+    """Add the requirements of the body to those of the outer call."""
+    if one.context.requirements is not None:
+        path = and_(one.context.path, is_reached)
+        one.context.requirements.extend(replace(r, formula=implies(path, r.formula)) for r in body.requirements)
+
+
+def _other_variables(args: Row, position: int) -> list[Term] | None:
+    """Return a variable for each argument but one, or None unless they are scalars that can be quantified over."""
+    others = [*args[:position], *args[position + 1 :]]
+    variables = [terms.variable(arg.sort) for arg in others if isinstance(arg, Term) and arg.sort != BOOL]
+    return variables if len(variables) == len(others) else None
+
+
+def _like(variables: Sequence[Term], row: Row, position: int) -> list[Term]:
+    """Return all arguments but one, which must have the sorts of the variables."""
+    others = [arg for i, arg in enumerate(row) if i != position and isinstance(arg, Term)]
+    if [arg.sort for arg in others] != [x.sort for x in variables]:
+        raise Untranslatable
+    return others
+
+
+def _integer(value: Value) -> Term:
+    if not (isinstance(value, Term) and value.sort == INT):
+        raise Untranslatable
+    return value
+
+
+def _length(value: Value) -> Value:
+    return sequences.with_length(value, lambda _, n: n, lambda: unknown("Len", value))
+
+
+def _views(start: Value) -> Iterator[_View]:
+    """Yield the ways in which a parameter may descend: down or up for an integer, at either end for a sequence."""
+    if isinstance(start, Term) and start.sort == INT:
+        yield _View(lambda rank: rank, _integer)
+        yield _View(lambda rank: arithmetic("-", ZERO, rank), lambda value: arithmetic("-", ZERO, _integer(value)))
+    elif isinstance(n := _length(start), Term):
+
+        def part(rank: Term, skipped: Term) -> Value:
+            length = ite(le(ZERO, rank), rank, ZERO)
+            return sequences.sequence(length, lambda i: values.apply(start, arithmetic("+", i, skipped)))
+
+        for value in (lambda rank: part(rank, arithmetic("-", n, rank)), lambda rank: part(rank, ZERO)):
+            yield _View(value, lambda one: _integer(_length(one)), lambda rank: and_(le(ZERO, rank), le(rank, n)))
+
+
+def _lower_bounds(body: _Body, rank: Term, inputs: Sequence[Term]) -> tuple[Term, ...]:
+    """Guess the least rank from the comparisons that guard the recursive calls."""
+    found: list[Term] = []
+    for atom in terms.subterms(*(call.formula for call in body.calls)):
+        if (atom.is_a("=") or atom.is_a("<=")) and atom.args[0].sort == INT:
+            for side, bound in (atom.args, atom.args[::-1]):
+                is_result = any(part.name.startswith(PLACEHOLDER) for part in terms.subterms(bound))
+                if rank in side.free and set(bound.free) <= set(inputs) and not is_result:
+                    bound = arithmetic("-", ZERO, bound) if side is arithmetic("-", ZERO, rank) else bound
+                    found += [bound, arithmetic("-", bound, ONE), arithmetic("-", bound, terms.literal(2))]
+    return terms.unique([*found, ZERO])
+
+
+def _induction(claim: Term, variables: Sequence[Term], low: Term) -> Term:
+    """State that a claim holds for all ranks from `low` on, or has a counterexample of least rank."""
+    rank, earlier = variables[0], {x: terms.variable(x.sort) for x in variables}
+    claim = implies(le(low, rank), claim)
+    before = forall([*earlier.values()], or_(le(rank, earlier[rank]), terms.renamed(claim, earlier)))
+    return or_(forall(variables, claim), exists(variables, and_(not_(claim), before)))

@@ -1,0 +1,209 @@
+"""Sums over finite sets, and the laws that relate the sums in a query. A cardinality is a sum of ones.
+
+A sum is an uninterpreted function. Every law is an instance of one theorem: a finite sum of numbers that are not
+negative is at least zero, and at least each of them. It is applied to differences of sums, element by element, after
+the few elements that an action changes are taken out. Each law has the premise that its sets are finite.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Collection, Iterable, Iterator, Mapping, Sequence
+from dataclasses import dataclass, replace
+from functools import cached_property, reduce
+from itertools import combinations, combinations_with_replacement, islice, permutations, product
+
+from . import sets, terms
+from .terms import FALSE, INT, TRUE, Term, and_, arithmetic, eq, forall, implies, ite, le, literal, not_, or_
+from .values import Branch, Set, is_finite, unknown
+
+ZERO, ONE = literal(0), literal(1)
+MAX_POINTS = 8
+"""The most elements that one law treats separately."""
+MAX_LAWS = 100
+"""The most laws that a query gets for one sort of element. Those about few sums come first."""
+
+Point = tuple[Term, ...]
+"""An element, given by its scalar components."""
+
+
+def total(summands: Sequence[Term]) -> Term:
+    return reduce(lambda a, b: arithmetic("+", a, b), summands) if summands else ZERO
+
+
+def varies(term: Term) -> bool:
+    return term.reads_state or bool(term.free)
+
+
+def addend(result: Term, rest: Term) -> Term | None:
+    """Return w if `result` has the form `rest + w` and w does not mention `rest`. Otherwise return None."""
+    if result is rest:
+        return ZERO
+    found = None
+    if result.is_a("ite"):
+        then, otherwise = (addend(arm, rest) for arm in result.args[1:])
+        found = then and otherwise and ite(result.args[0], then, otherwise)
+    elif result.is_a("+") or result.is_a("-"):
+        left, right = result.args
+        if result.is_a("+") and rest in terms.subterms(right):
+            left, right = right, left
+        if part := addend(left, rest):
+            found = right if part is ZERO and result.is_a("+") else arithmetic(result.name, part, right)
+    return None if found is None or rest in terms.subterms(found) else found
+
+
+@dataclass(frozen=True)
+class Sum:
+    """If `finite` holds, `value` is the sum of `weight` over the values of `variables` that satisfy `member`."""
+
+    value: Term
+    variables: Point
+    member: Term
+    weight: Term
+    finite: Term
+
+    def substituted(self, names: Mapping[Term, Term]) -> Sum:
+        parts = (self.value, self.member, self.weight, self.finite)
+        value, *others = (terms.substitute(part, names) for part in parts)
+        return Sum(value, self.variables, *others)
+
+    @cached_property
+    def free(self) -> Point:
+        return terms.unique((*self.value.free, *self.finite.free))
+
+    @cached_property
+    def boundaries(self) -> list[tuple[Term, Term]]:
+        """The pairs of a variable and a term with which it is compared, apart from constant bounds."""
+        atoms = (one for one in terms.subterms(self.member, self.weight) if one.is_a("=") or one.is_a("<="))
+        return [
+            (x, other)
+            for atom in atoms
+            for x, other in (atom.args, atom.args[::-1])
+            if x in self.variables and set(other.free) <= set(self.free) and (atom.is_a("=") or varies(other))
+        ]
+
+
+def _canonical(value: Term, summands: Branch, finite: Term) -> Sum:
+    """Describe the sum of a branch's elements, with the variables that all sums of its sorts have."""
+    assert isinstance(summands.element, Term)
+    names = {x: terms.variable(x.sort, f"summed {i}") for i, x in enumerate(summands.variables)}
+    member, weight = (terms.renamed(part, names) for part in (summands.guard, summands.element))
+    return Sum(value, tuple(names.values()), member, weight, finite)
+
+
+class Sums:
+    """Names the sums of one proof, and states laws about them."""
+
+    def __init__(self) -> None:
+        self._defined: dict[str, Sum] = {}
+        self._intervals: dict[Term, Sum] = {}
+        self._found: dict[Term, list[Term]] = {}
+
+    def define(self, elements: Set, summands: Branch) -> Term:
+        """Return the sum of a branch's element over all values of its variables, which number `elements`."""
+        if summands.guard is FALSE:
+            return ZERO
+        value = unknown("size", Set((summands,))).term(INT)
+        new = _canonical(value, summands, is_finite(elements))
+        if value.name not in self._defined or new.finite is TRUE:
+            self._defined[value.name] = new
+        return value
+
+    def interval(self, low: Term, high: Term) -> Set:
+        """Translate `low..high`, and note it as a set with which others can be compared."""
+        elements = sets.interval(low, high)
+        one = _canonical(sets.width(low, high), replace(elements.branches[0], element=ONE), TRUE)
+        if not one.free:
+            self._intervals.setdefault(one.member, one)
+        return elements
+
+    def within(self, formulas: Iterable[Term]) -> list[Sum]:
+        """List the sums that occur in the formulas. Their arguments may contain variables that a formula binds."""
+        found: list[Term] = []
+        for formula in formulas if self._defined else ():
+            if formula not in self._found:
+                symbols = (one for one in terms.subterms(formula) if one.is_uninterpreted)
+                self._found[formula] = [one for one in symbols if one.name in self._defined]
+            found += self._found[formula]
+        free = {x for formula in formulas for x in formula.free}
+        return [*dict.fromkeys(self._instance(term, free) for term in terms.unique(found))]
+
+    def _instance(self, term: Term, free: Collection[Term]) -> Sum:
+        bound = (x for x in term.free if x not in free)
+        term = terms.substitute(term, {x: terms.variable(x.sort, f"argument {i}") for i, x in enumerate(bound)})
+        defined = self._defined[term.name]
+        return defined.substituted(dict(zip(defined.value.args, term.args, strict=True)))
+
+    def laws(self, found: Sequence[Sum], free: Collection[Term]) -> Iterator[tuple[Term, int]]:
+        """Yield laws about sums, each with the number of sums that it relates. The variables `free` are constants."""
+        for variables in dict.fromkeys(one.variables for one in found):
+            group = [one for one in found if one.variables == variables]
+            group += self._intervals_around(group)
+            for smaller, larger in islice(_comparisons(group, lambda one: set(one.free) <= set(free)), MAX_LAWS):
+                yield _law(smaller, larger, free), len(smaller) + len(larger)
+
+    def _intervals_around(self, group: Sequence[Sum]) -> Iterator[Sum]:
+        """Yield the intervals that are constant, or that one of the sums filters."""
+        for interval in self._intervals.values():
+            bounds = set(terms.operands("and", interval.member))
+            is_filtered = any(bounds <= set(terms.operands("and", one.member)) for one in group)
+            if interval.variables == group[0].variables and (is_filtered or not varies(interval.value)):
+                yield interval
+
+
+def _comparisons(group: Sequence[Sum], is_ground: Callable[[Sum], bool]) -> Iterator[tuple[list[Sum], list[Sum]]]:
+    """Yield the sums on the smaller and on the larger side of each inequality that is worth stating."""
+    opaque = [one for one in group if one.value.is_uninterpreted]
+    for one in opaque:
+        yield from (([], [one]), ([one], []))
+    yield from (([a], [b]) for a, b in permutations(group, 2) if a in opaque or b in opaque)
+    yield from (([a], [a]) for a in opaque if not is_ground(a))
+    pairs = [[a, b] for a, b in combinations_with_replacement(opaque, 2) if a is not b or not is_ground(a)]
+    constant = [one for one in group if not varies(one.value)]
+    for wholes in (*zip(constant), *combinations(constant, 2), *((one,) for one in group if varies(one.value))):
+        for parts in pairs:
+            if len({one.weight for one in (*wholes, *parts)}) == 1 and not any(one in parts for one in wholes):
+                yield parts, [*wholes]
+                if len(wholes) == 1:
+                    yield [*wholes], parts
+
+
+def _law(smaller: Sequence[Sum], larger: Sequence[Sum], free: Collection[Term]) -> Term:
+    """State that an inequality between sums holds if it holds for each element, with a few exceptions."""
+    group = [
+        one.substituted({x: terms.variable(x.sort) for x in one.free if x not in free}) for one in (*smaller, *larger)
+    ]
+    signed = [("-" if i < len(smaller) else "+", one) for i, one in enumerate(group)]
+    variables, points = group[0].variables, _points(group)
+
+    def is_other(point: Point, others: Sequence[Point]) -> Term:
+        return not_(or_(*(and_(*map(eq, point, other)) for other in others)))
+
+    def excess(result: Callable[[Term], Term], done: int = 0, so_far: Term = ZERO) -> Term:
+        """Apply `result` to what one element adds to the difference, for each case of its membership."""
+        if done == len(signed):
+            return result(so_far)
+        sign, one = signed[done]
+        inside = excess(result, done + 1, arithmetic(sign, so_far, one.weight))
+        return ite(one.member, inside, excess(result, done + 1, so_far))
+
+    rest = reduce(lambda so_far, item: arithmetic(item[0], so_far, item[1].value), signed, ZERO)
+    for i, point in enumerate(points):
+        share = terms.substitute(excess(lambda term: term), dict(zip(variables, point, strict=True)))
+        rest = arithmetic("-", rest, ite(is_other(point, points[:i]), share, ZERO))
+
+    def elsewhere(test: Callable[[Term], Term]) -> Term:
+        return forall(variables, implies(is_other(variables, points), excess(test)))
+
+    def is_covered(share: Term) -> Term:
+        return TRUE if le(share, ZERO) is TRUE else le(share, rest)
+
+    premise = and_(*(one.finite for one in group), elsewhere(lambda share: le(ZERO, share)))
+    law = implies(premise, and_(le(ZERO, rest), elsewhere(is_covered) if len(group) <= 2 else TRUE))
+    return forall([x for x in law.free if x not in free], law)
+
+
+def _points(group: Sequence[Sum]) -> list[Point]:
+    """List the elements at which the sums are likely to differ. Any list would be sound."""
+    pairs = dict.fromkeys(pair for one in group for pair in one.boundaries)
+    columns = ([term for y, term in pairs if y is x] for x in group[0].variables)
+    return [*islice(product(*columns), MAX_POINTS)]

@@ -1,0 +1,140 @@
+"""Tests the laws for sizes, sums, library operators and recursion, without the checks that follow a proof.
+
+In a claim, `«a|b»` stands for a true version with a, and for a false or undefined one with b. The interpreter confirms
+which is which, and the prover must prove exactly the true ones.
+"""
+
+import re
+
+import comitia
+import pytest
+from comitia.checker.symbolic.anysize.proof import prove_for_any_size
+from comitia.checker.symbolic.results import Answer
+from comitia.checker.symbolic.solver import SolverOptions
+from comitia.checker.targets.catalog import Settings, find_target
+from comitia.checker.targets.loading import load_problem
+
+MODULE = r"""---- MODULE Claim ----
+EXTENDS Integers, SequencesExt
+CONSTANTS Node, N
+ASSUME N \in Nat
+VARIABLES A, B, S, T, s, k
+RECURSIVE Triangle(_), From(_, _), Total(_), Weight(_, _), Least(_), Even(_), Odd(_), Copies(_, _), Listed(_)
+RECURSIVE Drain(_, _)
+Triangle(n) == IF n = 0 THEN 0 ELSE n + Triangle(n - 1)
+From(q, i) == IF i > Len(q) THEN 0 ELSE q[i] + From(q, i + 1)
+Total(q) == IF q = <<>> THEN 0 ELSE Head(q) + Total(Tail(q))
+Weight(f, X) == IF X = {} THEN 0 ELSE LET x == CHOOSE x \in X : TRUE IN f[x] + Weight(f, X \ {x})
+Least(X) == IF X = {} THEN N ELSE LET x == CHOOSE x \in X : TRUE r == Least(X \ {x}) IN IF x < r THEN x ELSE r
+Even(n) == IF n = 0 THEN TRUE ELSE Odd(n - 1)
+Odd(n) == IF n = 0 THEN FALSE ELSE Even(n - 1)
+Copies(x, n) == IF n = 0 THEN <<>> ELSE Append(Copies(x, n - 1), x)
+Listed(X) == IF X = {} THEN <<>> ELSE LET x == CHOOSE x \in X : TRUE IN Append(Listed(X \ {x}), x)
+Drain(sum, n) == IF n = 0 THEN sum ELSE Drain(sum + 2, n - 1)
+Fib[n \in Nat] == IF n < 2 THEN n ELSE Fib[n - 1] + Fib[n - 2]
+Within(X, m) == LET all[n \in Nat] == n = 0 \/ (n \in X /\ all[n - 1]) IN all[m]
+Size(X) == Cardinality(X)
+Init == %s
+Next == UNCHANGED <<A, B, S, T, s, k>>
+TypeOK == A \subseteq Node /\ B \subseteq Node /\ S \subseteq 1..N /\ T \subseteq 1..N /\ s \in Seq(Nat) /\ k \in Nat
+Claim == %s
+===="""
+RESOURCES = {True: SolverOptions().resources, False: 40_000_000}
+"""The limits for true and for false claims. A false claim uses up its limit."""
+SAMPLES = {
+    **dict.fromkeys("AB", ("SUBSET Node", "{}")),
+    **dict.fromkeys("ST", ("SUBSET (1..N)", "{}")),
+    "s": ("SeqOf(0..2, 3)", "<<>>"),
+    "k": ("0..4", "0"),
+}
+SIZES = [
+    r"«k \notin S|TRUE» => Size(S \cup {k}) = Size(S) + 1",
+    r"Size(S) «<=|<» N",
+    r"Size(k..1) = IF k > «2|3» THEN 0 ELSE 2 - k",
+    r"Size({k, 1, 2}) = IF k \in «1..2|{1}» THEN 2 ELSE 3",
+    r"Size(S) >= N «|- 1» => S = 1..N",
+    r"Size(S) + Size(T) «>|>=» N => S \cap T # {}",
+    r"Size((1..N) \ S) = N - Size(«S|T»)",
+    r'Size(S \X {"a"«|, "b"»}) = Size(S)',
+    r"Size({i «+ 0|\div 2» : i \in S}) = Size(S)",
+    r"A \subseteq B => Size(A) «<=|<» Size(B)",
+    r"Size(A) «<=|<» Size(Node)",
+    r"\A n \in Node : Size(A) «<|<=» N - 1 => Size(A \cup {n}) <= N - 1",
+    r"k = Size(A) /\ 2 * k «>|>=» Size(Node) /\ 2 * Size(B) >= Size(Node) => A \cap B # {}",
+    r"Size(Node) = «2|4» => \A a, b, c \in Node : a = b \/ a = c \/ b = c",
+    r"\A n \in Node : 2 * Size(A \ {n}) + 2 > Size(Node) /\ 2 * Size(B) >= Size(Node) => A \cap B # {} «\/ n \in B|»",
+    r"LET X == {i \in «0..N|Nat» : i > 0} IN Size(X \cup {0}) = Size(X) + 1",
+]
+LIBRARY = [
+    r"IsPrefix(s, «Append(s, k)|Cons(k, s)»)",
+    r"«s # <<>>|TRUE» => Last(s) = Head(Reverse(s))",
+    r"Contains(s, k) <=> k \in «ToSet(s)|DOMAIN s»",
+    r"k \in «1|0»..Len(s) + 1 => Len(InsertAt(s, k, 0)) = Len(s) + 1",
+    r"IsSorted(s, «<|<=») => IsInjective(s)",
+    r"\A p \in Prefixes(s) : Len(Zip(p, s)) = Len(«p|s»)",
+    r"«1|2» \notin Range(ReplaceAll(s, 1, 2))",
+    r"Range(Remove(s, k)) = Range(s) «\ {k}|»",
+    r"IsSorted(s, «<|<=») => IsSorted(SelectSeq(s, LAMBDA x : x > k), <)",
+    r"Len(SelectSeq(s, LAMBDA x : x > k)) = Quantify(DOMAIN s, LAMBDA i : s[i] «>|>=» k)",
+    r"(k :> 1 @@ 2 :> 3)[2] = IF k = 2 THEN «1|3» ELSE 3",
+    r"«k \notin S|TRUE» => SumSet(S \cup {k}) = SumSet(S) + k",
+    r"S \subseteq T => MapThenSumSet(LAMBDA i : i - «1|2», S) <= MapThenSumSet(LAMBDA i : i - «1|2», T)",
+    r"k \in DOMAIN s => SumFunction([s EXCEPT ![k] = «@ + |»1]) = FoldSeq(+, 1, s)",
+    r"FoldLeft(+, 0, Append(s, k)) = FoldRight(«+|-», s, k)",
+    r"ReduceSet(LAMBDA i, r : «r - i|i - r», S, 0) <= 0",
+    r"SumFunctionOnSet(s, S «\cap DOMAIN s|») >= 0",
+    r"SumSet(«0..N|Nat») >= 0",
+    r'\A m \in [t : {"a", "b"}] \cup [t : {"c"}, n : S] : m.t = «"c"|"b"» => ~(m.n = 0)',
+]
+RECURSION = [
+    r"Triangle(k + 1) = Triangle(k) + k «+ 1|»",
+    r"Triangle(k «|- 1») >= 0",
+    r"Triangle(3) = «6|7»",
+    r"From(s, «1|0») \in Nat",
+    r"Total(s) >= 0 /\ Total(Append(s, k)) = Total(s) + «k|1»",
+    r"s # <<>> => Total(s) = Total(Tail(s)) + «Head|Last»(s)",
+    r"S \subseteq DOMAIN s => \A i \in S : s[i] «<=|<» Weight(s, S)",
+    r"Least(S) \in S «\cup {N}|» /\ \A i \in S : Least(S) <= i",
+    r"Even(k) = Even(k + «2|1»)",
+    r"Last(Copies(N, k «+ 1|»)) = N",
+    r"Listed(A) \in Seq(«Node|B»)",
+    r"Drain(k, 2) = k + «4|2»",
+    r"Fib[k + 2] «>=|>» Fib[k + 1]",
+    r"Within(S, k) => Within(S «\cup|\cap» T, k)",
+    r"LET f[i \in «0|1»..N] == IF i = 0 THEN 0 ELSE f[i - 1] IN f \in [DOMAIN f -> Nat]",
+    r"LET RECURSIVE F(_) F(n) == IF n = 0 THEN 0 ELSE F(n «- 1|») + 1 IN F(k) >= 0",
+    r"LET RECURSIVE F(_) F(n) == IF n «<=|=» 0 THEN 0 ELSE F(n - 2) IN F(k) \in Int",
+    r"LET RECURSIVE F(_) F(X) == IF X = {} THEN 0 ELSE F(X \ {«Max(X)|1»}) IN F(S) = 0",
+    r"LET RECURSIVE F(_) F(n) == IF n = 0 THEN 0 ELSE 6 \div (n «+|-» 1) + F(n - 1) IN F(k + 2) \in Int",
+    r"Least(«0..N|Nat») = 0",
+    # These calls are never made, but their equations would be contradictory.
+    r"LET RECURSIVE F(_) F(n) == IF n = 0 THEN 0 ELSE F(IF n < 0 THEN n ELSE n - 1) + 1 IN"
+    r" (k < 0 => F(-1) = 0) /\ k >= «0|1»",
+    r"(k < 0 => Least(Int) = 0 /\ Size(Nat) = 0 /\ SumSet(Nat) = 0) /\ k >= «0|1»",
+]
+
+
+def written(folder, claim, is_sampled):
+    """Write the module. If `is_sampled`, its initial states give the variables of the claim all their small values."""
+    used = re.findall(r"\w+", claim) if is_sampled else ()
+    init = (rf"{x} \in {small}" if x in used else f"{x} = {one}" for x, (small, one) in SAMPLES.items())
+    config = "CONSTANTS Node = {a, b, c, d} N = 4 INIT Init NEXT Next INVARIANTS TypeOK Claim"
+    (folder / "Claim.cfg").write_text(config, encoding="utf-8")
+    (folder / "Claim.tla").write_text(MODULE % (r" /\ ".join(init), claim), encoding="utf-8")
+    return folder / "Claim.tla"
+
+
+def is_proved(module, resources):
+    problem = load_problem(find_target(str(module), None, (), Settings()))
+    invariant, *implied = problem.invariants
+    proof = prove_for_any_size(problem, invariant, implies=implied, options=SolverOptions(resources=resources))
+    return proof.answer is Answer.PROVED and not proof.generality.abstracted
+
+
+@pytest.mark.slow(quick=2)
+@pytest.mark.parametrize("claim", SIZES + LIBRARY + RECURSION)
+def test_only_the_true_version_is_proved(tmp_path, claim):
+    for group, is_true in ((r"\1", True), (r"\2", False)):
+        version = re.sub(r"«(.*?)\|(.*?)»", group, claim)
+        assert bool(comitia.check(written(tmp_path, version, True), engine="interpreted")) == is_true, version
+        assert is_proved(written(tmp_path, version, False), RESOURCES[is_true]) == is_true, version
