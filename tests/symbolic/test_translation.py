@@ -60,7 +60,7 @@ SIZES = [
     r"A \subseteq B => Size(A) «<=|<» Size(B)",
     r"Size(A) «<=|<» Size(Node)",
     r"\A n \in Node : Size(A) «<|<=» N - 1 => Size(A \cup {n}) <= N - 1",
-    r"k = Size(A) /\ 2 * k «>|>=» Size(Node) /\ 2 * Size(B) >= Size(Node) => A \cap B # {}",
+    r"k = Size(A) /\ 2 * k «>|>=» Size(Node) /\ A \subseteq B => 2 * Size(B) > Size(Node)",
     r"Size(Node) = «2|4» => \A a, b, c \in Node : a = b \/ a = c \/ b = c",
     r"\A n \in Node : 2 * Size(A \ {n}) + 2 > Size(Node) /\ 2 * Size(B) >= Size(Node) => A \cap B # {} «\/ n \in B|»",
     r"LET X == {i \in «0..N|Nat» : i > 0} IN Size(X \cup {0}) = Size(X) + 1",

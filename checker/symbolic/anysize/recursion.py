@@ -21,6 +21,7 @@ from ....model.semantics import ir
 from ....model.semantics.names import Name, referent
 from ....model.source import Span
 from . import sequences, sets, terms, values
+from .constants import mentioned
 from .context import Argument, Context, Hook, Requirement
 from .shapes import Shape, Untranslatable, any_value, joined, shape_of
 from .sums import ONE, ZERO, addend
@@ -112,7 +113,10 @@ class Recursion:
     def call(self, definition: ir.Definition, call: ir.Call, context: Context, branches: bool) -> Value:
         """Translate a call of a RECURSIVE operator."""
         given = {param: Argument(arg, context.names) for param, arg in zip(definition.params, call.args, strict=True)}
-        changed = set(_changed_parameters(definition, definition.body))
+        used = (definition, *mentioned(self._translator.problem, [definition.body]))
+        changed = {
+            x for one in used if isinstance(one, ir.Definition) for x in _changed_parameters(definition, one.body)
+        }
 
         def operands(expr: ir.Expr, inner: Context) -> Iterator[Value]:
             assert isinstance(expr, ir.Call)

@@ -71,11 +71,11 @@ class Sum:
         return terms.unique((*self.value.free, *self.finite.free))
 
     @cached_property
-    def boundaries(self) -> list[tuple[Term, Term]]:
-        """The pairs of a variable and a term with which it is compared, apart from constant bounds."""
+    def boundaries(self) -> list[tuple[Term, Term, Term]]:
+        """Each comparison of a variable, apart from constant bounds, with the variable and the other side."""
         atoms = (one for one in terms.subterms(self.member, self.weight) if one.is_a("=") or one.is_a("<="))
         return [
-            (x, other)
+            (atom, x, other)
             for atom in atoms
             for x, other in (atom.args, atom.args[::-1])
             if x in self.variables and set(other.free) <= set(self.free) and (atom.is_a("=") or varies(other))
@@ -155,7 +155,7 @@ def _comparisons(group: Sequence[Sum], is_ground: Callable[[Sum], bool]) -> Iter
     opaque = [one for one in group if one.value.is_uninterpreted]
     for one in opaque:
         yield from (([], [one]), ([one], []))
-    yield from (([a], [b]) for a, b in permutations(group, 2) if a in opaque or b in opaque)
+    yield from (([a], [b]) for a, b in permutations(group, 2) if (a in opaque or b in opaque) and _are_alike(a, b))
     yield from (([a], [a]) for a in opaque if not is_ground(a))
     pairs = [[a, b] for a, b in combinations_with_replacement(opaque, 2) if a is not b or not is_ground(a)]
     constant = [one for one in group if not varies(one.value)]
@@ -165,6 +165,14 @@ def _comparisons(group: Sequence[Sum], is_ground: Callable[[Sum], bool]) -> Iter
                 yield parts, [*wholes]
                 if len(wholes) == 1:
                     yield [*wholes], parts
+
+
+def _are_alike(a: Sum, b: Sum) -> bool:
+    """Test whether two sums have the same set, or weights that are equal or share a function."""
+    first, second = (
+        {part.name for part in terms.subterms(one.weight) if part.is_uninterpreted and part.args} for one in (a, b)
+    )
+    return a.member is b.member or first == second or not first.isdisjoint(second)
 
 
 def _law(smaller: Sequence[Sum], larger: Sequence[Sum], free: Collection[Term]) -> Term:
@@ -199,11 +207,13 @@ def _law(smaller: Sequence[Sum], larger: Sequence[Sum], free: Collection[Term]) 
 
     premise = and_(*(one.finite for one in group), elsewhere(lambda share: le(ZERO, share)))
     law = implies(premise, and_(le(ZERO, rest), elsewhere(is_covered) if len(group) <= 2 else TRUE))
-    return forall([x for x in law.free if x not in free], law)
+    return terms.deferred(forall([x for x in law.free if x not in free], law))
 
 
 def _points(group: Sequence[Sum]) -> list[Point]:
     """List the elements at which the sums are likely to differ. Any list would be sound."""
-    pairs = dict.fromkeys(pair for one in group for pair in one.boundaries)
-    columns = ([term for y, term in pairs if y is x] for x in group[0].variables)
+    found = [boundary for one in group for boundary in one.boundaries]
+    if len(group[0].variables) == 1 < len(group):
+        found = [boundary for boundary in found if not all(boundary in one.boundaries for one in group)]
+    columns = (terms.unique(term for _, y, term in found if y is x) for x in group[0].variables)
     return [*islice(product(*columns), MAX_POINTS)]

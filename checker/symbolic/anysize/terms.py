@@ -251,6 +251,13 @@ def forall(variables: Sequence[Term], body: Term) -> Term:
     return not_(exists(variables, not_(body)))
 
 
+def deferred(formula: Term) -> Term:
+    """Wrap a formula in a vacuous quantifier, so that the search adds it only once a model violates it."""
+    if formula.is_a("forall") or formula is TRUE:
+        return formula
+    return _term(Kind.QUANTIFIER, "forall", BOOL, (variable("unit", f"bound {formula.height} 0"), formula))
+
+
 def opened(quantifier: Term) -> tuple[tuple[Term, ...], Term]:
     """Return fresh variables for those that a quantifier binds, and its body in terms of them."""
     names = {x: variable(x.sort) for x in quantifier.args[:-1]}
