@@ -52,6 +52,7 @@ SIZES = [
     r"Size(S) «<=|<» N",
     r"Size(k..1) = IF k > «2|3» THEN 0 ELSE 2 - k",
     r"Size({k, 1, 2}) = IF k \in «1..2|{1}» THEN 2 ELSE 3",
+    r"S «=|\subseteq» 1..k => Size(S) = k",
     r"Size(S) >= N «|- 1» => S = 1..N",
     r"Size(S) + Size(T) «>|>=» N => S \cap T # {}",
     r"Size((1..N) \ S) = N - Size(«S|T»)",
@@ -83,6 +84,8 @@ LIBRARY = [
     r"FoldLeft(+, 0, Append(s, k)) = FoldRight(«+|-», s, k)",
     r"ReduceSet(LAMBDA i, r : «r - i|i - r», S, 0) <= 0",
     r"SumFunctionOnSet(s, S «\cap DOMAIN s|») >= 0",
+    r"[n \in A |-> k :> 1] \in UNION {[D -> UNION {[E -> {1}] : E \in SUBSET (k..«k|N»)}] : D \in SUBSET A}",
+    r"\A f \in UNION {[D -> {0, 1}] : D \in SUBSET S} : DOMAIN f «\subseteq|=» S /\ 2 \notin Range(f)",
     r"SumSet(«0..N|Nat») >= 0",
     r'\A m \in [t : {"a", "b"}] \cup [t : {"c"}, n : S] : m.t = «"c"|"b"» => ~(m.n = 0)',
 ]
@@ -132,6 +135,7 @@ def is_proved(module, resources):
 
 
 @pytest.mark.slow(quick=2)
+@pytest.mark.sampled(2)
 @pytest.mark.parametrize("claim", SIZES + LIBRARY + RECURSION)
 def test_only_the_true_version_is_proved(tmp_path, claim):
     for group, is_true in ((r"\1", True), (r"\2", False)):

@@ -187,7 +187,7 @@ class Counting:
         # Constant sizes of sets of model values need no more than their Venn diagram.
         kinds = {one.variables for one in found if varies(one.value) or one.value not in self._sizes}
         found = [one for one in found if one.variables in kinds]
-        laws = {law: 0 if count <= 2 else count - 1 for law, count in self.sums.laws(found, free)}
+        laws = dict(self.sums.laws(found, formulas, free))
         for one, threshold in product(found, self._thresholds):
             if [x.sort for x in one.variables] == [threshold.sort]:
                 one = one.substituted({one.variables[0]: _element(threshold.sort)})

@@ -146,7 +146,7 @@ OPERATORS: dict[str, Callable[[Call], Value]] = {
     r"\geq": _comparison(is_reversed=True, is_negated=False),
     ">": _comparison(is_reversed=False, is_negated=True),
     "<": _comparison(is_reversed=True, is_negated=True),
-    "..": lambda c: c.integers(c.counting.sums.interval),
+    "..": lambda c: c.integers(sets.interval),
     "IsFiniteSet": lambda c: values.is_finite(c.set(0)),
     "Cardinality": _cardinality,
     ":>": lambda c: values.Function(values.enumeration(c.args[:1]), (values.Branch((), TRUE, tuple_of(*c.args)),)),

@@ -20,6 +20,7 @@ from .values import (
     as_set,
     choice,
     contains,
+    domain_of,
     for_all,
     has_domain,
     is_a,
@@ -199,6 +200,21 @@ def functions(domain: Set, results: Set) -> Set:
 
     finite = and_(is_finite(domain), is_finite(results))
     return numbered(unknown("functions", domain, results), finite, test, pick_function)
+
+
+def partial_functions(domains: Set, results: Set) -> Set:
+    r"""Translate `UNION {[D -> results] : D \in domains}`."""
+
+    def pick_function(source: Unknown) -> Value:
+        return pick(functions(as_set(pick(domains, source.part("domain"))), results), source)
+
+    def test(value: Value) -> Term:
+        domain = domain_of(value)
+        in_range = for_all(domain, lambda x: contains(results, apply(value, x)))
+        return and_(is_a("function", value), contains(domains, domain), in_range)
+
+    finite = and_(is_finite(flattened(domains)), is_finite(results))
+    return numbered(unknown("partial functions", domains, results), finite, test, pick_function)
 
 
 def numbered(

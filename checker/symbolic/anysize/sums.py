@@ -10,7 +10,7 @@ from __future__ import annotations
 from collections.abc import Callable, Collection, Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, replace
 from functools import cached_property, reduce
-from itertools import combinations, combinations_with_replacement, islice, permutations, product
+from itertools import combinations, combinations_with_replacement, islice, pairwise, permutations, product
 
 from . import sets, terms
 from .terms import FALSE, INT, TRUE, Term, and_, arithmetic, eq, forall, implies, ite, le, literal, not_, or_
@@ -19,6 +19,8 @@ from .values import Branch, Set, is_finite, unknown
 ZERO, ONE = literal(0), literal(1)
 MAX_POINTS = 8
 """The most elements that one law treats separately."""
+MAX_COMPARED = 4
+"""Among more sums than this, one that is an update of another is compared with no third."""
 MAX_LAWS = 100
 """The most laws that a query gets for one sort of element. Those about few sums come first."""
 
@@ -90,12 +92,16 @@ def _canonical(value: Term, summands: Branch, finite: Term) -> Sum:
     return Sum(value, tuple(names.values()), member, weight, finite)
 
 
+def _standard_names(term: Term, free: Collection[Term]) -> dict[Term, Term]:
+    """Rename the variables that are bound where a term occurs."""
+    return {x: terms.variable(x.sort, f"argument {i}") for i, x in enumerate(x for x in term.free if x not in free)}
+
+
 class Sums:
     """Names the sums of one proof, and states laws about them."""
 
     def __init__(self) -> None:
         self._defined: dict[str, Sum] = {}
-        self._intervals: dict[Term, Sum] = {}
         self._found: dict[Term, list[Term]] = {}
 
     def define(self, elements: Set, summands: Branch) -> Term:
@@ -108,15 +114,7 @@ class Sums:
             self._defined[value.name] = new
         return value
 
-    def interval(self, low: Term, high: Term) -> Set:
-        """Translate `low..high`, and note it as a set with which others can be compared."""
-        elements = sets.interval(low, high)
-        one = _canonical(sets.width(low, high), replace(elements.branches[0], element=ONE), TRUE)
-        if not one.free:
-            self._intervals.setdefault(one.member, one)
-        return elements
-
-    def within(self, formulas: Iterable[Term]) -> list[Sum]:
+    def within(self, formulas: Collection[Term]) -> list[Sum]:
         """List the sums that occur in the formulas. Their arguments may contain variables that a formula binds."""
         found: list[Term] = []
         for formula in formulas if self._defined else ():
@@ -128,33 +126,53 @@ class Sums:
         return [*dict.fromkeys(self._instance(term, free) for term in terms.unique(found))]
 
     def _instance(self, term: Term, free: Collection[Term]) -> Sum:
-        bound = (x for x in term.free if x not in free)
-        term = terms.substitute(term, {x: terms.variable(x.sort, f"argument {i}") for i, x in enumerate(bound)})
+        term = terms.substitute(term, _standard_names(term, free))
         defined = self._defined[term.name]
         return defined.substituted(dict(zip(defined.value.args, term.args, strict=True)))
 
-    def laws(self, found: Sequence[Sum], free: Collection[Term]) -> Iterator[tuple[Term, int]]:
-        """Yield laws about sums, each with the number of sums that it relates. The variables `free` are constants."""
+    def laws(
+        self, found: Sequence[Sum], formulas: Iterable[Term], free: Collection[Term]
+    ) -> Iterator[tuple[Term, int]]:
+        """Yield laws about sums, each with its generation. The variables `free` are constants."""
+
+        def is_ground(one: Sum) -> bool:
+            return all(x in free for x in one.free)
+
         for variables in dict.fromkeys(one.variables for one in found):
             group = [one for one in found if one.variables == variables]
-            group += self._intervals_around(group)
-            for smaller, larger in islice(_comparisons(group, lambda one: set(one.free) <= set(free)), MAX_LAWS):
-                yield _law(smaller, larger, free), len(smaller) + len(larger)
+            representatives: list[Sum] = []
+            for one in group:
+                yield from ((_law([], [one], free), 0), (_law([one], [], free), 0))
+                if law := next(filter(None, (_update(old, one) for old in representatives)), None):
+                    yield forall([x for x in law.free if x not in free], law), 0
+                else:
+                    representatives.append(one)
+            compared = group if len(group) <= MAX_COMPARED else representatives
+            if [x.sort for x in variables] == [INT]:
+                intervals = dict.fromkeys(_intervals_in([*(one.member for one in group), *formulas], free))
+                compared = [*compared, *islice(intervals, MAX_COMPARED)]
+            for smaller, larger in islice(_comparisons(compared, is_ground), MAX_LAWS):
+                yield _law(smaller, larger, free), len(smaller) + len(larger) - 1
 
-    def _intervals_around(self, group: Sequence[Sum]) -> Iterator[Sum]:
-        """Yield the intervals that are constant, or that one of the sums filters."""
-        for interval in self._intervals.values():
-            bounds = set(terms.operands("and", interval.member))
-            is_filtered = any(bounds <= set(terms.operands("and", one.member)) for one in group)
-            if interval.variables == group[0].variables and (is_filtered or not varies(interval.value)):
-                yield interval
+
+def _intervals_in(formulas: Iterable[Term], free: Collection[Term]) -> Iterator[Sum]:
+    """Yield the intervals to which the formulas restrict a variable."""
+    for junction in (one for one in terms.subterms(*formulas) if one.is_a("and") or one.is_a("or")):
+        conjuncts = (junction if junction.is_a("and") else not_(junction)).args
+        for above, below in pairwise(conjuncts):
+            if below.is_a("<=") and (x := below.args[0]).kind is terms.Kind.VARIABLE:
+                row = Branch((x,), and_(above, below), x)
+                if (bounds := sets.bounds_of(Set((row,)))) and not any(end.height for end in bounds):
+                    names = _standard_names(and_(above, below), [*free, x])
+                    low, high = (terms.renamed(end, names) for end in bounds)
+                    yield _canonical(
+                        sets.width(low, high), replace(sets.interval(low, high).branches[0], element=ONE), TRUE
+                    )
 
 
 def _comparisons(group: Sequence[Sum], is_ground: Callable[[Sum], bool]) -> Iterator[tuple[list[Sum], list[Sum]]]:
     """Yield the sums on the smaller and on the larger side of each inequality that is worth stating."""
     opaque = [one for one in group if one.value.is_uninterpreted]
-    for one in opaque:
-        yield from (([], [one]), ([one], []))
     yield from (([a], [b]) for a, b in permutations(group, 2) if (a in opaque or b in opaque) and _are_alike(a, b))
     yield from (([a], [a]) for a in opaque if not is_ground(a))
     pairs = [[a, b] for a, b in combinations_with_replacement(opaque, 2) if a is not b or not is_ground(a)]
@@ -175,6 +193,32 @@ def _are_alike(a: Sum, b: Sum) -> bool:
     return a.member is b.member or first == second or not first.isdisjoint(second)
 
 
+def _is_other(point: Point, others: Sequence[Point]) -> Term:
+    return not_(or_(*(and_(*map(eq, point, other)) for other in others)))
+
+
+def _sum_at(points: Sequence[Point], variables: Point, share: Term) -> Term:
+    """Sum a term over some points, which may coincide."""
+    shares = (terms.substitute(share, dict(zip(variables, point, strict=True))) for point in points)
+    return total([ite(_is_other(points[i], points[:i]), one, ZERO) for i, one in enumerate(shares)])
+
+
+def _update(old: Sum, new: Sum) -> Term | None:
+    """Equate the rest of two sums that have the same text apart from a few elements. Otherwise return None."""
+    changes = {atom: (term,) for one in (old, new) for atom, _, term in one.boundaries if atom.is_a("=")}
+    if len(old.variables) != 1 or not changes:
+        return None
+    elsewhere, points = dict.fromkeys(changes, FALSE), [*dict.fromkeys(changes.values())]
+    before, after = ([terms.substitute(part, elsewhere) for part in (one.member, one.weight)] for one in (old, new))
+    if before != after:
+        return None
+    rests = (
+        arithmetic("-", one.value, _sum_at(points, one.variables, ite(one.member, one.weight, ZERO)))
+        for one in (old, new)
+    )
+    return implies(and_(old.finite, new.finite), eq(*rests))
+
+
 def _law(smaller: Sequence[Sum], larger: Sequence[Sum], free: Collection[Term]) -> Term:
     """State that an inequality between sums holds if it holds for each element, with a few exceptions."""
     group = [
@@ -182,9 +226,6 @@ def _law(smaller: Sequence[Sum], larger: Sequence[Sum], free: Collection[Term]) 
     ]
     signed = [("-" if i < len(smaller) else "+", one) for i, one in enumerate(group)]
     variables, points = group[0].variables, _points(group)
-
-    def is_other(point: Point, others: Sequence[Point]) -> Term:
-        return not_(or_(*(and_(*map(eq, point, other)) for other in others)))
 
     def excess(result: Callable[[Term], Term], done: int = 0, so_far: Term = ZERO) -> Term:
         """Apply `result` to what one element adds to the difference, for each case of its membership."""
@@ -195,12 +236,10 @@ def _law(smaller: Sequence[Sum], larger: Sequence[Sum], free: Collection[Term]) 
         return ite(one.member, inside, excess(result, done + 1, so_far))
 
     rest = reduce(lambda so_far, item: arithmetic(item[0], so_far, item[1].value), signed, ZERO)
-    for i, point in enumerate(points):
-        share = terms.substitute(excess(lambda term: term), dict(zip(variables, point, strict=True)))
-        rest = arithmetic("-", rest, ite(is_other(point, points[:i]), share, ZERO))
+    rest = arithmetic("-", rest, _sum_at(points, variables, excess(lambda term: term)))
 
     def elsewhere(test: Callable[[Term], Term]) -> Term:
-        return forall(variables, implies(is_other(variables, points), excess(test)))
+        return forall(variables, implies(_is_other(variables, points), excess(test)))
 
     def is_covered(share: Term) -> Term:
         return TRUE if le(share, ZERO) is TRUE else le(share, rest)
