@@ -134,10 +134,9 @@ Next == \E n \in Node : x' = [x EXCEPT ![n] = @ + 1] /\ ({guard})
     return folder / "Counters.tla"
 
 
-def test_a_size_that_is_no_threshold_is_listed_as_abstracted(election):
+def test_a_size_that_is_no_threshold_is_not_abstracted(election):
     proof = comitia.prove_inductive(election(threshold="Cardinality(n) % 2 = 0"), "TypeOK", any_size=True)
-    (abstracted,) = proof.details["any_size"]["abstracted"]
-    assert proof and abstracted.startswith("the size in `Cardinality(n) % 2 = 0` at ")
+    assert proof and proof.details["any_size"]["abstracted"] == []
 
 
 def test_an_open_obligation_is_named_and_a_kept_constant_closes_it(election):
