@@ -127,6 +127,8 @@ class Problem(Struct, frozen=False):
     workers: int = 1
     """The number of workers that TLCGet reports. Each has its own registers."""
     schema: MutantSchema | None = None
+    deadline: float | None = None
+    """The value of `time.monotonic()` at which the run ends, as after `TLCSet("exit", TRUE)`."""
 
     def resolve(self, target: object) -> object:
         """Follow the configuration's assignments and overrides from `target` to the final definition or value."""

@@ -129,6 +129,8 @@ class Simulation(Struct, eq=True):
     """True for TLC's `-generate`: a step with effects stops at its first successor."""
     needs_inside: bool = False
     """True if, as in TLC, a state is a deadlock unless one of its successors satisfies the constraints."""
+    draws_instances: bool = False
+    """True if, as in TLC, `Send(1)` and `Send(2)` are equally likely, however many successors each has."""
     share: int = ENDLESS
     """The number of behaviours after which the next of TLC's workers takes over, with its own registers."""
     actions: int = 0

@@ -115,6 +115,16 @@ class StopRequests:
             for number, handler in before.items():
                 signal.signal(number, handler)
 
+    def take_deadline(self) -> float | None:
+        """Cancel the time limit, and return the value of `time.monotonic()` at which it would have expired."""
+        seconds, _ = signal.setitimer(signal.ITIMER_REAL, 0)
+        return time.monotonic() + seconds if seconds else None
+
+    def interrupt_at(self, deadline: float | None) -> None:
+        """Restore the time limit that `take_deadline` has cancelled."""
+        if deadline is not None:
+            signal.setitimer(signal.ITIMER_REAL, max(POLL_SECONDS, deadline - time.monotonic()))
+
     def report(self) -> None:
         """Record that the search is over and its result is being printed.
 

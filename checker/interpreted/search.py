@@ -277,7 +277,7 @@ class Search(SearchRecord, frozen=False):
 
     def _expand_all(self, successors: Callable[..., None]) -> bool:
         """Expand states until the queue is empty. Return False if the search was stopped before that."""
-        while self.position < len(self.states) and not self.program.registers.is_exiting:
+        while self.position < len(self.states) and not self.program.registers.must_exit():
             if self._is_stopped():
                 if self.checkpoints is not None:
                     self.checkpoints.save(self, is_last=True)

@@ -7,7 +7,7 @@ model. The random choices of a behaviour depend only on the seed and on the beha
 the same in every engine and on every worker.
 
 If evaluation has effects, the unused successors would leave traces. So, as in TLC, the actions are then tried in random
-order until one has a successor inside the model (see `codegen.selection`).
+order until one has a successor inside the model (see `codegen.selection`). `comitia-tlc` always does so.
 """
 
 from __future__ import annotations
@@ -194,7 +194,7 @@ class RandomBehaviours(Struct, frozen=False):
         self.behaviour = [(initial, None)]
         registers, schedule = self.program.registers, self.program.registers.schedule
         schedule.taken, order = [], list(range(self.simulation.actions))
-        while len(self.behaviour) <= self.simulation.depth and not registers.is_exiting:
+        while len(self.behaviour) <= self.simulation.depth and not registers.must_exit():
             by_label = self._successors(self.behaviour[-1][0], successors, order)
             if not by_label:
                 break

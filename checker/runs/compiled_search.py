@@ -19,6 +19,7 @@ from ..compiled.external.ranks import JOINED, Resources
 from ..compiled.generate.unit import Unit
 from ..compiled.optimise.effects import Dependence
 from ..engine.interface import DEPTH_FIRST, Limits, Simulation
+from ..engine.interrupts import STOP_REQUESTS
 from ..interpreted.predicates import compile_predicates
 from ..interpreted.recording import state_graph
 from ..interpreted.reduction import Exact
@@ -105,8 +106,11 @@ class CompiledSearch:
                     answer = self._in_memory(stack.enter_context(child), search, unit, temporal, spilling)
                 if answer is None or answer.verdict == OUTGROWN:
                     outgrown = (child, answer) if child and answer else None
+                    STOP_REQUESTS.interrupt_at(run.problem.deadline)  # a search on disk does not read the clock
                     workers = self._worker_count(unit)
                     answer = spilling.search(executable, workers, search, limits, callbacks.answer, outgrown)
+            if answer.queue:
+                registers.must_exit()
             self._require_consistent(answer, search.stats)
             not_saved = [*(child.not_saved if child else ()), *spilling.not_saved]
             search.stats = self._stats(unit, answer, time.monotonic() - search.started)
@@ -179,7 +183,7 @@ class CompiledSearch:
             records_graph=run.records_graph,
             keeps_all_steps=run.needs_all_states or not is_pure,
             keeps_going=options.keep_going,
-            is_exiting=run.program.registers.is_exiting,
+            seconds_left=run.program.registers.seconds_left,
             fingerprint=options.fingerprint,
             memory=memory,
             answering=callbacks.answer,
@@ -319,7 +323,7 @@ class CompiledSearch:
                 share = (_started(total), simulation, run.problem.check_deadlock)
                 if spread is None:
                     answer = process.simulate(
-                        executable, workers, *share, progress, callbacks.answer, is_exiting=registers.is_exiting
+                        executable, workers, *share, progress, callbacks.answer, seconds_left=registers.seconds_left
                     )
                 else:
                     answer = spread.round(*share)
@@ -330,7 +334,7 @@ class CompiledSearch:
                 unit.add_hits(run.program.coverage.hits, answer.hits)
             registers.schedule.lengths = lengths
             registers.schedule.add_lengths(answer.lengths)
-            if answer.verdict != "incomplete" or _started(total) >= simulation.behaviours or registers.is_exiting:
+            if answer.verdict != "incomplete" or _started(total) >= simulation.behaviours or registers.must_exit():
                 break
         if answer.verdict == "nothing":
             raise nothing_to_simulate(run.problem)

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable
+from collections.abc import Callable, Iterator, Sequence
 
 from ...model import exit_codes
 from ...model.diagnostics import EvaluationError
@@ -13,7 +13,7 @@ from ...model.values.text import brief
 from ..interpreted.failures import constant_value
 from ..interpreted.program import Program
 from ..interpreted.search import SearchRecord
-from ..results.check_result import ActionReport, CheckResult, Verdict
+from ..results.check_result import ActionReport, CheckResult, Verdict, Violation
 from .errors import verdict_of
 
 
@@ -71,6 +71,15 @@ def _holds(program: Program, postcondition: NamedExpr) -> bool:
             "the postcondition is not a boolean", postcondition.span, expected="TRUE or FALSE", got=brief(value)
         )
     return value is TRUE
+
+
+def dropped_effects(program: Program, violations: Sequence[Violation]) -> Iterator[str]:
+    """Warn of the predicates with effects that `--continue` has stopped evaluating."""
+    violated, problem = {one.violated for one in violations}, program.problem
+    predicates = [*problem.invariants, *problem.initial_properties, *problem.action_properties]
+    for name in dict.fromkeys(one.name for one in predicates if program.analysis.facts(one.expr).impure):
+        if name in violated:
+            yield f"{name} was not evaluated after its reported violations, so any later output or TLCSet is missing"
 
 
 def action_report(name: str, search: SearchRecord) -> ActionReport:

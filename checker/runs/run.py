@@ -33,7 +33,7 @@ from ..results.check_result import UNNAMED_ACTION, CheckResult, Stats, Verdict, 
 from .errors import locate_failure, verdict_of
 from .growth import GrowthWatch
 from .plan import Plan
-from .results import action_report, with_display_states, with_possible, with_postconditions
+from .results import action_report, dropped_effects, with_display_states, with_possible, with_postconditions
 
 if TYPE_CHECKING:
     from ..interpreted.simulation import RandomBehaviours
@@ -185,16 +185,19 @@ class Run(OpenModel):
         return result
 
     def _scheduled(self, simulation: Simulation) -> Simulation:
-        """Arrange for a model with effects that its actions are tried one at a time."""
+        """Arrange that the actions are tried one at a time, on request or if the model has effects."""
         from ..compiled.optimise.effects import Dependence, dependence_of_search
 
-        if simulation.allows or self.problem.schema or dependence_of_search(self.program) is not Dependence.ORDER:
+        if simulation.allows or self.problem.schema:
+            return simulation
+        has_effects = dependence_of_search(self.program) is Dependence.ORDER
+        if not (has_effects or simulation.draws_instances):
             return simulation
         split, schedule = self.program.split_next(), self.program.registers.schedule
         if split is None or not split.actions:
             return simulation
-        schedule.split, schedule.generates = split, simulation.generates
-        return replace(simulation, actions=len(split.actions))
+        schedule.split, schedule.generates = split, simulation.generates and has_effects
+        return replace(simulation, actions=len(split.actions), generates=schedule.generates)
 
     def _choose_sampled_properties(self, is_compiled: bool) -> None:
         """Decide which temporal properties a simulation checks, and record the others as unchecked."""
@@ -390,7 +393,8 @@ class Run(OpenModel):
         result = with_postconditions(self.program, result)
         if is_cut and not violations:
             left = f"search with {stats.queue:,} of its states unexplored" if stats.queue else "simulation"
-            warnings = (*result.warnings, f'TLCSet("exit", TRUE) stopped the {left}')
+            cause = "the time limit" if registers.is_overdue else 'TLCSet("exit", TRUE)'
+            warnings = (*result.warnings, f"{cause} stopped the {left}")
             result = replace(result, warnings=warnings, has_exited=result.verdict is Verdict.PASS)
         is_unfinished = result.verdict is Verdict.PASS and (result.unchecked or is_cut)
         return replace(result, verdict=Verdict.INCOMPLETE) if is_unfinished else result
@@ -473,6 +477,8 @@ class Run(OpenModel):
         warnings = (*self.warnings, *self._warnings_about_no_states(verdict, stats))
         if verdict is Verdict.INCOMPLETE:
             warnings += self._growth.warnings(stats)
+        if self.options.keep_going:
+            warnings += tuple(dropped_effects(self.program, violations))
         if is_cut_short:
             warnings += ("the search stopped before the end, so more properties may be violated",)
         result = CheckResult(

@@ -12,6 +12,7 @@ from functools import cache
 
 from ...model.diagnostics import SpecError
 from ...model.values.core import Value
+from ..analysis.repeatable import unrepeatable_uses
 from ..interpreted.behaviours import recorded_behaviours
 from ..interpreted.failures import checked_program
 from ..interpreted.program import State
@@ -36,6 +37,9 @@ class SampledSteps:
         self._steps: dict[State, dict[tuple[State, State], int]] = {}
         """For each state: the action of each step, by its successor and by the state at which the graph goes on."""
         self._visited, self._batch = 0, FIRST_BATCH
+        uses = unrepeatable_uses(run.program, filter(None, [run.problem.next]))
+        self._may_merge = all("Random" in use.partition(" ")[0] for use in uses)
+        """False if a step depends on the behaviour before it, so that another behaviour may be unable to take it."""
         self._view: Callable[[State], Value] | None = None
         if (view := run.problem.view) is not None:
             if run.program.analysis.facts(view.expr).impure:
@@ -55,7 +59,7 @@ class SampledSteps:
                 self._steps.setdefault(state, {}).setdefault((successor, target), label)
             alike.append(successor)
         self._visited += len(behaviour)
-        return self._visited >= self._batch
+        return self._visited >= self._batch or not self._may_merge
 
     def check(self) -> Violation | None:
         if not self._initial:

@@ -118,7 +118,7 @@ def test_a_skipped_property_is_never_a_pass(tlc: Run, effect: str) -> None:
 def test_a_search_that_is_stopped_before_any_liveness_check_is_no_pass(tlc: Run) -> None:
     write_effect("TLCSet(1, x)")
     Path("E.tla").write_text(Path("E.tla").read_text().replace("x < 2", "x >= 0"))
-    code, text = tlc("-Dtlc2.TLC.stopAfter=1 E")
+    code, text = tlc("-Dtlc2.TLC.stopAfter=1 -checkpoint 30 E")
     assert code == 77 and "Live is not checked" in text
 
 
@@ -384,3 +384,34 @@ def test_the_launcher_runs_comitia_and_passes_other_tools_on(tlc: Run, tmp_path:
     CliRunner().invoke(comitia, ["vscode", "--folder", "a home"], env={"PATH": "a home/bin", "JAVA_HOME": ""})
     refused = launch("tlc2.REPL")
     assert refused.returncode == 1 and "does not replace tlc2.REPL" in refused.stderr
+
+
+def write_counter(body: str, config: str) -> None:
+    Path("C.tla").write_text(f"---- MODULE C ----\nEXTENDS Integers, Sequences, TLC, IOUtils\nVARIABLE x\n{body}\n====")
+    Path("C.cfg").write_text(f"INIT Init NEXT Next CHECK_DEADLOCK FALSE {config}")
+
+
+def test_steps_that_depend_on_their_behaviour_close_no_loop_with_another(tlc: Run) -> None:
+    body = r"""Init == x \in 0..1
+Next == x' = IF TLCGet("level") = 1 THEN 1 - x ELSE 2
+Live == <>[](x # 0) \/ <>[](x # 1)"""
+    write_counter(body, "PROPERTY Live")
+    assert tlc("C -simulate num=20 -depth 5 -seed 1")[0] == 0
+
+
+def test_continue_names_a_dropped_invariant_with_effects(tlc: Run) -> None:
+    write_counter("Init == x = 0 Next == x' = 1 Inv == ~PrintT(x) Pure == x < 0", "INVARIANT Pure Inv")
+    code, text = tlc("C -continue")
+    assert (code, re.findall(r"(\w+) was not evaluated", text)) == (12, ["Inv"])
+
+
+@pytest.mark.usefixtures("tlc")
+def test_resuming_notices_a_variable_whose_name_is_computed() -> None:
+    write_counter(r"""Init == x = 0 Next == x < atoi(IOEnv["MAX_" \o ToString(6 * 7)]) /\ x' = x + 1""", "")
+
+    def run(options: str, **env: str) -> int:
+        return CliRunner().invoke(comitia, f"check C.tla --engine interpreted {options}", env=env).exit_code
+
+    assert run("--checkpoint saved --max-states 5", MAX_42="9") == 3
+    assert run("--resume saved", MAX_42="2") == 255
+    assert run("--resume saved", MAX_42="9", UNRELATED="1") == 0

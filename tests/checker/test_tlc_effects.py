@@ -7,6 +7,7 @@ rebuilds a counterexample.
 from __future__ import annotations
 
 import sys
+import time
 from pathlib import Path
 from typing import NamedTuple
 
@@ -70,6 +71,25 @@ Inv == PrintT(<<x, x>>) /\ x < 3""",
         12,
         printed="<<0>> <<1>>",
     ),
+    "instances-are-equally-likely": Case(
+        r"""Act(k) == IF k = 1 THEN x >= 0 /\ x' \in -200..-1 ELSE x' = x + 1
+Next == \E k \in 1..2 : Act(k)
+Inv == x < 5""",
+        "INVARIANT Inv",
+        12,
+        "tlc2.TLC -simulate num=300 -depth 6 -workers 2 -seed 1",
+    ),
+    **{
+        f"postcondition-after-time-limit-{mode}": Case(
+            r"""Next == x' \in {x + 1, x + 2}
+Post == PrintT(<<1>>) /\ TLCGet("stats").generated < 0""",
+            "POSTCONDITION Post",
+            10,
+            f"-Dtlc2.TLC.stopAfter=600 {command}",
+            "<<1>>",
+        )
+        for mode, command in {"search": "-workers 2", "depth-first": DEQUE, "simulation": "-simulate"}.items()
+    },
     "java-property": Case(
         r"""ASSUME TLCSet("-Da", "b") /\ PrintT(<<Len(TLCGet("-Da")), TLCGet("-Dunset")>>)
 Next == TLCGet("-Dlossy") = "true" /\ x' = 1
@@ -198,13 +218,23 @@ Live == (x = 1) ~> (x = 6)""",
         f"{DEQUE} tlc2.TLC -deadlock",
     ),
 }
-ALWAYS_COMPILED = ("counts-within-a-step", "order-of-output", "deferred-count", "generate", "depth-first")
+ALWAYS_COMPILED = (
+    "counts-within-a-step",
+    "order-of-output",
+    "deferred-count",
+    "generate",
+    "depth-first",
+    "instances-are-equally-likely",
+)
 
 
 @pytest.fixture
 def run(tmp_path, monkeypatch, capfd):
     """Return a function that runs a case through `comitia-tlc` in one engine, and gives the exit code and output."""
     monkeypatch.chdir(tmp_path)
+    # A time limit ends soon after the model is loaded, however long loading takes.
+    take = check.STOP_REQUESTS.take_deadline
+    monkeypatch.setattr(check.STOP_REQUESTS, "take_deadline", lambda: take() and time.monotonic() + 0.1)
 
     def run(case: Case, engine: str = "interpreted") -> tuple[object, str]:
         case.write(tmp_path)

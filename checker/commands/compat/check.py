@@ -82,6 +82,11 @@ def _duration(seconds: float, is_tool: bool) -> str:
     return f"{minutes:02}min {rest:02}s" if minutes else f"{rest:02}s"
 
 
+def _final_checks(problem: Problem) -> str:
+    """List the names of the predicates that are decided only at the end of a run."""
+    return ", ".join(dict.fromkeys(one.name for one in (*problem.postconditions, *problem.possible)))
+
+
 class Check:
     """One check. It is the Observer of the search, and passes what it observes to a Report."""
 
@@ -117,6 +122,9 @@ class Check:
         code = result.exit_code
         if result.verdict is Verdict.INCOMPLETE:
             code = 0 if STOP_REQUESTS.exit_code in (None, exit_codes.UNDECIDED) else STOP_REQUESTS.exit_code
+            if STOP_REQUESTS.exit_code == exit_codes.UNDECIDED and (names := _final_checks(self._problem)):
+                self.output.error(Code.GENERAL, f"{names}: not checked, since the time limit interrupted the search")
+                code = exit_codes.TEMPORAL_ERROR
             if result.unchecked and not code:
                 code = exit_codes.TEMPORAL_ERROR
             if self._trace is not None and not code:
@@ -244,6 +252,7 @@ class Check:
             record=self._write_behaviour if flags.behaviour_files else None,
             generates=flags.generates or self._jvm.is_true(PROBABILISTIC),
             needs_inside=True,
+            draws_instances=True,
             share=flags.behaviours or ENDLESS,
         )
 
@@ -265,6 +274,9 @@ class Check:
         problem.properties = self._jvm.properties | ({PROBABILISTIC: "true"} if self._flags.generates else {})
         problem.workers = self._flags.workers
         problem.warnings += self._jvm.warnings()
+        is_saved = not self._flags.simulates and (self._flags.recover or self._flags.checkpoint_minutes)
+        if (_final_checks(problem) or problem.temporal_properties) and not (is_saved or self._trace):
+            problem.deadline = STOP_REQUESTS.take_deadline()  # an interrupt would skip the checks at the end
         if self._flags.simulates and problem.initial_properties:
             # Smoke tests rely on this: they replace Init by random states, which a refined Init would reject.
             names = ", ".join(dict.fromkeys(one.name for one in problem.initial_properties))

@@ -44,6 +44,7 @@ class Answer(Struct, eq=True):
     hits: Sequence[int] = ()
     behaviours: int = 0
     lengths: Sequence[int] = (0, 0, 0)
+    taken: Sequence[int] = ()
     found: str | None = None
     index: int = 0
     fault: str = ""

@@ -14,6 +14,7 @@ from array import array
 from collections import deque
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from contextlib import contextmanager, suppress
+from math import ceil, inf
 from pathlib import Path
 from typing import Any
 
@@ -147,7 +148,7 @@ class SearchProcess:
         records_graph: bool = False,
         keeps_all_steps: bool = False,
         keeps_going: bool = False,
-        is_exiting: bool = False,
+        seconds_left: float = inf,
         fingerprint: str = FINGERPRINTS[0],
         memory: MemoryArguments = MemoryArguments(),  # noqa: B008
         answering: Answering | None = None,
@@ -174,7 +175,7 @@ class SearchProcess:
             "records_graph": records_graph,
             "keeps_all_steps": keeps_all_steps,
             "keeps_going": keeps_going,
-            "is_exiting": is_exiting,
+            "milliseconds_left": ceil(min(WORD, seconds_left * MILLISECONDS_PER_SECOND)),
             "pause_at": pause_at,
             "depth_first": is_depth_first,
             "fingerprint": fingerprint,
@@ -357,7 +358,7 @@ class SimulationProcess(SearchProcess):
         check_deadlock: bool,
         answering: Answering | None = None,
         *,
-        is_exiting: bool = False,
+        seconds_left: float = inf,
     ) -> None:
         self.records_graph, self.saving, self.has_printed = False, None, False
         self.answering = answering
@@ -373,7 +374,7 @@ class SimulationProcess(SearchProcess):
             "generates": simulation.generates,
             "seed": simulation.seed & WORD,
             "check_deadlock": check_deadlock,
-            "is_exiting": is_exiting,
+            "milliseconds_left": ceil(min(WORD, seconds_left * MILLISECONDS_PER_SECOND)),
         }
         self._process = start_child(executable, arguments, has_input=answering is not None)
 
@@ -426,14 +427,14 @@ def simulate(
     progress: Progress,
     answering: Answering | None = None,
     *,
-    is_exiting: bool = False,
+    seconds_left: float = inf,
 ) -> Answer:
     """Run random behaviours, starting with behaviour number `first`, until all are done or memory is used up.
 
     Raise SearchFailed if the child process gives no answer.
     """
     with SimulationProcess(
-        executable, workers, first, simulation, check_deadlock, answering, is_exiting=is_exiting
+        executable, workers, first, simulation, check_deadlock, answering, seconds_left=seconds_left
     ) as process:
         return process.answer(progress)
 

@@ -60,6 +60,7 @@ def replay(search: SearchRecord, answer: Answer, unrepeatable: Unrepeatable | No
     If the child met an evaluation error, raise the interpreter's exception for it. The current state of `search` is
     then the state in which the error occurred.
     """
+    search.program.registers.schedule.taken = list(answer.taken)
     with search.program.registers.searching(search), search.program.registers.journal.silenced():
         _replay(search, answer, unrepeatable)
 
@@ -136,17 +137,20 @@ def _labels_found(search: SearchRecord, states: Sequence[State], ordinals: Seque
     assert problem.init is not None and problem.next is not None
     labels: list[int] = []
     initial = search.program.compile_init(problem.init)
-    successors = search.program.compile_next(problem.next)
+    successors, schedule = search.program.compile_sampled(problem.next), search.program.registers.schedule
+    taken = schedule.taken
     for position, (state, ordinal) in enumerate(zip(states, ordinals, strict=True)):
         search.level = position
         if position == 0:
             label = _label_of(state, ordinal, initial)
         else:
+            schedule.taken = taken[:position]
             label = _label_of(state, ordinal, successors, states[position - 1])
         if label is None:
             shown = search.program.show_state(state)
             raise AssertionError(f"the compiled engine found a step that the interpreter does not find, to\n{shown}")
         labels.append(label)
+    schedule.taken = taken
     return labels
 
 
@@ -186,7 +190,7 @@ def _label_of(state: State, ordinal: int, enumerate_states: Callable[..., None],
 
 def _end_of_enumeration(search: SearchRecord, answer: Answer, unrepeatable: Unrepeatable | None) -> None:
     """Confirm a deadlock and record it, or raise the error of a failed evaluation of Init or Next."""
-    found = _enumerated(search) if unrepeatable is None else []
+    found = _enumerated(search, is_sampled=answer.found == "enumeration") if unrepeatable is None else []
     if answer.found == "enumeration":
         raise _failure(answer, unrepeatable)
     simulation, state, tests = search.program.registers.simulation, search.current_state, search.predicates
@@ -202,14 +206,15 @@ def _end_of_enumeration(search: SearchRecord, answer: Answer, unrepeatable: Unre
     )
 
 
-def _enumerated(search: SearchRecord) -> list[tuple[State, int]]:
+def _enumerated(search: SearchRecord, *, is_sampled: bool) -> list[tuple[State, int]]:
     """Return the successors of the current state. If there is no current state, return the initial states."""
     problem = search.problem
     assert problem.init is not None and problem.next is not None
     state = search.current_state
     if state is None:
         return list(all_found(search.program.compile_init(problem.init)))
-    return list(all_found(search.program.compile_next(problem.next), state))
+    compile_next = search.program.compile_sampled if is_sampled else search.program.compile_next
+    return list(all_found(compile_next(problem.next), state))
 
 
 def _examine(search: SearchRecord) -> None:

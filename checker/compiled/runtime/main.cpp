@@ -324,7 +324,8 @@ static int search_main() {
     if (number_argument("keeps_going")) start_violations();
     if (number_argument("records_graph")) start_graph(number_argument("keeps_all_steps"));
     const RunAccess by_level{search_statistics, write_behaviour_of_search};
-    start_host_callbacks(number_argument("depth_first") ? depth_first_access() : by_level, number_argument("is_exiting"));
+    start_host_callbacks(number_argument("depth_first") ? depth_first_access() : by_level,
+                         number_argument("milliseconds_left"));
     start_helpers(options.workers);
     pthread_join(start_thread(first_worker, nullptr), nullptr);
     _exit(0);

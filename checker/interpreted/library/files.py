@@ -25,7 +25,10 @@ from . import json_text
 from .journal import Journal
 
 EXEC_VARIABLE = "COMITIA_IOEXEC"
-_PLACEHOLDER = re.compile(r"%(?:(\d+)\$)?s|%%|%n")
+_PLACEHOLDER = re.compile(r"%(?:([1-9]\d{0,5})\$|(<))?(-?[1-9]\d{0,5})?(?:\.(\d{1,6}))?([sS])|%.?")
+_EXISTING, _IN_PLACE = "e", "p"
+"""Letters after the mode of `open`: do not create the file; do not truncate it."""
+_OPEN_OPTIONS = {"APPEND", "CREATE", "CREATE_NEW", "DSYNC", "SPARSE", "SYNC", "TRUNCATE_EXISTING", "WRITE"}
 
 
 def _text(operator: str, value: Value) -> str:
@@ -100,7 +103,7 @@ class Files:
     def read(self, operator: str, path: Value, encoding: str = "utf-8") -> str:
         name = _text(operator, path)
         try:
-            return self.input(name).read_text(encoding)
+            return self.input(name).read_bytes().decode(encoding)
         except (UnicodeDecodeError, LookupError) as error:
             raise EvaluationError(f"{operator}: {name} cannot be read as {encoding}") from error
         except OSError as error:
@@ -126,9 +129,13 @@ class Files:
     def write_all(self, operator: str, name: str, texts: Sequence[str], mode: str, encoding: str = "utf-8") -> Value:
         """Write several texts in turn. Unless they are appended, only the last one remains in a regular file."""
 
+        def opener(path: str, flags: int) -> int:
+            omitted = (os.O_CREAT if _EXISTING in mode else 0) | (os.O_TRUNC if _IN_PLACE in mode else 0)
+            return os.open(path, flags & ~omitted, 0o666)
+
         def write(new: Sequence[str]) -> None:
-            with open(self.output(name), mode, encoding=encoding, newline="") as file:
-                file.write(new[-1] if mode != "a" and os.path.isfile(name) else "".join(new))
+            with open(self.output(name), mode[0], encoding=encoding, newline="", opener=opener) as file:
+                file.write(new[-1] if mode == "w" and os.path.isfile(name) else "".join(new))
 
         try:
             self._journal.write((name, mode), texts, write)
@@ -178,12 +185,18 @@ class Files:
     @_reading
     def csv_read(self, columns: Value, delimiter: Value, path: Value) -> Value:
         names = [_text("CSVRead", name) for name in as_sequence("CSVRead", columns)[1:]]
-        between = re.compile(_text("CSVRead", delimiter))
+        try:
+            between = re.compile(_text("CSVRead", delimiter), re.ASCII)
+        except re.error as error:
+            message = f"CSVRead: the delimiter {brief(delimiter)} is not a regular expression: {error.msg}"
+            raise EvaluationError(message) from error
         if not self.input(_text("CSVRead", path)).exists():
             return sequence(())
         rows: list[Value] = []
         for number, line in enumerate(self.lines("CSVRead", path), 1):
-            fields = between.split(line)
+            fields = between.split(line)[:: between.groups + 1]
+            if (first := between.match(line)) and not first[0]:
+                del fields[0]  # Java does not split at an empty match at the start
             if len(fields) < len(names):
                 raise EvaluationError(
                     f"line {number} of {path} has {len(fields)} fields", expected=f"{len(names)}: {', '.join(names)}"
@@ -226,17 +239,16 @@ class Files:
         """Write a string verbatim (format TXT), or a sequence as one JSON value per line (format NDJSON)."""
         given = dict(pairs_of(options))
         modes = set(as_sequence("Serialize", given.get("openOptions", sequence(())))[1:])
-        mode = "a" if "APPEND" in modes else "x" if "CREATE_NEW" in modes else "w"
         charset = _text("Serialize", given.get("charset", "UTF-8"))
         if given.get("format") == "NDJSON":
-            return self.write("Serialize", destination, _lines_of_json("Serialize", value), mode, charset)
+            return self.write("Serialize", destination, _lines_of_json("Serialize", value), _mode(modes), charset)
         if given.get("format") != "TXT":
             raise _unknown_format("Serialize", given.get("format"))
         try:
-            self.write("Serialize", destination, _text("Serialize", value), mode, charset)
+            self.write("Serialize", destination, _text("Serialize", value), _mode(modes), charset)
         except EvaluationError as error:
             return _outcome(1, "", error.message)
-        return _outcome(0, "", "")
+        return _outcome(0, "Finish writing to the file with success!", "")
 
     @_reading
     def deserialize(self, source: Value, options: Value) -> Value:
@@ -276,6 +288,17 @@ class Files:
         return self._execute("IOEnvExecTemplate", command, _variables("IOEnvExecTemplate", variables))
 
 
+def _mode(options: set[Value]) -> str:
+    """Return the mode of writing for the names of Java's StandardOpenOption."""
+    options = options or {"CREATE", "TRUNCATE_EXISTING"}
+    if not options <= _OPEN_OPTIONS or {"APPEND", "TRUNCATE_EXISTING"} <= options:
+        raise EvaluationError(f"Serialize does not support the openOptions {', '.join(sorted(map(show, options)))}")
+    if "CREATE_NEW" in options:
+        return "x"
+    mode = "a" if "APPEND" in options else "w" if "TRUNCATE_EXISTING" in options else f"w{_IN_PLACE}"
+    return mode if "CREATE" in options else mode + _EXISTING
+
+
 def _lines_of_json(operator: str, value: Value) -> str:
     return "".join(json_text.text_of(item) + "\n" for item in as_sequence(operator, value)[1:])
 
@@ -291,18 +314,24 @@ def _outcome(exit_value: int, stdout: str, stderr: str) -> Value:
 def java_format(template: str, items: Sequence[str]) -> str:
     """Format a template as Java's String.format does, for strings only: `%s` takes the next item, `%2$s` the second."""
     remaining = iter(items)
+    used: list[str] = []
 
     def item(match: re.Match[str]) -> str:
         if match[0] == "%%":
             return "%"
         if match[0] == "%n":
             return "\n"
+        index, again, width, precision, letter = match.groups()
+        if letter is None:
+            raise EvaluationError(f"the template {brief(template)} has the format {match[0]}", expected="%s or %1$s")
         try:
-            return items[int(match[1]) - 1] if match[1] else next(remaining)
+            used.append(items[int(index) - 1] if index else used[-1] if again else next(remaining))
         except (IndexError, StopIteration):
             raise EvaluationError(
                 f"the template {brief(template)} has no value for {match[0]}", got=f"{len(items)} values"
             ) from None
+        text, size = used[-1][: int(precision) if precision else None], int(width or 0)
+        return (text.upper() if letter == "S" else text).rjust(size).ljust(-size)
 
     return _PLACEHOLDER.sub(item, template)
 
@@ -337,12 +366,10 @@ def _execute(operator: str, command: list[str], variables: dict[str, str] | None
     import subprocess
 
     try:
-        done = subprocess.run(
-            command, capture_output=True, text=True, check=False, env={**os.environ, **(variables or {})}
-        )
+        done = subprocess.run(command, capture_output=True, check=False, env={**os.environ, **(variables or {})})
     except OSError as error:
         raise _failed(operator, command[0] if command else "", error) from error
-    return _outcome(done.returncode, done.stdout, done.stderr)
+    return _outcome(done.returncode, done.stdout.decode(errors="replace"), done.stderr.decode(errors="replace"))
 
 
 def _variables(operator: str, value: Value) -> dict[str, str]:

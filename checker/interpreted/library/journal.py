@@ -98,7 +98,7 @@ class Journal:
             if file is None or self._rewritten is None:
                 return
             path, mode = os.path.realpath(file[0]), file[1]
-            if mode == "a" and path not in self._rewritten:
+            if mode.startswith("a") and path not in self._rewritten:
                 return  # the file has the text already
             self._rewritten.add(path)
         record = None if self._is_silent else self._record

@@ -12,6 +12,7 @@ import time
 from collections.abc import Callable, Iterator, Sequence
 from contextlib import contextmanager
 from functools import cached_property
+from math import inf
 from pathlib import Path
 from typing import TYPE_CHECKING, cast
 
@@ -120,6 +121,8 @@ class Registers:
         """
         self.is_exiting = False
         """True once the specification has requested the end of the run with TLCSet("exit", TRUE)."""
+        self.is_overdue = False
+        """True if the problem's deadline has set `is_exiting`."""
         self.counterexample: Counterexample | None = None
         """The violation that was found, which a POSTCONDITION may read."""
 
@@ -132,6 +135,20 @@ class Registers:
     @property
     def is_simulation(self) -> bool:
         return self.simulation is not None
+
+    @property
+    def seconds_left(self) -> float:
+        """The time until the run must end."""
+        if self.is_exiting:
+            return 0
+        deadline = self.problem and self.problem.deadline
+        return inf if deadline is None else max(0, deadline - time.monotonic())
+
+    def must_exit(self) -> bool:
+        """Set `is_exiting` if the problem's deadline has passed, and return it."""
+        if not (self.is_exiting or self.seconds_left):
+            self.is_exiting = self.is_overdue = True
+        return self.is_exiting
 
     def begin_worker(self, number: int) -> None:
         """Switch to a worker's registers. Each starts with what the assumptions and the initial states have set."""

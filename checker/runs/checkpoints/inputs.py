@@ -10,9 +10,11 @@ import hashlib
 import os
 from collections.abc import Iterator, Mapping
 from pathlib import Path
+from string import digits
 from typing import Any
 
 from ....model.diagnostics import InputError
+from ....model.modules.interning import tokens
 from ....model.problem import Problem
 from ...interpreted.library.files import Files, file_hash
 from ...interpreted.library.registers import root_folder
@@ -22,7 +24,12 @@ EXPRESSION_OPTIONS = ("--invariant", "--property")
 
 def input_fields(problem: Problem) -> dict[str, object]:
     """Return the header fields that describe these inputs."""
-    return {"settings": _settings(problem), "files": dict(problem.data_files), "retranslated": problem.is_retranslated}
+    return {
+        "settings": _settings(problem),
+        "environment": _environment(problem),
+        "files": dict(problem.data_files),
+        "retranslated": problem.is_retranslated,
+    }
 
 
 def may_differ_from_translation(problem: Problem) -> bool:
@@ -34,6 +41,8 @@ def check_inputs(header: Mapping[str, Any], folder: Path, problem: Problem) -> N
     """Raise InputError if an input differs from the one in the header of the checkpoint in `folder`."""
     current, files = _settings(problem), Files(root_folder(problem))
     stored = header.get("settings", {name: value for name, value in current.items() if name != "--seed"})
+    if "environment" in header:
+        stored, current = stored | header["environment"], current | _environment(problem)
     changed = [name for name in sorted({*stored, *current}) if stored.get(name) != current.get(name)]
     changed += [name for name, digest in header.get("files", {}).items() if file_hash(files.input(name)) != digest]
     if header.get("retranslated", problem.is_retranslated) != problem.is_retranslated:
@@ -64,4 +73,25 @@ def _settings(problem: Problem) -> dict[str, str]:
         texts |= {
             f"the environment variable {name}": os.environ[name] for name in problem.strings if name in os.environ
         }
+    return _hashes(texts)
+
+
+def _environment(problem: Problem) -> dict[str, str]:
+    """Return hashes of the environment variables whose names the specification may build around a string literal."""
+    if not any("IOEnv" in source.text for source in problem.sources):
+        return {}
+    literals = {text for source in problem.sources for kind, text in tokens(source.text) if kind == "string" and text}
+    parts = {*problem.strings, *literals, *digits}
+
+    def is_built(name: str) -> bool:
+        ends = [0]
+        for end in range(1, len(name) + 1):
+            if any(name[start:end] in parts for start in ends):
+                ends.append(end)
+        return ends[-1] == len(name) and any(text in name for text in literals)
+
+    return _hashes({f"the environment variable {name}": text for name, text in os.environ.items() if is_built(name)})
+
+
+def _hashes(texts: Mapping[str, str]) -> dict[str, str]:
     return {name: hashlib.sha256(text.encode(errors="surrogatepass")).hexdigest() for name, text in texts.items()}

@@ -73,12 +73,12 @@ def test_a_simulation_continues_in_a_fresh_process(tmp_path: Path, monkeypatch: 
     firsts: list[int] = []
 
     def simulate(
-        executable: Path, workers: int, first: int, simulation: Simulation, *more: object, is_exiting: bool
+        executable: Path, workers: int, first: int, simulation: Simulation, *more: object, seconds_left: float
     ) -> process.Answer:
-        assert not is_exiting
+        assert seconds_left == float("inf")
         firsts.append(first)
         part = Simulation(min(first + 300, simulation.behaviours), simulation.depth, simulation.seed)
-        return genuine(executable, workers, first, part, *more, is_exiting=is_exiting)  # type: ignore[arg-type]
+        return genuine(executable, workers, first, part, *more, seconds_left=seconds_left)  # type: ignore[arg-type]
 
     genuine = process.simulate
     monkeypatch.setattr(process, "simulate", simulate)

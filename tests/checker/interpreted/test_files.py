@@ -202,3 +202,27 @@ def test_programs_are_run_on_request_only(tmp_path: Path, monkeypatch: pytest.Mo
         'IOExec(<<"sh", "-c", "echo bad >&2; exit 3">>) = [exitValue |-> 3, stdout |-> "", stderr |-> "bad\\n"]',
     ]
     assert passes(assume(tmp_path, "IOUtils, Integers", *formulas))
+
+
+def test_formats_and_delimiters_are_those_of_java(tmp_path: Path) -> None:
+    assert java_format("%3s,%-3s,%.1S,%<s", ["1", "2", "ab"]) == "  1,2  ,A,ab"
+    with pytest.raises(EvaluationError, match="has the format %d"):
+        java_format("%d", ["1"])
+    (path := tmp_path / "data").write_bytes(b"1;2\r\n")
+    files, columns = Files(), sequence("ab")
+    assert files.read("Deserialize", str(path)) == "1;2\r\n"
+    for delimiter, second in (("(,|;)", "2"), ("|", ";")):
+        assert files.csv_read(columns, delimiter, str(path)) == sequence([record({"a": "1", "b": second})])
+    with pytest.raises(EvaluationError, match="not a regular expression"):
+        files.csv_read(columns, "*", str(path))
+
+
+@pytest.mark.parametrize(
+    ("options", "old", "new"),
+    [("", "X", "X"), ("WRITE CREATE", "Xbc", "X"), ("APPEND", "abcX", None), ("CREATE APEND", "abc", None)],
+)
+def test_open_options(options: str, old: str, new: str | None, tmp_path: Path) -> None:
+    (tmp_path / "old").write_text("abc")
+    for path, expected in ((tmp_path / "old", old), (tmp_path / "new", new)):
+        Files().serialize("X", str(path), record({"format": "TXT", "openOptions": sequence(options.split())}))
+        assert (path.read_text() if path.exists() else None) == expected

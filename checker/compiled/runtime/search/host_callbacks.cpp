@@ -2,8 +2,11 @@
 #include "host_callbacks.hpp"
 
 #include <pthread.h>
+#include <signal.h>
+#include <sys/time.h>
 #include <unistd.h>
 
+#include <atomic>
 #include <charconv>
 #include <chrono>
 #include <cstdio>
@@ -18,12 +21,19 @@ __thread bool is_checking_successor;
 __thread bool in_step;
 
 static RunAccess current_run;
-static bool is_exit_asked_for;
+static std::atomic<bool> is_exit_asked_for;
 static pthread_mutex_t host_lock = PTHREAD_MUTEX_INITIALIZER;
 
-void start_host_callbacks(const RunAccess& run, bool is_ending) {
+void start_host_callbacks(const RunAccess& run, u64 milliseconds_left) {
     current_run = run;
-    is_exit_asked_for = is_ending;
+    is_exit_asked_for = milliseconds_left == 0;
+    if (milliseconds_left == ~u64(0)) return;
+    struct sigaction action {};
+    action.sa_handler = [](int) { is_exit_asked_for = true; };
+    action.sa_flags = SA_RESTART;
+    sigaction(SIGALRM, &action, nullptr);
+    const itimerval timer{{}, {time_t(milliseconds_left / 1000), suseconds_t(milliseconds_left % 1000 * 1000)}};
+    setitimer(ITIMER_REAL, &timer, nullptr);
 }
 Statistics current_statistics() { return current_run.statistics(); }
 bool is_exiting() { return is_exit_asked_for; }

@@ -55,9 +55,9 @@ struct RunAccess {
     void (*write_more)(Text& text, bool sends_trace) = nullptr;  // adds further fields to a request
 };
 
-void start_host_callbacks(const RunAccess& run, bool is_ending);
+void start_host_callbacks(const RunAccess& run, u64 milliseconds_left);
 Statistics current_statistics();
-bool is_exiting();  // true once the specification has asked to end the run
+bool is_exiting();  // true once the specification has asked to end the run, or no time is left
 
 // The TLCSet registers, as serialised by the parent Python process. A checkpoint must save them along with the states.
 struct Registers {

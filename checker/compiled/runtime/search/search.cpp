@@ -217,7 +217,7 @@ static void expand_level() {
         for (; start < end && start < level_count; start += chunk_size) expand_chunk(start);
         // Once the state limit is reached, the states that no worker has claimed yet need not be expanded.
         if (is_limit_reached()) stop_after(std::max(taken_before, __atomic_load_n(&next_position, __ATOMIC_RELAXED)));
-        if (is_ordered() && (is_limit_reached() || is_exiting())) return;
+        if ((is_ordered() && is_limit_reached()) || is_exiting()) return;
     }
 }
 

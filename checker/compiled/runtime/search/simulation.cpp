@@ -63,15 +63,15 @@ struct Behaviour {
     Fault fault;
     std::vector<Visit> path;  // the behaviour's states, kept only if it ends in a violation or error
     std::string output;
+    u32 last_action = 0;  // the action that was being tried at a violation or error
     u64 last_level = 0;  // the number of states, at most the depth limit; 0 if the behaviour was cut short
 };
 
 static u64 first_behaviour, behaviour_count, most_steps, seed;
 static u64 behaviours_of_worker;  // the share of each of TLC's workers, which have their own registers
 static bool needs_inside;         // true if a state is a deadlock unless a successor satisfies the constraints
-// If evaluation order matters, the actions are tried one at a time, in random order. Otherwise `action_order` is empty.
-static std::vector<u32> action_order;
-static u32 current_action;
+static u64 action_count;          // 0 unless the actions are tried one at a time, in random order
+static __thread u32 current_action;
 static bool stops_at_first;  // true if a step ends at its first successor that satisfies the constraints
 static std::vector<Visit> initial_states;
 static std::vector<Behaviour> behaviours;  // the batch of behaviours that the workers are simulating
@@ -109,6 +109,7 @@ static void end_with(Behaviour& behaviour, Verdict verdict, const Fault& fault, 
     behaviour.found = verdict.found;
     behaviour.index = verdict.index;
     behaviour.fault = fault;
+    behaviour.last_action = current_action;
     if (has_state) behaviour.path.push_back(visit_of(ordinal));
 }
 
@@ -127,6 +128,7 @@ struct Choosing {
     std::vector<u64> inside = {};       // the indices of the successors that satisfy the constraints
     Deferred latest = {};               // it belongs to the next successor, or to the one being checked
     std::vector<Deferred> effects = {};  // for each successor
+    std::vector<u32> action_order = std::vector<u32>(action_count);
 };
 
 static __thread Choosing* choosing;
@@ -192,6 +194,7 @@ static bool find_successors(Choosing& step) {
     Behaviour& behaviour = step.behaviour;
     const u64 generated = behaviour.generated;
     level_of_state = behaviour.path.size();
+    std::vector<u32>& action_order = step.action_order;
     step.inside.clear();
     if (probes_mutants) probe_mutants(step.before);
     if (action_order.empty()) evaluate_next(step);
@@ -244,7 +247,7 @@ static Behaviour nothing_yet() {
 
 static void take_steps(Choosing& step) {
     std::vector<Visit>& path = step.behaviour.path;
-    std::iota(action_order.begin(), action_order.end(), 0u);
+    std::iota(step.action_order.begin(), step.action_order.end(), 0u);
     path.push_back(initial_states[step.generator.below(initial_states.size())]);
     while (path.size() <= most_steps && !is_exiting()) {
         step.before = path.back().state.data();
@@ -403,13 +406,16 @@ static void add_list_field(Text& text, const char* name, const std::vector<u64>&
     text.add("]");
 }
 
+static void write_taken(Text& text, const Behaviour& behaviour, u32 last_action) {
+    std::vector<u64> taken;
+    for (u64 i = 1; i < behaviour.path.size(); i++) taken.push_back(behaviour.path[i].action);
+    taken.push_back(last_action);
+    add_list_field(text, "taken", taken);
+}
+
 static void write_history(Text& text, bool sends_trace) {
     add_list_field(text, "lengths", {statistics.lengths, statistics.lengths + 3});
-    if (!sends_trace) return;
-    std::vector<u64> taken;
-    for (u64 i = 1; i < choosing->behaviour.path.size(); i++) taken.push_back(choosing->behaviour.path[i].action);
-    taken.push_back(current_action);
-    add_list_field(text, "taken", taken);
+    if (sends_trace) write_taken(text, choosing->behaviour, current_action);
 }
 
 // --- the result ------------------------------------------------------------------------------------------------------
@@ -431,6 +437,7 @@ static void write_simulation(Text& text, const Behaviour& last) {
         add_number_field(text, "index", u64(last.index));
         add_string_field(text, "fault", name_of_fault(last.fault.kind));
         add_string_field(text, "what", last.fault.what);
+        write_taken(text, last, last.last_action);
         text.add(",\"path\":[");
         for (const Visit& visit : last.path) write_step(text, visit.ordinal, visit.state.data());
         text.add("]");
@@ -455,10 +462,10 @@ int simulation_main() {
     seed = number_argument("seed");
     behaviours_of_worker = number_argument("behaviours_of_worker");
     needs_inside = number_argument("needs_inside");
-    action_order.resize(number_argument("actions"));
-    stops_at_first = number_argument("generates") && !action_order.empty();
+    action_count = number_argument("actions");
+    stops_at_first = number_argument("generates") && action_count > 0;
     const RunAccess access{simulation_statistics, write_behaviour_of_simulation, write_history};
-    start_host_callbacks(access, number_argument("is_exiting"));
+    start_host_callbacks(access, number_argument("milliseconds_left"));
     for (u64 i = 1; i < options.workers; i++) start_thread(simulation_helper, nullptr);
     pthread_join(start_thread(first_simulator, nullptr), nullptr);
     update_host();
