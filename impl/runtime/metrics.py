@@ -27,6 +27,7 @@ REUSE_SECONDS = 1.0
 """A verdict is reused this long, because each check adds to the log."""
 ANSWER_SECONDS = HEALTH_SECONDS + 2
 LATENCY_BOUNDS = 0.0005, 0.001, 0.0025, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1.0, 2.5, 5.0, 10.0
+_HEALTH_PATHS = "/health", "/ready"
 _EXECUTED = Status.DONE, Status.FAILED
 
 
@@ -181,9 +182,15 @@ def _handler_of(pages: _Pages) -> type[BaseHTTPRequestHandler]:
             with suppress(ConnectionError):  # The caller has given up.
                 super().handle()
 
+        def do_HEAD(self) -> None:
+            if self.path.startswith(_HEALTH_PATHS):
+                self.do_GET()
+            else:
+                self.send_error(HTTPStatus.NOT_IMPLEMENTED)
+
         def do_GET(self) -> None:
-            # Any other path has the metrics, so /healthz must not: it would always look healthy.
-            page = pages.health if self.path.startswith("/health") else pages.metrics
+            # Any other path has the metrics, so /healthz and /readyz must not: they would always look healthy.
+            page = pages.health if self.path.startswith(_HEALTH_PATHS) else pages.metrics
             try:
                 found = asyncio.run_coroutine_threadsafe(page(), pages.loop).result(ANSWER_SECONDS)
             except TimeoutError:
@@ -197,6 +204,7 @@ def _handler_of(pages: _Pages) -> type[BaseHTTPRequestHandler]:
             self.send_response(status)
             self.send_header("Content-Type", "text/plain; charset=utf-8")
             self.end_headers()
-            self.wfile.write(f"{text}\n".encode())
+            if self.command == "GET":
+                self.wfile.write(f"{text}\n".encode())
 
     return Handler

@@ -19,9 +19,11 @@ from pathlib import Path
 from types import TracebackType
 from typing import Any
 
+from ..quorum import majority
 from .admission import Admission, Beginning, Salvaged
 from .checkpoints import Checkpoints
 from .classes.rollout import Rollout
+from .client import TIMEOUT_SECONDS
 from .errors import ServiceError, StorageDamaged
 from .exports import Exports
 from .logs import Log, failure_fields
@@ -171,9 +173,23 @@ class Replica(Receiver):
 
     async def check_health(self, timeout: float | None = None) -> None:
         """Raise ServiceError unless this replica takes part and a quorum serves; see `Client.check_health`."""
+        absent = ServiceError(f"{self.name} takes no part in its cluster; see its log")
         if not self._router.is_serving:
-            raise ServiceError(f"{self.name} takes no part in its cluster; see its log")
+            raise absent
+        deadline = time.monotonic() + (TIMEOUT_SECONDS if timeout is None else timeout)
+        applied = self._member.status()["applied"]
         await self._client.check_health(timeout)
+        # The others also answer the client of a member that they refuse, or have removed.
+        while self._member.status()["applied"] == applied and not self._is_standing_by:
+            if time.monotonic() >= deadline:
+                raise absent
+            await asyncio.sleep(self._tick_seconds)
+
+    @property
+    def _is_standing_by(self) -> bool:
+        """True if most fixed members accept this one. It may apply nothing, as when it has left a PBFT view alone."""
+        connected = sum(link.connection is not None for link in self._transport.links.values())
+        return self._protocol.traits.has_fixed_members and connected + 1 >= majority(len(self.nodes))
 
     @property
     def leader(self) -> str | None:

@@ -4,14 +4,15 @@ from __future__ import annotations
 
 import hashlib
 import typing
-from collections.abc import Callable
+from collections.abc import Callable, Iterable
+from dataclasses import KW_ONLY
 from typing import ClassVar, NamedTuple, TypeVar
 
 from ..snapshots.classes import slots_of
 from ..snapshots.layouts import Classes
 from ..snapshots.objects import save_objects
 from .guards import class_attributes, fields_with_inner_defaultdicts, refuse_set_pops, refuse_unsaved_state
-from .methods import digest_of, methods_of, signature_of
+from .methods import digest_of, is_service, methods_of, signature_of
 
 Class = TypeVar("Class", bound=type)
 MAX_VERSION = 2**32 - 1
@@ -49,7 +50,8 @@ class Code:
         self.number: int = getattr(kind, _MARK, (1,))[0]
         self.methods = methods_of(kind)
         hints = {name: typing.get_origin(hint) or hint for name, hint in typing.get_type_hints(kind).items()}
-        self.fields = {name: hint for name, hint in hints.items() if hint is not ClassVar}
+        self.fields = {name: hint for name, hint in hints.items() if hint not in (ClassVar, KW_ONLY)}
+        _require_settable(instance, self.fields)
         refuse_set_pops(kind, [name for name, hint in self.fields.items() if hint is set])
         refuse_unsaved_state(kind, self.fields)
         self.drop_unsaved(instance)
@@ -79,6 +81,15 @@ class Code:
             raise TypeError(f"{self.kind.__name__}.{min(unsaved)} needs an annotation in the class to be saved")
 
 
+def _require_settable(instance: object, fields: Iterable[str]) -> None:
+    kind = type(instance)
+    if getattr(getattr(kind, "__dataclass_params__", None), "frozen", False):
+        raise TypeError(f"{kind.__name__} must not be frozen, because loading a state sets its attributes")
+    for name in fields:
+        if not hasattr(instance, name):
+            raise TypeError(f"{kind.__name__}.{name} is part of the state, so it needs a first value")
+
+
 def versions_of(instance: object) -> dict[int, Code]:
     """Return the version of `instance` and the earlier ones, oldest first. Raises TypeError if they do not fit."""
     found = [Code(instance)]
@@ -89,8 +100,11 @@ def versions_of(instance: object) -> dict[int, Code]:
             raise TypeError(f"{place} must follow version {later.number - 1}, not {earlier.number}")
         if slots_of(earlier.kind) or slots_of(later.kind):
             raise TypeError(f"{place}: the instance changes its class, so neither version may have slots")
+        for name in sorted(earlier.methods.keys() - later.methods.keys()):
+            if callable(getattr(later.kind, name, None)):
+                raise TypeError(f"{place}: {name} lacks @command or @query; to remove it, write `{name} = None`")
         try:
-            later.keeps_records = Classes(earlier.kind).require_successor(Classes(later.kind))
+            later.keeps_records = Classes(earlier.kind).require_successor(Classes(later.kind), is_service)
         except TypeError as error:
             raise TypeError(f"{place} cannot take over the state: {error}") from None
         found.append(earlier)

@@ -66,6 +66,11 @@ def methods_of(kind: type) -> dict[str, Method]:
     }
 
 
+def is_service(kind: type) -> bool:
+    """Return True if a class has a command or a query."""
+    return any(hasattr(one, _MARK) for base in kind.__mro__ for one in vars(base).values())
+
+
 def digest_of(description: object) -> str:
     """Return a short digest of nested plain values."""
     return hashlib.sha256(ascii(description).encode()).hexdigest()[:16]

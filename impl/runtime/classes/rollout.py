@@ -105,11 +105,14 @@ class Rollout:
         Called between rounds. Raises StorageFailed.
         """
         history, number = self._history, self._service.version
-        if number == self._current and number in self._own and number not in history.note.versions:
+        is_new = number == self._current and number in self._own and number not in history.note.versions
+        if is_new:
             history.store_versions()
+            self._log.info("a new version of the class is in effect", extra={"version": number})
+        if is_new or self._service.has_switched:
+            self._service.has_switched = False
             # The pause for a checkpoint must not add to that for the conversion.
             self._settles_at = time.monotonic() + SETTLING_SECONDS * (1 + sum(name < self._name for name in members))
-            self._log.info("a new version of the class is in effect", extra={"version": number})
         history.record()
         switch = self._next_switch()
         is_idle = self._submitting is None or self._submitting.done()

@@ -104,6 +104,8 @@ class Service:
         self.coordinated_store.is_current = False
         self._first_version = number
         self._code: Code | None = None
+        self.has_switched = False
+        """Set when a version takes effect, also in a replay, and cleared once a checkpoint has been planned."""
         self.has_defaults = False
         """True if the last loaded state has lacked an attribute."""
 
@@ -138,20 +140,24 @@ class Service:
         code = self._code or self._current()
         if self.is_extended and _is_for_store(command):
             return self.coordinated_store.apply(command, context)
+        self._inner = None
+        return self._counted(command, self._execute, code, command, context)
+
+    def _counted(self, call: bytes, execute: Callable[..., bytes], *arguments: object) -> bytes:
+        """Execute a `call` from the log, and add it and its outcome to `progress`."""
         try:
-            result = self._execute(code, command, context)
+            result = execute(*arguments)
         except BaseException as error:
             if is_outcome(error) and not isinstance(error, MemoryError):
-                self._count(command, type(error).__name__.encode())
+                self._count(call, type(error).__name__.encode())
             raise
-        self._count(command, result)
+        self._count(call, result)
         return result
 
     def _count(self, command: bytes, result: bytes) -> None:
         progress = self.progress
         progress.commands += 1
         progress.inputs, progress.results = crc32(command, progress.inputs), crc32(result, progress.results)
-        self._inner = None
         self.moved()
 
     def _execute(self, code: Code, command: bytes, context: Context | None) -> bytes:
@@ -177,6 +183,12 @@ class Service:
             return self._call(code, query, None, is_query=True)
         if _is_for_store(query):
             return self.coordinated_store.read(query)
+        if self.faults.votes_on_states:
+            # These queries are in the log and their results in checkpoints, so a replay must reproduce them too.
+            return self._counted(query, self._answer, code, query)
+        return self._answer(code, query)
+
+    def _answer(self, code: Code, query: bytes) -> bytes:
         if self._inner is None:
             self._inner = defaultdicts_in(getattr(self.instance, name) for name in code.deep_fields)
         guard = Guard(dict.fromkeys(code.fields, self.instance) | code.constants, self._inner)
@@ -209,6 +221,8 @@ class Service:
             one: (kinds[one].decode_as_released if as_released else kinds[one].decode)(raw)
             for one, raw in given.items()
         }
+        for one, raw in given.items() if self.is_extended else ():
+            kinds[one].refuse_unknown_fields(arguments[one], raw)
         try:
             result = getattr(self.instance, name)(**arguments, **dict.fromkeys(method.contexts, context))
         finally:
@@ -233,6 +247,7 @@ class Service:
                 self._become(later, convert_objects(self.instance, earlier.fields, later.kind, self.working))
         except Exception as error:
             raise WrongCode(f"version {later.number} cannot take over the state: {error}") from error
+        self.has_switched = True
 
     def _become(self, code: Code, attributes: dict[str, Any]) -> None:
         self.has_defaults = attributes.keys() != code.fields.keys()

@@ -5,7 +5,7 @@ from __future__ import annotations
 import copy
 import dataclasses
 import typing
-from collections.abc import Iterable
+from collections.abc import Iterable, Iterator
 from datetime import datetime
 from functools import cache
 from typing import Any
@@ -34,12 +34,24 @@ class ValueType:
         self._has_sets = bool(kinds & {"SetType", "FrozenSetType"})
         self._has_times = "DateTimeType" in kinds
         self._may_change = bool(kinds & {"DataclassType", "StructType", "DateTimeType", "AnyType"})
+        self._has_records = any(hasattr(part, "fields") for part in parts)
         self._has_hooks = any(hasattr(getattr(part, "cls", None), "__post_init__") for part in parts)
 
     def decode(self, data: Any) -> Any:
         """Return the value in `data`. A record's `__post_init__` may reject the sent fields, but not replace them."""
         value = self.decode_as_released(data)
         return _with_sent_fields(value, data) if self._has_hooks else value
+
+    def refuse_unknown_fields(self, value: object, data: Any) -> None:
+        """Raise TypeError if decoding `data` to `value` has dropped a field, as of another version of a record."""
+        if not self._has_records or _encode(value) == bytes(data):
+            return
+        try:
+            sent = msgspec.msgpack.decode(data)
+        except (TypeError, msgspec.ValidationError):  # Records as keys have no untyped form, and are not checked.
+            return
+        for problem in _unknown_fields(self.info, sent):
+            raise TypeError(f"{self._place}: {problem}")
 
     def encode(self, value: object, *, is_exact: bool = False, as_released: bool = False) -> bytes:
         """Return bytes that are the same on all replicas. Raises TypeError if `value` is not of this type.
@@ -68,6 +80,38 @@ def _types_in(info: object) -> list[Any]:
                 if is_part and not any(inner is known for known in found):
                     found.append(inner)
     return found
+
+
+def _unknown_fields(info: Any, sent: Any) -> Iterator[str]:
+    """Describe the fields in the untyped value `sent` that the msgspec type `info` lacks."""
+    inner: Iterable[tuple[Any, Any]] = ()
+    if isinstance(info, msgspec.inspect.Metadata):
+        inner = [(info.type, sent)]
+    elif isinstance(info, msgspec.inspect.UnionType):
+        inner = [(one, sent) for one in info.types]
+    elif hasattr(info, "fields"):
+        given, known = _sent_fields(info, sent), {one.encode_name: one.type for one in info.fields}
+        yield from (f"{info.cls.__name__} has no field {name!r}" for name in given if name not in known)
+        inner = [(known[name], item) for name, item in given.items() if name in known]
+    elif isinstance(sent, dict) and isinstance(info, msgspec.inspect.DictType):
+        inner = [(info.value_type, item) for item in sent.values()]
+    elif isinstance(sent, list) and isinstance(info, msgspec.inspect.CollectionType):
+        inner = [(info.item_type, item) for item in sent]
+    elif isinstance(sent, list) and isinstance(info, msgspec.inspect.TupleType):
+        inner = zip(info.item_types, sent, strict=False)
+    for pair in inner:
+        yield from _unknown_fields(*pair)
+
+
+def _sent_fields(record: Any, sent: Any) -> dict[Any, Any]:
+    """Return the fields in `sent` by name or else by position, or none if it is of another type in a union."""
+    is_row = isinstance(record, msgspec.inspect.NamedTupleType) or getattr(record, "array_like", False)
+    if type(sent) is not (list if is_row else dict):
+        return {}
+    tags = [record.tag_field] if getattr(record, "tag_field", None) else []
+    names = dict(enumerate([*tags, *[one.encode_name for one in record.fields]]))
+    given = {names.get(at, at): item for at, item in enumerate(sent)} if is_row else dict(sent)
+    return {} if tags and given.pop(tags[0], record.tag) != record.tag else given
 
 
 @cache

@@ -16,7 +16,7 @@ from collections.abc import Callable, Iterable, Iterator, Sequence
 from datetime import date, datetime, time, timedelta, timezone
 from decimal import Decimal
 from enum import Enum, Flag
-from functools import cache, partial, reduce
+from functools import cache, cached_property, partial, reduce
 from operator import attrgetter, or_
 from typing import Any, NamedTuple
 from uuid import UUID
@@ -55,12 +55,12 @@ SUPPORTED = "use built-in types, collections, dataclasses and enumerations (see 
 def classes_of(service: type) -> dict[str, type]:
     """Return the classes for the state of `service`, by name. Raises TypeError for an unsupported annotation.
 
-    They are the built-in ones, the records and enumerations in its annotations or its module, and their subclasses.
+    They are the built-in ones, the records and enumerations in its annotations or beside it, and their subclasses.
     """
     found = {f"<{kind.__name__}>": kind for kind in BUILT_IN}
     seen = {service}
     pending = deque(_places_in(service))
-    pending += [(kind, "") for kind in vars(sys.modules.get(service.__module__, typing)).values() if _is_own(kind)]
+    pending += [(kind, "") for kind in classes_beside(service)]
     while pending:
         kind, place = pending.popleft()
         if kind in seen or kind in BUILT_IN:
@@ -76,6 +76,26 @@ def classes_of(service: type) -> dict[str, type]:
         pending += [(inner, place and where) for inner, where in _places_in(kind, is_required=bool(place))]
         pending += [(subclass, "") for subclass in _subclasses(kind)]
     return found
+
+
+def classes_beside(service: type) -> list[type]:
+    """Return the records and enumerations in the modules of `service` and of its base classes."""
+    modules = dict.fromkeys(sys.modules.get(base.__module__, typing) for base in service.__mro__[:-1])
+    return [kind for module in modules for kind in vars(module).values() if _is_own(kind)]
+
+
+def has_loose_annotation(kind: type) -> bool:
+    """Return True if an attribute may hold records that its annotation does not mention, as with `list` or `Any`."""
+    return any(map(_is_loose, _hints_of(kind, is_required=False).values()))
+
+
+def _is_loose(hint: Any) -> bool:
+    origin = typing.get_origin(hint) or hint
+    if origin in (typing.Literal, ..., None):
+        return False
+    if arguments := typing.get_args(hint):
+        return any(map(_is_loose, arguments))
+    return not isinstance(origin, type) or is_abstract(origin) or origin in {*CONTAINERS, tuple, frozenset}
 
 
 def annotated_classes(kinds: Iterable[type]) -> set[type]:
@@ -105,6 +125,10 @@ def _places_in(kind: type, *, is_required: bool = True) -> list[tuple[type, str]
 
 def annotations_of(kind: type, *, is_required: bool = False) -> dict[str, list[type]]:
     """Return the classes that each annotation of `kind` mentions."""
+    return {name: list(_classes_in(hint)) for name, hint in _hints_of(kind, is_required=is_required).items()}
+
+
+def _hints_of(kind: type, *, is_required: bool) -> dict[str, Any]:
     try:
         hints = typing.get_type_hints(kind)
     except (NameError, TypeError):
@@ -112,8 +136,8 @@ def annotations_of(kind: type, *, is_required: bool = False) -> dict[str, list[t
         if is_required:
             raise
         return {}
-    hints = {name: hint for name, hint in hints.items() if (typing.get_origin(hint) or hint) is not typing.ClassVar}
-    return {name: list(_classes_in(hint)) for name, hint in hints.items()}
+    ignored = typing.ClassVar, dataclasses.KW_ONLY
+    return {name: hint for name, hint in hints.items() if (typing.get_origin(hint) or hint) not in ignored}
 
 
 def _classes_in(hint: Any) -> Iterator[type]:
@@ -184,6 +208,19 @@ def attributes_of(record: Any) -> list[Any]:
     if hasattr(record, "__slots__"):
         found = {name: getattr(record, name) for name in slots_of(type(record)) if hasattr(record, name)} | found
     return [*found, *found.values()]
+
+
+def uncached_attributes_of(record: Any) -> list[Any]:
+    """Return `attributes_of` without the values of cached properties."""
+    cached = cached_properties_of(type(record))
+    found = {name: value for name, value in pairs_in(attributes_of(record)) if name not in cached}
+    return [*found, *found.values()]
+
+
+@cache
+def cached_properties_of(kind: type) -> list[str]:
+    """Return the names of the cached properties of a class."""
+    return [name for base in kind.__mro__ for name, one in vars(base).items() if isinstance(one, cached_property)]
 
 
 @cache

@@ -13,8 +13,10 @@ from .classes import (
     Immutable,
     annotated_classes,
     annotations_of,
+    classes_beside,
     classes_of,
     fields_of,
+    has_loose_annotation,
     immutable_of,
     is_abstract,
     set_attribute,
@@ -62,10 +64,21 @@ class Classes:
         mentioned = [kind for classes in annotations_of(self._service).values() for kind in classes]
         return (annotated_classes(mentioned) & self.names.keys()) - BUILT_IN
 
-    def require_successor(self, later: Classes) -> bool:
-        """Raise TypeError unless `later` can load the declared classes. Return True if it has the very same ones."""
-        bases = tuple(self.declared())
-        used = {kind for kind in self.names if issubclass(kind, bases)}
+    def _admitted(self, is_service: Callable[[type], bool]) -> set[type]:
+        """Return the records and enumerations that the annotations allow in the state."""
+        records = {kind for kind in self.names.keys() - BUILT_IN if not is_service(kind)}
+        found, more = set[type](), self.declared()
+        while True:
+            if any(map(has_loose_annotation, {self._service, *more})):
+                more |= records.intersection(classes_beside(self._service))
+            if more == found:
+                return found
+            found, bases = more, tuple(annotated_classes(more) & records)
+            more = found | {kind for kind in records if issubclass(kind, bases)}
+
+    def require_successor(self, later: Classes, is_service: Callable[[type], bool]) -> bool:
+        """Raise TypeError unless `later` can load any state of these classes. Return True if it has the same ones."""
+        used = self._admitted(is_service)
         # A record in an attribute without a precise annotation must not keep the code of the earlier version either.
         has_namesakes = any(later._by_name.get(name, kind) is not kind for kind, name in self.names.items())
         is_shared = used <= later.names.keys() and not has_namesakes

@@ -32,8 +32,10 @@ from .classes import (
     MAPPINGS,
     SUPPORTED,
     attributes_of,
+    cached_properties_of,
     maker_of,
     pairs_in,
+    uncached_attributes_of,
 )
 from .layouts import SERVICE, Classes, Layout
 from .parts import encode_slices, merge_slices
@@ -69,6 +71,7 @@ def digest_objects(service: object, fields: Collection[str], max_bytes: float) -
     Raises TypeError, and TooLarge soon after the state turns out to exceed `max_bytes`.
     """
     flattener, digest = _Flattener(service, NESTING, lambda: None, max_bytes), hashlib.sha256()
+    flattener.omit_caches()
     for part in _parts(flattener.flatten(fields)):
         digest.update(part)
         if (max_bytes := max_bytes - len(part)) < 0:
@@ -129,6 +132,14 @@ class _Flattener(Classes):
         self._table: dict[bytes, tuple[int, Any]] = {}
         self._known: dict[int, tuple[Any, Any, int]] = {}
         self._open: set[int] = set()
+        self._caching: set[type] = set()
+
+    def omit_caches(self) -> None:
+        """Leave out the cached properties of records, which a query may have filled on this member alone."""
+        self._caching = set(filter(cached_properties_of, self.names))
+        for kind in self._caching & self.immutables.keys():
+            if self.immutables[kind].split is attributes_of:
+                self.immutables[kind] = self.immutables[kind]._replace(split=uncached_attributes_of)
 
     def flatten(self, fields: Collection[str]) -> list[Any]:
         flat: list[Any] = [FORMAT, None, SERVICE, 2 * len(fields), *fields]
@@ -147,7 +158,7 @@ class _Flattener(Classes):
     def _add_nodes(self, flat: list[Any]) -> None:
         """Add the pending objects. Most are records of plain values, so those take a short way."""
         pending, names, are_atoms = self._pending, self.names, ATOMS.issuperset
-        records = {kind for kind in names if kind not in CONTAINERS and not hasattr(kind, "__slots__")}
+        records = {kind for kind in names if kind not in CONTAINERS and not hasattr(kind, "__slots__")} - self._caching
         while pending:
             value, self._place = pending.popleft()
             kind = type(value)
@@ -164,7 +175,7 @@ class _Flattener(Classes):
     def _content(self, value: Any) -> list[Any]:
         kind = type(value)
         if kind not in CONTAINERS:
-            return self._items(attributes_of(value))
+            return self._items((uncached_attributes_of if kind in self._caching else attributes_of)(value))
         if kind is bytearray:
             return [bytes(value)]
         if len(value) > self._spare_bytes:

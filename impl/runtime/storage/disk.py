@@ -28,7 +28,7 @@ from typing import ParamSpec, TypeVar
 
 from ..errors import StorageDamaged, StorageFailed, StorageRefused, reason_of
 from .files import DRAFT_SUFFIX, copy_access, make_folder, replace, sync, sync_folder, use_draft, write_all, write_draft
-from .interface import NOTES, REPLACED, Recovered
+from .interface import LOCATION, NOTES, REPLACED, Recovered
 from .segments import (
     SEGMENT_HEADER_BYTES,
     Segment,
@@ -223,6 +223,10 @@ class DiskStorage:
     def _upgrade(self) -> None:
         """Give the folder the current format. A start that fails before its first write leaves the old one."""
         if self._format != FORMAT:
+            if self.read_note(LOCATION) == self.location.encode():
+                # The new identity has another location. After a crash, the old note would make this folder a copy.
+                self._guarded(self.path_of_note(LOCATION).unlink)
+                self._guarded(sync_folder, self.folder)
             self._guarded(_write_identity, self.folder, self._identity)
             self._guarded(self._locate)
             self._format = FORMAT

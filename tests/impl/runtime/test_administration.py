@@ -7,7 +7,7 @@ import itertools
 import json
 import shutil
 import time
-from contextlib import asynccontextmanager, suppress
+from contextlib import asynccontextmanager, closing, suppress
 
 import msgspec
 import pytest
@@ -30,6 +30,7 @@ from comitia.impl.runtime.network.requests import Kind, Status
 from comitia.impl.runtime.seal import SealRequest
 from comitia.impl.runtime.storage.backups import Backup, read_backup, write_backup
 from comitia.impl.runtime.storage.disk import DiskStorage
+from comitia.impl.runtime.storage.roster import Origin, Roster
 
 from .deployment import PATIENCE_SECONDS, deployed
 from .harness import run, until
@@ -275,6 +276,25 @@ def test_the_seals_and_requests_of_release_47da3c2_still_work(tmp_path):
     assert request.encode(challenge) == cancel
     assert request.signed_part(challenge) == b"seal:" + msgspec.msgpack.encode((challenge, (), True))
     run(main)
+
+
+@pytest.mark.parametrize("is_copied", [False, True])
+def test_a_crash_after_the_upgrade_of_a_folder_neither_makes_nor_hides_a_copy(tmp_path, is_copied):
+    folder, origin = tmp_path / "n1", Origin({})
+    with closing(DiskStorage(folder)) as storage:
+        storage.recover()
+        (roster := Roster(storage, origin, is_new=True)).begin_run()
+        roster.end_run()
+    (folder / "identity.json").write_text('{"format": 2}')
+    status = (folder / "identity.json").stat()
+    (folder / "location").write_text(f"{status.st_ino} {status.st_ctime_ns}")
+    if is_copied:
+        folder = shutil.copytree(folder, tmp_path / "copy")
+    for _ in ("before the upgrade", "after it"):
+        with closing(DiskStorage(folder)) as storage:
+            storage.recover()
+            assert Roster(storage, origin, is_new=False).is_copy == is_copied
+            storage.append([b"record"])
 
 
 def test_a_folder_is_upgraded_by_its_first_write_and_a_later_format_is_refused(tmp_path):

@@ -8,13 +8,17 @@ from __future__ import annotations
 import asyncio
 import importlib.util
 import itertools
+import math
 import sys
+from typing import Annotated, NamedTuple, TypedDict
 
 import msgspec
 import pytest
-from comitia.impl.runtime import CommandFailed, ServiceError, back_up, connect_async, restore, survey
+from comitia.impl.runtime import CommandFailed, ServiceError, back_up, connect_async, restore, survey, version
+from comitia.impl.runtime.classes import rollout
 from comitia.impl.runtime.classes.code import Code
 from comitia.impl.runtime.classes.service import SWITCH, Service, version_in
+from comitia.impl.runtime.classes.values import ValueType
 from comitia.impl.runtime.cluster import PROTOCOLS
 from comitia.impl.runtime.processes import free_addresses
 
@@ -92,7 +96,7 @@ def shop(tmp_path, monkeypatch):
         spec.loader.exec_module(module)
         return module
 
-    def version(edits=None, previous=None):
+    def edited(edits=None, previous=None):
         text = SHOP
         for old, new in (edits or {}).items():
             assert old in text
@@ -107,7 +111,7 @@ def shop(tmp_path, monkeypatch):
             )
         return load("shop", text).Shop
 
-    return version
+    return edited
 
 
 def reloaded(shop, edits):
@@ -358,3 +362,136 @@ def test_a_signing_client_cannot_switch_the_version(tmp_path, shop):
             assert await place_orders(cluster, cluster.machine, 1) == [2]
 
     run(main)
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("protocol", ["pbft", "tendermint"])
+def test_a_logged_query_changes_only_with_a_version(tmp_path, shop, protocol):
+    edits = {"count(self) -> int:\n        return ": "count(self) -> int:\n        return -"}
+
+    async def count(cluster):
+        async with connect_async(cluster.file, cluster.machine, timeout=PATIENCE_SECONDS) as service:
+            return await service.count()
+
+    async def main():
+        async with deployed(tmp_path / "site", protocol, size=1, machine=shop()) as cluster:
+            await until(lambda: cluster.replicas["n1"]._roster.is_current, PATIENCE_SECONDS)
+            await place_orders(cluster, cluster.machine, 1)
+            assert await count(cluster) == 1
+            await cluster.stop()
+            with pytest.raises(ServiceError, match=r"other results.*@version"):
+                await cluster.start(machine=shop(edits))
+            await cluster.start(machine=shop(edits, SHOP))
+            await until(lambda: cluster.replicas["n1"].status()["version"] == 2, PATIENCE_SECONDS)
+            assert await count(cluster) == -1
+
+    run(main)
+
+
+@pytest.mark.slow
+def test_a_restart_just_after_a_switch_still_writes_its_checkpoint(tmp_path, shop, monkeypatch):
+    async def main():
+        async with deployed(tmp_path / "site", "raft", size=1, machine=shop()) as cluster:
+            await place_orders(cluster, cluster.machine, 1)
+            await cluster.stop()
+            monkeypatch.setattr(rollout, "SETTLING_SECONDS", math.inf)
+            await cluster.start(machine=(second := shop(SECOND, SHOP)))
+            await until(lambda: cluster.replicas["n1"].status()["version"] == 2, PATIENCE_SECONDS)
+            await cluster.stop()
+            monkeypatch.setattr(rollout, "SETTLING_SECONDS", 0)
+            await cluster.start(machine=second)
+            await until(lambda: cluster.replicas["n1"]._member.core.log.snapshot_index, PATIENCE_SECONDS)
+
+    run(main)
+
+
+@pytest.mark.parametrize("annotation", ["list", "list[object]"])
+def test_records_under_a_loose_annotation_are_checked_and_inherited(shop, annotation):
+    loose, previous = {"list[Order]": annotation}, SHOP.replace("list[Order]", annotation)
+    with pytest.raises(TypeError, match=r"cannot take over the state.*Order\.status"):
+        Service(shop(loose | {"    status: Status =": "    state: Status ="}, previous)())
+    second = shop(loose | SECOND, previous)
+
+    @version(3, second)
+    class Elsewhere(second): ...
+
+    service = Service(Elsewhere())
+    service.instance.order("a")
+    service.load(service.save())
+    assert service.instance.orders[0].price.cents == 120
+
+
+def test_an_override_does_not_remove_a_command_by_accident(shop):
+    first = shop()
+
+    @version(2, first)
+    class Second(first):
+        def order(self, sku: str) -> int: ...
+
+    with pytest.raises(TypeError, match="order lacks @command"):
+        Service(Second())
+    Second.order = None
+    assert "order" not in Service(Second()).codes[2].methods
+
+
+def test_a_cached_property_is_not_taken_for_changed_code(shop):
+    cached = "@functools.cached_property\n    def label(self): return 'x'"
+    edits = {"import billing": "import functools, billing", "#field": cached, "cents: int": f"cents: int\n    {cached}"}
+    service = Service(shop(edits)())
+    service.instance.order("a")
+    before, (order,) = service.digest(), service.instance.orders
+    assert order.label == order.price.label and service.digest() == before
+    order.price = type(order.price)(1)
+    assert service.digest() != before
+
+
+def test_the_options_of_a_dataclass_work_or_are_refused(shop):
+    service = Service(shop({"import dataclass": "import KW_ONLY, dataclass", "#attribute": "_: KW_ONLY"})())
+    assert list(service.codes[1].fields) == ["orders", "bills"]
+    with pytest.raises(TypeError, match="must not be frozen"):
+        Service(shop({"\nclass Shop": "(frozen=True)\nclass Shop"})())
+    with pytest.raises(TypeError, match="needs a first value"):
+        Service(shop({"#attribute": "visits: int = field(init=False)"})())
+
+
+def test_a_command_with_an_unknown_field_fails(shop):
+    service = Service(shop({"line: Line, status: Status": "price: Price"})())
+    service.extend(0)
+    with pytest.raises(TypeError, match=r"amend\(price\): Price has no field 'tax'"):
+        service.apply(msgspec.msgpack.encode(("amend", {"price": {"cents": 1, "tax": 2}})))
+
+
+class Box(msgspec.Struct, tag=True, rename="upper"):
+    size: int = 0
+
+
+class Bag(msgspec.Struct, tag=True):
+    weight: int = 0
+
+
+class Row(msgspec.Struct, tag=True, array_like=True):
+    size: int = 0
+
+
+class Pair(NamedTuple):
+    box: Box
+
+
+class Shelf(TypedDict):
+    box: Annotated[Box, msgspec.Meta(title="box")]
+
+
+@pytest.mark.parametrize(
+    ("annotation", "known", "unknown"),
+    [
+        (list[Box | Bag | None], [None, {"type": "Bag"}, {"type": "Box", "SIZE": 1}], [{"type": "Bag", "SIZE": 1}]),
+        (dict[str, tuple[int, Pair]], {"a": [1, [{}]]}, {"a": [1, [{"x": 1}]]}),
+        (Shelf, {"box": {}}, {"box": {"x": 1}}),
+        (Row, ["Row"], ["Row", 1, 2]),
+    ],
+)
+def test_unknown_fields_are_found_at_any_depth(annotation, known, unknown):
+    kind, (known, unknown) = ValueType(annotation, "x"), map(msgspec.msgpack.encode, (known, unknown))
+    kind.refuse_unknown_fields(kind.decode(known), known)
+    with pytest.raises(TypeError, match="has no field"):
+        kind.refuse_unknown_fields(kind.decode(unknown), unknown)

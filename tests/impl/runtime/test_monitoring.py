@@ -12,7 +12,7 @@ from datetime import UTC, datetime, timedelta
 import pytest
 import trustme
 from comitia.impl.commands import common
-from comitia.impl.runtime import Client, NotLeader, connect_async, create_cluster, metrics, serve_metrics
+from comitia.impl.runtime import Client, NotLeader, ServiceError, connect_async, create_cluster, metrics, serve_metrics
 from comitia.impl.runtime.admin.status import statuses
 from comitia.impl.runtime.cluster import PROTOCOLS
 from comitia.impl.runtime.keyvalue import KeyValueStore
@@ -31,9 +31,9 @@ DAY = timedelta(days=1)
 def pages_of(replica):
     """Yield a function that returns the HTTP status and the text of a page."""
 
-    async def get(path):
+    async def get(path, method="GET"):
         reader, writer = await asyncio.open_connection(*server.server_address)
-        writer.write(f"GET {path} HTTP/1.0\r\n\r\n".encode())
+        writer.write(f"{method} {path} HTTP/1.0\r\n\r\n".encode())
         head, _, text = (await reader.read()).decode().partition("\r\n\r\n")
         writer.close()
         return int(head.split()[1]), text
@@ -93,10 +93,31 @@ def test_metrics_are_read_in_the_event_loop(tmp_path, protocol):
                 await cluster.client.export()
                 async with store.lock("L", 100):
                     _, text = await get("/metrics")
+                assert await get("/readyz", "HEAD") == (200, "")
             found = {line.split()[0][8:]: float(line.split()[1]) for line in text.splitlines() if line[0] != "#"}
             assert found["has_leader"] == found["leases"] == 1 and threads == {threading.get_ident()}
             assert found["state_bytes"] > 5000 and found["folder_bytes"] > 5000
             assert found["request_seconds_count"] >= 2 and found["request_seconds_sum"] > 0
+
+    run(main)
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(("protocol", "fate"), [("raft", "removed"), ("raft", "refused"), ("pbft", "refused")])
+def test_a_member_outside_a_serving_quorum_is_not_healthy(tmp_path, protocol, fate, monkeypatch):
+    async def main():
+        others = ("n2", "n3") if protocol == "raft" else ("n1", "n2", "n3")
+        async with deployed(tmp_path, protocol, started=others) as cluster:
+            (name,) = set(cluster.names) - set(others)
+            if fate == "removed":
+                await cluster.client.remove_member(name)
+            await cluster.start(name, initial_state=b"7" if fate == "refused" else None)
+            await cluster.replicas["n2"].check_health(PATIENCE_SECONDS)
+            # The short limit is only for the member's own progress.
+            client = cluster.replicas[name]._client
+            monkeypatch.setattr(client, "check_health", lambda _, probe=client.check_health: probe(PATIENCE_SECONDS))
+            with pytest.raises(ServiceError, match="takes no part"):
+                await cluster.replicas[name].check_health(0.2)
 
     run(main)
 

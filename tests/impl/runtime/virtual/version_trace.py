@@ -92,7 +92,8 @@ class VersionTrace:
             self._running.discard(name)
             raise
         position, is_switch = _position(service), command.startswith(SWITCH)
-        call = msgspec.msgpack.decode(command)[1]["call"] if command and not is_switch else None
+        # With a Byzantine protocol a query is an entry too, but has no number.
+        call = msgspec.msgpack.decode(command)[1].get("call") if command and not is_switch else None
         if position > self._length:
             self._length = position
             if is_switch:
