@@ -106,7 +106,7 @@ _MODULES: Final[dict[str | None, dict[str, Row]]] = {
         "TLCModelValue": Row("tlc.model_value_of"),
         "TLCDefer": Row(INLINE, "bool", cpp=INLINE, effect=Effect.FULL, traits=Trait.OUTPUT),
         "TLCNoOp": Row("tlc.evaluated", cpp="evaluated"),
-        "TLCFP": Row("tlc.fingerprint", "int"),
+        "TLCFP": Row("tlc.fingerprint", "int", cpp="text_digest"),
         "ToTrace": Row("tlc.to_trace"),
         "AssertEq": Row("tlc.assert_equal", "bool", cpp="assert_equal"),
         "AssertError": Row(INLINE, "bool", cpp=INLINE, effect=Effect.FULL),
@@ -179,14 +179,14 @@ _MODULES: Final[dict[str | None, dict[str, Row]]] = {
     "IOUtils": {
         "IOEnv": Row("registers.files.environment", traits=Trait.CREATES_STRING, arity=0),
         "IOExec": Row("registers.files.io_exec", effect=Effect.FULL, traits=Trait.CREATES_STRING, arity=1),
-        "atoi": Row("files.to_integer", "int", traits=Trait.CREATES_STRING, arity=1),
+        "atoi": Row("files.to_integer", "int", traits=Trait.CREATES_STRING, arity=1, fast_path="parse_integer"),
         "IODeserialize": Row("registers.files.io_deserialize", effect=Effect.ONCE, traits=_READS, arity=2),
         "Deserialize": Row("registers.files.deserialize", effect=Effect.ONCE, traits=_READS, arity=2),
         "IOEnvExec": Row("registers.files.io_env_exec", effect=Effect.FULL, traits=Trait.CREATES_STRING, arity=2),
         "IOExecTemplate": Row(
             "registers.files.io_exec_template", effect=Effect.FULL, traits=Trait.CREATES_STRING, arity=2
         ),
-        "zeroPadN": Row("files.zero_pad", "str", traits=Trait.CREATES_STRING, arity=2),
+        "zeroPadN": Row("files.zero_pad", "str", traits=Trait.CREATES_STRING, arity=2, fast_path="zero_pad"),
         "IOSerialize": Row(
             "registers.files.io_serialize", "bool", effect=Effect.FULL, traits=Trait.CREATES_STRING, arity=3
         ),
@@ -240,7 +240,9 @@ _MODULES: Final[dict[str | None, dict[str, Row]]] = {
         "ConnectedComponents": Row("graphs.connected_components", "set", cpp="connected_components", arity=1),
     },
     "GraphViz": {
-        "DotDiGraph": Row("graphs.dot_digraph", "str", traits=Trait.CREATES_STRING | Trait.NO_BODY, arity=3),
+        "DotDiGraph": Row(
+            "graphs.dot_digraph", "str", cpp="dot_digraph", traits=Trait.CREATES_STRING | Trait.NO_BODY, arity=3
+        ),
     },
     "VectorClocks": {
         "CausalOrder": Row("graphs.causal_order", cpp="causal_order", traits=Trait.NO_BODY, arity=4),
@@ -262,12 +264,18 @@ _MODULES: Final[dict[str | None, dict[str, Row]]] = {
         "Reduce": Row("numbers.reduced", cpp="reduced_fraction", arity=1),
     },
     "Statistics": {
-        "ChiSquare": Row("numbers.chi_square", "bool", traits=Trait.NO_BODY, arity=3),
+        "ChiSquare": Row("numbers.chi_square", "bool", traits=Trait.NO_BODY, arity=3, fast_path="chi_square"),
     },
     "SVG": {
-        "SVGElemToString": Row("pictures.element_text", "str", traits=Trait.CREATES_STRING | Trait.NO_BODY, arity=1),
-        "NodeOfRingNetwork": Row("pictures.node_of_ring", traits=Trait.NO_BODY, arity=5),
-        "PointOnLine": Row("pictures.point_on_line", traits=Trait.NO_BODY, arity=3),
+        "SVGElemToString": Row(
+            "pictures.element_text",
+            "str",
+            traits=Trait.CREATES_STRING | Trait.NO_BODY,
+            arity=1,
+            fast_path="svg_element_text",
+        ),
+        "NodeOfRingNetwork": Row("pictures.node_of_ring", traits=Trait.NO_BODY, arity=5, fast_path="node_of_ring"),
+        "PointOnLine": Row("pictures.point_on_line", traits=Trait.NO_BODY, arity=3, fast_path="point_on_line"),
         "NodesOfDirectedMultiGraph": Row("pictures.nodes_of_graph", traits=Trait.NO_BODY, arity=3),
     },
     "SequencesExt": {

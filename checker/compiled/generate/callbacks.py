@@ -31,8 +31,7 @@ def callback_value(emitter: Emitter, operator: Operator, args: Args, context: Co
         return Cpp(prim("({} + 1)", level) if context.primed else level, "int")
     if key == GET_AND_SET:
         return _get_and_set(emitter, args, context)
-    if operator.operator_params:  # a callback cannot pass an operator
-        unit.decline(f"`{operator.name}` outside a constant", emitter.span)
+    assert not operator.operator_params, "a callback cannot pass an operator"
     arguments = [emitter.value(arg, context).boxed for arg in args]
     return _callback(emitter, key, context, *arguments, needs_trace=_needs_trace(emitter, key, args))
 

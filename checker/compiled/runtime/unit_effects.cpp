@@ -4,3 +4,4 @@
 #include "search/registers.cpp"
 #include "search/random.cpp"
 #include "search/formats.cpp"
+#include "search/floating_point.cpp"

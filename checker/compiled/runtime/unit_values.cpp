@@ -14,3 +14,4 @@
 #include "values/community.cpp"
 #include "values/community_graphs.cpp"
 #include "values/text.cpp"
+#include "values/digest.cpp"

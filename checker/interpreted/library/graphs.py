@@ -200,13 +200,18 @@ def connected_components(graph: Value) -> Value:
 # --- GraphViz --------------------------------------------------------------------------------------------------------
 
 
+def edge_ends(operator: str, edge: Value) -> tuple[Value, Value]:
+    """Return the origin and target of an edge, which may have further components."""
+    ends = as_sequence(operator, edge)
+    return apply(ends, 1), apply(ends, 2)
+
+
 def dot_digraph(graph: Value, node_label: Callable[[Value], Value], edge_label: Callable[[Value], Value]) -> Value:
     """Render a graph in DOT. Node ids are hashes of the node values, and differ from TLC's ids."""
     nodes, edges = _parts("DotDiGraph", graph)
     lines = [f"{fingerprint(node)}[label={show(node_label(node))}];" for node in ordered(nodes)]
     for edge in ordered(edges):
-        ends = as_sequence("DotDiGraph", edge)[1:3]
-        origin, target = map(fingerprint, ends)
+        origin, target = map(fingerprint, edge_ends("DotDiGraph", edge))
         lines.append(f"{origin}->{target}[label={show(edge_label(edge))}];")
     return ranked(f"digraph MyGraph {{{''.join(lines)}}}")
 

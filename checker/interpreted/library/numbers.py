@@ -93,6 +93,8 @@ def chi_square(expected: Value, actual: Value, alpha: Value) -> Value:
         raise EvaluationError("ChiSquare needs two functions of equal size (2 or more), with positive expected counts")
     if not 0 < level <= 0.5:
         raise EvaluationError(f"ChiSquare at the level {brief(alpha)}", expected='a string such as "0.05", 0.5 at most')
+    if not any(found):
+        return boolean(True)  # as in TLC: without observations, nothing is rejected
     scale = sum(found) / sum(wanted)
     statistic = sum((count - scale * want) ** 2 / (scale * want) for count, want in zip(found, wanted, strict=True))
     return boolean(_upper_tail(len(wanted) - 1, statistic) >= level)
@@ -101,10 +103,11 @@ def chi_square(expected: Value, actual: Value, alpha: Value) -> Value:
 def _upper_tail(degrees: int, statistic: float) -> float:
     """Return the probability that a chi-square variable exceeds `statistic`.
 
-    The formulas are 26.4.4 and 26.4.5 of Abramowitz and Stegun.
+    The formulas are 26.4.4 and 26.4.5 of Abramowitz and Stegun. Logarithms keep their terms from overflowing.
     """
     half = statistic / 2
-    if degrees % 2 == 0:
-        return math.exp(-half) * sum(half**k / math.factorial(k) for k in range(degrees // 2))
-    terms = (half ** (k - 0.5) / math.gamma(k + 0.5) for k in range(1, (degrees + 1) // 2))
-    return math.erfc(math.sqrt(half)) + math.exp(-half) * sum(terms)
+    if half == 0:
+        return 1.0
+    powers = (k + degrees % 2 / 2 for k in range(degrees // 2))
+    terms = (math.exp(power * math.log(half) - half - math.lgamma(power + 1)) for power in powers)
+    return sum(terms, math.erfc(math.sqrt(half)) if degrees % 2 else 0.0)

@@ -8,7 +8,8 @@ from ....model.diagnostics import EvaluationError
 from ....model.values.core import Value, function, kind_of, record
 from ....model.values.order import ordered, ranked
 from ....model.values.text import brief
-from ..runtime import apply, as_function, as_sequence, pairs_of
+from ..runtime import apply, as_function, pairs_of
+from .graphs import edge_ends
 
 
 def element_text(element: Value) -> Value:
@@ -51,19 +52,25 @@ def _number(value: Value) -> int:
     return value
 
 
+def _divisor(value: Value) -> int:
+    if _number(value) == 0:
+        raise EvaluationError("a ring or line of SVG is divided into 0 parts")
+    return value
+
+
 def _place(x: float, y: float) -> Value:
     return record({"x": int(x), "y": int(y)})
 
 
 def node_of_ring(cx: Value, cy: Value, r: Value, n: Value, m: Value) -> Value:
-    angle = 2 * math.pi / _number(m) * _number(n)
+    angle = 2 * math.pi / _divisor(m) * _number(n)
     return _place(_number(cx) + _number(r) * math.cos(angle), _number(cy) + r * math.sin(angle))
 
 
 def point_on_line(start: Value, end: Value, parts: Value) -> Value:
     x, y = (_number(apply(start, axis)) for axis in ("x", "y"))
     to_x, to_y = (_number(apply(end, axis)) for axis in ("x", "y"))
-    return _place(x + (to_x - x) / _number(parts), y + (to_y - y) / parts)
+    return _place(x + (to_x - x) / _divisor(parts), y + (to_y - y) / parts)
 
 
 def nodes_of_graph(nodes: Value, edges: Value, options: Value) -> Value:
@@ -71,7 +78,7 @@ def nodes_of_graph(nodes: Value, edges: Value, options: Value) -> Value:
     items = ordered(nodes)
     width, height = (_number(apply(options, name)) for name in ("view_width", "view_height"))
     rows = dict.fromkeys(items, 0)
-    pairs = [as_sequence("NodesOfDirectedMultiGraph", edge)[1:3] for edge in ordered(edges)]
+    pairs = [edge_ends("NodesOfDirectedMultiGraph", edge) for edge in ordered(edges)]
     for _ in items:
         # Move the target of each edge to a lower row than its source. One round per node is enough: after that, only
         # nodes on a cycle would still move.

@@ -3,9 +3,9 @@
 from random import Random
 
 import pytest
+from comitia.checker.compiled.driver.callbacks import HostCallbacks
 from comitia.checker.operators import ROWS, Trait
 from comitia.checker.results.check_result import Verdict
-from comitia.checker.runs.auto import AutoEngine
 from comitia.checker.runs.compiled import CompiledEngine
 from comitia.model.modules.library import standard_text
 from comitia.model.modules.loader import load_module
@@ -23,10 +23,24 @@ EXAMPLES = {
     ("SVG", "NodeOfRingNetwork"): ["10", "10", "50", "1", "3"],
     ("SVG", "PointOnLine"): ["[x |-> 9, y |-> 4]", "[x |-> -40, y |-> 0]", "3"],
     ("SVG", "NodesOfDirectedMultiGraph"): ["{1, 2}", "{<<1, 2>>}", "[view_width |-> 90, view_height |-> 90]"],
+    ("GraphViz", "DotDiGraph"): ["[node |-> 1..2, edge |-> {<<1, 2, 3>>}]", "ToString", "Len"],
 }
-INTERPRETED = {
-    ("GraphViz", "DotDiGraph"): "[node |-> {x}, edge |-> {}], ToString, ToString",
-}
+ELEMENT = '[name |-> "a_b", attrs |-> {}, children |-> {}, innerText |-> "<<<1>> < é>"]'
+LEAF = ELEMENT.format("<<>>", "<<>>")
+TEXTS_AND_REALS = [
+    "TLCFP([j \\in 1..i |-> 1])",
+    'TLCFP(<<{i, -1}, [a |-> "é"], SUBSET (1..2)>>)',
+    "TLCFP(zeroPadN(1, 120 + i))",
+    "atoi(zeroPadN(i, i % 5)) + atoi(ToString(-i))",
+    "NodeOfRingNetwork(10, -3, 100, i, 12)",
+    "PointOnLine([x |-> i, y |-> -7], [x |-> -40, y |-> i], 2 * i - 9)",
+    'ChiSquare(<<1, 2>>, <<i, 30>>, "0.05")',
+    'ChiSquare(<<1, 2, 1>>, <<i, 30, 15>>, "0.2")',
+    'ChiSquare([j \\in 1..400 |-> 1], [j \\in 1..400 |-> 100 + i * (j % 2)], "0.01")',
+    f"SVGElemToString({ELEMENT.format('[z |-> ToString(i), a_b |-> ToString(1)]', f'<<{LEAF}, <<{LEAF}>>>>')})",
+    "DotDiGraph([node |-> {i, 2}, edge |-> {<<i, 2, {i}>>, <<2, i, {}>>}], ToString, LAMBDA e : e[3])",
+]
+TEXT_MODULES = "TLCExt, IOUtils, Statistics, SVG, GraphViz"
 OVERRIDDEN = [
     key for key, row in ROWS.items() if row.in_tlc and (key in EXAMPLES or key[1] in APPLICATIONS.get(key[0], ()))
 ]
@@ -60,7 +74,7 @@ def calls_of(module, names, definitions):
 @pytest.mark.slow
 @pytest.mark.sampled(3)
 @pytest.mark.parametrize("is_copy", [False, True])
-@pytest.mark.parametrize("module", sorted({module for module, _ in OVERRIDDEN - INTERPRETED.keys()}))
+@pytest.mark.parametrize("module", sorted({module for module, _ in OVERRIDDEN}))
 def test_an_overridden_operator_does_not_depend_on_its_body(tmp_path, module, is_copy):
     definitions = load_module(standard_text(module)).definitions
     names = [name for home, name in OVERRIDDEN if home == module]
@@ -76,11 +90,35 @@ def test_an_overridden_operator_does_not_depend_on_its_body(tmp_path, module, is
     assert result.verdict is Verdict.INVARIANT and behaviour(result) == expected
 
 
-@pytest.mark.parametrize("key", INTERPRETED)
-def test_an_operator_that_only_the_interpreter_has_is_not_compiled(tmp_path, key):
-    model = posed(tmp_path, key[0], [f"LET x == step IN {key[1]}({INTERPRETED[key]})"])
-    assert key[1] in CompiledEngine().check(model).error.message
-    assert AutoEngine(patience_seconds=0).check(model).verdict is Verdict.INVARIANT
+@pytest.mark.slow
+def test_texts_and_reals_are_computed_without_the_interpreter(tmp_path, monkeypatch):
+    calls = [f"[i \\in step..50 |-> {call}]" for call in TEXTS_AND_REALS]
+    expected = behaviour(check(posed(tmp_path, TEXT_MODULES, calls)))
+    monkeypatch.setattr(HostCallbacks, "_validity", lambda _, site, given, **__: pytest.fail(f"{site.key} of {given}"))
+    result = CompiledEngine().check(posed(tmp_path, TEXT_MODULES, calls))
+    assert result.verdict is Verdict.INVARIANT and behaviour(result) == expected
+
+
+@pytest.mark.parametrize("run", [check, pytest.param(CompiledEngine().check, marks=pytest.mark.full)])
+@pytest.mark.parametrize(
+    "call",
+    [
+        "NodeOfRingNetwork(1, 1, 1, 1, step)",
+        "PointOnLine([x |-> 1, y |-> 1], [x |-> 1, y |-> 2], step)",
+        "DotDiGraph([node |-> {}, edge |-> {<<step>>}], ToString, ToString)",
+        "NodesOfDirectedMultiGraph({0}, {<<step>>}, [view_width |-> 9, view_height |-> 9])",
+    ],
+)
+def test_a_bad_argument_of_a_picture_is_a_located_error(tmp_path, run, call):
+    result = run(posed(tmp_path, TEXT_MODULES, [call]))
+    assert result.exit_code == 75 and call in result.error.span.text
+
+
+def test_chi_square_of_many_classes_or_no_observations():
+    many = 'ChiSquare([j \\in 1..400 |-> 1], [j \\in 1..400 |-> 100 + {} * (j % 2)], "0.01")'
+    claims = ["TRUE", many.format(22), "~" + many.format(23), 'ChiSquare(<<1, 1>>, <<0, 0>>, "0.01")']
+    constants, expressions = expressions_of("Statistics", claims)
+    assert len({value_of(constants, expr) for expr in expressions}) == 1
 
 
 def test_each_translated_body_is_compared_with_its_override():

@@ -37,6 +37,12 @@ V json_serialize(const HostCall& call);
 V nd_json_serialize(const HostCall& call);
 V csv_write(const HostCall& call);
 V csv_write_record(const HostCall& call);
+V parse_integer(const HostCall& call);
+V zero_pad(const HostCall& call);
+V svg_element_text(const HostCall& call);
+V node_of_ring(const HostCall& call);
+V point_on_line(const HostCall& call);
+V chi_square(const HostCall& call);
 
 // --- simulations with effects ----------------------------------------------------------------------------------------
 

@@ -1,4 +1,6 @@
-// The operators of the modules Json and CSV that format values, matching `interpreted/library/`.
+// The operators of the modules Json, CSV, IOUtils and SVG that convert text, matching `interpreted/library/`.
+#include <algorithm>
+#include <charconv>
 #include <cstdlib>
 #include <unordered_set>
 
@@ -119,4 +121,68 @@ V csv_write_record(const HostCall& call) {
             text.add("\n");
         }
     });
+}
+
+V parse_integer(const HostCall& call) {
+    return or_host(call, [&] {
+        if (tag_of(call.arguments[0]) != STRING) return UNSET;
+        Name digits = name_of(call.arguments[0]);
+        i64 value = 0;
+        auto [end, error] = std::from_chars(digits.text, digits.text + digits.size, value);
+        return error == std::errc() && end == digits.text + digits.size ? integer(value) : UNSET;
+    });
+}
+
+V zero_pad(const HostCall& call) {
+    return or_host(call, [&] {
+        Text digits, text;
+        digits.add_signed(number(call.arguments[0]));
+        for (i64 width = number(call.arguments[1]); width > i64(digits.size); width--) text.add("0");
+        text.add(digits.bytes, digits.size);
+        return string_of(text.bytes, text.size);
+    });
+}
+
+static V svg_markup(V element);
+
+static void add_svg_children(Text& text, V children) {
+    const Object* object = object_of(as_function(children));
+    for (u32 i = 0; i < object->size; i++) {
+        V child = as_function(object->items()[i]);
+        is_kind(child, SEQUENCE) ? add_svg_children(text, child) : add_string(text, svg_markup(child));
+    }
+}
+
+// As in TLC, the markup of each child becomes a string too, which takes its place in the order of strings.
+static V svg_markup(V element) {
+    static const V name = string_of("name", 4), attrs = string_of("attrs", 5);
+    static const V children = string_of("children", 8), inner_text = string_of("innerText", 9);
+    Text text, inner;
+    text.add("<");
+    add_string(text, apply(element, name));
+    const Object* attributes = object_of(as_function(apply(element, attrs)));
+    for (u32 i = 0; i < attributes->size; i++) {
+        text.add(" ");
+        u64 start = text.size;
+        add_string(text, key_of(attributes, i));
+        std::replace(text.bytes + start, text.bytes + text.size, '_', '-');
+        text.add("='");
+        add_string(text, attributes->items()[i]);
+        text.add("'");
+    }
+    text.add(">");
+    add_string(inner, apply(element, inner_text));
+    for (const char* at = inner.bytes; at < inner.bytes + inner.size; at++) {
+        bool is_tuple_bracket = (*at == '<' || *at == '>') && at[1] == *at;
+        is_tuple_bracket ? text.add(*++at == '<' ? "&lt;&lt;" : "&gt;&gt;") : text.add(at, 1);
+    }
+    add_svg_children(text, apply(element, children));
+    text.add("</");
+    add_string(text, apply(element, name));
+    text.add(">");
+    return string_of(text.bytes, text.size);
+}
+
+V svg_element_text(const HostCall& call) {
+    return or_host(call, [&] { return svg_markup(call.arguments[0]); });
 }

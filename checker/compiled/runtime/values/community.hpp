@@ -51,7 +51,7 @@ i64 shift_right(V a, V places);
 i64 binomial_coefficient(V n, V k);
 V reduced_fraction(V fraction);
 
-// --- Graphs, UndirectedGraphs, TransitiveClosure, VectorClocks -------------------------------------------------------
+// --- Graphs, UndirectedGraphs, TransitiveClosure, VectorClocks, GraphViz ---------------------------------------------
 
 V directed_simple_path(V graph);
 bool directed_are_connected(V from, V to, V graph);
@@ -61,3 +61,4 @@ bool are_connected(V from, V to, V graph);
 V connected_components(V graph);
 V warshall(V pairs);
 V causal_order(V log, Op* clock, Op* node, Op* domain);
+V dot_digraph(V graph, Op* node_label, Op* edge_label);

@@ -3,7 +3,8 @@
 
 #include "community.hpp"
 #include "interning.hpp"
-#include "sets.hpp"
+#include "library.hpp"
+#include "text.hpp"
 
 namespace community_graphs {
 
@@ -179,4 +180,26 @@ V causal_order(V log, Op* clock, Op* node, Op* domain) {
         if (result.size == before) fault("the vector clocks contradict one another");
     }
     return result.sequence();
+}
+
+V dot_digraph(V graph, Op* node_label, Op* edge_label) {
+    static const V node = string_of("node", 4), edge = string_of("edge", 4);
+    const Object *nodes = ordered_set(apply(graph, node)), *edges = ordered_set(apply(graph, edge));
+    Text text;
+    auto add_labelled = [&](V end, V label) {
+        text.add_signed(text_digest(end));
+        text.add("[label=");
+        show_value(text, label);
+        text.add("];");
+    };
+    text.add("digraph MyGraph {");
+    for (u32 i = 0; i < nodes->size; i++) add_labelled(nodes->items()[i], call(node_label, nodes->items()[i]));
+    for (u32 i = 0; i < edges->size; i++) {
+        V ends = as_sequence(edges->items()[i]), target = apply(ends, 2);
+        text.add_signed(text_digest(apply(ends, 1)));
+        text.add("->");
+        add_labelled(target, call(edge_label, ends));
+    }
+    text.add("}");
+    return string_of(text.bytes, text.size);
 }
