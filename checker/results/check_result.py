@@ -268,7 +268,7 @@ class CheckResult(Struct, eq=True):
     expected_warnings: tuple[str, ...] = ()
     """Those of `warnings` that the entry of a bundled model expects."""
     has_exited: bool = False
-    """True if the search is incomplete because of TLCSet("exit", TRUE), and its postconditions hold."""
+    """True if TLCSet("exit", TRUE) left states unexplored, and the postconditions hold."""
 
     @property
     def unexpected_warnings(self) -> tuple[str, ...]:

@@ -396,7 +396,9 @@ class Run(OpenModel):
             cause = "the time limit" if registers.is_overdue else 'TLCSet("exit", TRUE)'
             warnings = (*result.warnings, f"{cause} stopped the {left}")
             result = replace(result, warnings=warnings, has_exited=result.verdict is Verdict.PASS)
-        is_unfinished = result.verdict is Verdict.PASS and (result.unchecked or is_cut)
+        # A trace specification exits at the end of its log, and its postcondition says whether that is a success.
+        is_undecided = is_cut and (registers.is_simulation or not self.problem.postconditions)
+        is_unfinished = result.verdict is Verdict.PASS and (result.unchecked or is_undecided)
         return replace(result, verdict=Verdict.INCOMPLETE) if is_unfinished else result
 
     def with_reports(self, result: CheckResult, search: SearchRecord, *, has_all_hits: bool = True) -> CheckResult:

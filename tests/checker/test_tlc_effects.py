@@ -6,6 +6,7 @@ rebuilds a counterexample.
 
 from __future__ import annotations
 
+import re
 import sys
 import time
 from pathlib import Path
@@ -21,6 +22,7 @@ from comitia.model.structs import replace
 
 HEAD = "EXTENDS Integers, Sequences, FiniteSets, TLC, TLCExt, Randomization\nVARIABLE x\n"
 DEQUE = "-Dtlc2.tool.queue.IStateQueue=StateDeque"
+ENGINES = ["interpreted", pytest.param("compiled", marks=pytest.mark.full)]
 
 
 class Case(NamedTuple):
@@ -281,6 +283,30 @@ def test_a_search_that_the_specification_stops_says_so(run):
     assert warning in run(CASES["budgeted"])[1]
     result = api.check("M.tla", engine="interpreted")
     assert (result.passed, result.exit_code, result.warnings) == (False, 3, (warning,))
+
+
+@pytest.mark.parametrize("engine", ENGINES)
+@pytest.mark.parametrize(("length", "code"), [(5, 0), (50, 10)])
+def test_a_postcondition_decides_a_search_that_the_specification_stops(tmp_path, engine, length, code):
+    body = f'{CASES["budgeted"].body}\nAccepted == TLCGet("stats").diameter >= {length}'
+    Case(body, "CONSTRAINT Budget POSTCONDITION Accepted", code).write(tmp_path)
+    result = api.check(tmp_path / "M.tla", engine=engine)
+    assert result.exit_code == code and "1 of its states unexplored" in result.warnings[0]
+
+
+@pytest.mark.parametrize("engine", ENGINES)
+@pytest.mark.parametrize("start", [api.check, api.simulate])
+@pytest.mark.parametrize(
+    "bad",
+    [
+        pytest.param("<<1, 2>>[x + 1] > 0", id="recurs"),
+        pytest.param("TLCGetAndSet(2, +, 1, 0) # 2 \\/ TLCGet(3)", id="does-not-recur"),
+    ],
+)
+def test_an_error_in_a_check_is_not_located_in_the_action(tmp_path, engine, start, bad):
+    Case(f"Step(d) == x' = x + d\nNext == x < 9 /\\ Step(1)\nBad == {bad}", "INVARIANT Bad", 76).write(tmp_path)
+    error = start(tmp_path / "M.tla", engine=engine).error
+    assert set(re.findall(r"M\.tla:(\d+)", str(error))) == {"7"}
 
 
 def test_a_checkpoint_is_not_resumed_with_other_properties(run):

@@ -181,14 +181,14 @@ class Bench:
         self.write(case)
         plain = self._check(case, "--engine", "interpreted", is_plain=True)
         if "properties" not in case.features and case.mode != "simulation":
-            found["check"] = difference(_as_check(of_tlc), plain)
+            found["check"] = difference(_as_check(case, of_tlc), plain)
         varied = self._interrupted(case) if case.stop_at else self._check(case, "--engine", case.engines[0])
         found["thresholds"] = difference(plain, varied)
         return {name: text for name, text in found.items() if text}
 
 
-def _as_check(of_tlc: Result) -> Result:
-    """Return what `comitia check` must report. Unlike TLC, it does not pass a search that has stopped early."""
-    if of_tlc.get("is complete", True):
+def _as_check(case: Case, of_tlc: Result) -> Result:
+    """Return what `comitia check` must report. Unlike TLC, it needs a postcondition to pass a stopped search."""
+    if of_tlc.get("is complete", True) or any("POSTCONDITION" in text for text in case.files.values()):
         return of_tlc
     return {name: value for name, value in of_tlc.items() if name != "exit code"} | {"verdict": "incomplete"}
