@@ -15,6 +15,7 @@ from ...model.gc_pause import gc_paused
 from ...model.semantics import ir
 from ...model.values.core import FALSE, TRUE, Value
 from ...model.values.text import brief
+from ..analysis.reachable import searched
 from .program import Program
 from .runtime import EVALUATION_FAILURES
 
@@ -66,7 +67,20 @@ def reproduced(
     if isinstance(failure, EvaluationError):
         # With nondeterministic operators (RandomElement, TLCGet), the second evaluation may succeed.
         return _with_location(failure, program)
+    if _has_effects(program):
+        is_argument = isinstance(failure, LookupError)
+        cause = "an argument is outside the domain of its function" if is_argument else "this expression has no value"
+        hint = "the error depends on a random value, a register or a file, so the operands cannot be shown"
+        return _with_location(EvaluationError(cause, hint=hint).with_traceback(failure.__traceback__), program)
     raise AssertionError(f"fast code failed where checked code does not: {failure!r}") from failure
+
+
+def _has_effects(program: Program) -> bool:
+    """Test whether a repeated evaluation may have another result."""
+    problem = program.problem
+    others = (one.expr for one in (*problem.module.assumptions, *problem.postconditions))
+    roots = (*searched(problem), *others)
+    return program.registers.has_drawn or any(program.analysis.facts(root).impure for root in roots)
 
 
 def _with_location(error: SpecError, program: Program) -> SpecError:

@@ -11,7 +11,15 @@ from collections.abc import Callable, Iterable, Iterator
 from typing import TYPE_CHECKING
 
 from ...model import exit_codes
-from ...model.diagnostics import ConfigError, EvaluationError, InputError, MemoryExhausted, SpecError, did_you_mean
+from ...model.diagnostics import (
+    ConfigError,
+    EvaluationError,
+    InputError,
+    MemoryExhausted,
+    SpecError,
+    UnsupportedError,
+    did_you_mean,
+)
 from ...model.problem import Possible, Problem
 from ...model.semantics import ir
 from ...model.structs import replace
@@ -95,6 +103,8 @@ def _conclude(run: Run, work: Callable[[], CheckResult]) -> CheckResult:
             result = work()
             return with_display_states(run.program, result)
         except SpecError as error:
+            if isinstance(error, UnsupportedError):  # a library operator that refuses does not know its place
+                error.located(run.program.locate(error.__traceback__))
             return with_display_states(run.program, run.error_result(error))
         except KeyboardInterrupt as interrupt:
             raise Interrupted(with_display_states(run.program, run.partial_result())) from interrupt

@@ -309,6 +309,22 @@ def test_an_error_in_a_check_is_not_located_in_the_action(tmp_path, engine, star
     assert set(re.findall(r"M\.tla:(\d+)", str(error))) == {"7"}
 
 
+@pytest.mark.parametrize("start", [api.check, api.simulate])
+@pytest.mark.parametrize(
+    ("bad", "code"),
+    [
+        (r"[i \in {0, 1, 3, 4} |-> TRUE][TLCGetAndSet(2, +, 1, 0)]", 75),
+        (r"[i \in 1..9 |-> TRUE][RandomElement(0..9)]", 75),
+        ('<<1, 1, "a", 1>>[TLCGetAndSet(2, +, 1, 1)] + x > 0', 75),
+        ('LET IO == INSTANCE IOUtils IN IO!IOExec(<<"true">>).exitValue = 0', 150),
+    ],
+)
+def test_an_error_that_an_effect_causes_is_located(tmp_path, start, bad, code):
+    Case(f"Next == x < 999 /\\ x' = x + 1 /\\ {bad}", "", code).write(tmp_path)
+    result = start(tmp_path / "M.tla", engine="interpreted")
+    assert result.exit_code == code and "M.tla:5:" in str(result.error)
+
+
 def test_a_checkpoint_is_not_resumed_with_other_properties(run):
     case = CASES["java-property"]._replace(config="")
     case.write(Path())
