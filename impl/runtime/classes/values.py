@@ -108,10 +108,11 @@ def _sent_fields(record: Any, sent: Any) -> dict[Any, Any]:
     is_row = isinstance(record, msgspec.inspect.NamedTupleType) or getattr(record, "array_like", False)
     if type(sent) is not (list if is_row else dict):
         return {}
-    tags = [record.tag_field] if getattr(record, "tag_field", None) else []
+    tag, tag_field = getattr(record, "tag", None), getattr(record, "tag_field", None)
+    tags = [] if tag_field is None else [tag_field]
     names = dict(enumerate([*tags, *[one.encode_name for one in record.fields]]))
     given = {names.get(at, at): item for at, item in enumerate(sent)} if is_row else dict(sent)
-    return {} if tags and given.pop(tags[0], record.tag) != record.tag else given
+    return {} if tags and given.pop(tag_field, tag) != tag else given
 
 
 @cache
