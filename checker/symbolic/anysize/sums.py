@@ -9,7 +9,7 @@ from __future__ import annotations
 
 from collections.abc import Callable, Collection, Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, replace
-from functools import cached_property, reduce
+from functools import cache, cached_property, reduce
 from itertools import combinations, combinations_with_replacement, islice, pairwise, permutations, product
 
 from . import sets, terms
@@ -102,6 +102,7 @@ class Sums:
 
     def __init__(self) -> None:
         self._defined: dict[str, Sum] = {}
+        self._law, self._update = cache(_law), cache(_update)
         self._found: dict[Term, list[Term]] = {}
 
     def define(self, elements: Set, summands: Branch) -> Term:
@@ -138,12 +139,16 @@ class Sums:
         def is_ground(one: Sum) -> bool:
             return all(x in free for x in one.free)
 
+        def law_of(smaller: Sequence[Sum], larger: Sequence[Sum]) -> Term:
+            constants = frozenset(x for one in (*smaller, *larger) for x in one.free if x in free)
+            return self._law(tuple(smaller), tuple(larger), constants)
+
         for variables in dict.fromkeys(one.variables for one in found):
             group = [one for one in found if one.variables == variables]
             representatives: list[Sum] = []
             for one in group:
-                yield from ((_law([], [one], free), 0), (_law([one], [], free), 0))
-                if law := next(filter(None, (_update(old, one) for old in representatives)), None):
+                yield from ((law_of([], [one]), 0), (law_of([one], []), 0))
+                if law := next(filter(None, (self._update(old, one) for old in representatives)), None):
                     yield forall([x for x in law.free if x not in free], law), 0
                 else:
                     representatives.append(one)
@@ -152,7 +157,7 @@ class Sums:
                 intervals = dict.fromkeys(_intervals_in([*(one.member for one in group), *formulas], free))
                 compared = [*compared, *islice(intervals, MAX_COMPARED)]
             for smaller, larger in islice(_comparisons(compared, is_ground), MAX_LAWS):
-                yield _law(smaller, larger, free), len(smaller) + len(larger) - 1
+                yield law_of(smaller, larger), len(smaller) + len(larger) - 1
 
 
 def _intervals_in(formulas: Iterable[Term], free: Collection[Term]) -> Iterator[Sum]:
@@ -203,13 +208,21 @@ def _sum_at(points: Sequence[Point], variables: Point, share: Term) -> Term:
     return total([ite(_is_other(points[i], points[:i]), one, ZERO) for i, one in enumerate(shares)])
 
 
+def _unordered(term: Term) -> object:
+    """Return a key that ignores the order of the operands of `=`, `and` and `or`."""
+    is_commutative = term.is_a("=") or term.is_a("and") or term.is_a("or")
+    return term.signature, (frozenset if is_commutative else tuple)(map(_unordered, term.args))
+
+
 def _update(old: Sum, new: Sum) -> Term | None:
     """Equate the rest of two sums that have the same text apart from a few elements. Otherwise return None."""
     changes = {atom: (term,) for one in (old, new) for atom, _, term in one.boundaries if atom.is_a("=")}
     if len(old.variables) != 1 or not changes:
         return None
     elsewhere, points = dict.fromkeys(changes, FALSE), [*dict.fromkeys(changes.values())]
-    before, after = ([terms.substitute(part, elsewhere) for part in (one.member, one.weight)] for one in (old, new))
+    before, after = (
+        [_unordered(terms.substitute(part, elsewhere)) for part in (one.member, one.weight)] for one in (old, new)
+    )
     if before != after:
         return None
     rests = (
