@@ -107,7 +107,7 @@ class TimedCluster:
         self.in_flight: dict[int, list[Any]] = defaultdict(list)
         self._make_core, self._settings, self._delay = make_core, settings, delay
         self._random = random.Random(seed)
-        self._adapters: dict[str, ReplicationAdapter] = {}
+        self.adapters: dict[str, ReplicationAdapter] = {}
         self._busy_until: dict[tuple[str, str], int] = {}
         for name in names:
             self.restart(name)
@@ -115,12 +115,12 @@ class TimedCluster:
     def restart(self, name: str) -> None:
         """Replace a server by one that has only its durable state."""
         peers = [peer for peer in self.names if peer != name]
-        disk = self._adapters[name].disk if name in self._adapters else None
+        disk = self.adapters[name].disk if name in self.adapters else None
         core = self._make_core(name, peers, self._draw_timeout, disk, **self._settings)
         self.cores[name], self.applied[name] = core, []
         if disk is None:
-            self._adapters |= adapters_of({name: core}, self._send, self._observe)
-        self._adapters[name].core = core
+            self.adapters |= adapters_of({name: core}, self._send, self._observe)
+        self.adapters[name].core = core
 
     def _draw_timeout(self) -> int:
         return self._random.randint(10, 20) * self._delay
@@ -132,7 +132,7 @@ class TimedCluster:
         self.passes = lambda message: True
 
     def give(self, name: str, *inputs: Input) -> Effects:
-        return self._adapters[name].give(*inputs)
+        return self.adapters[name].give(*inputs)
 
     def _observe(self, name: str, effects: Effects) -> None:
         if effects.restore is not None:

@@ -79,7 +79,8 @@ class Links:
 def _replication(protocol: str, links: Links, names: Sequence[str]) -> Iterator[int]:
     """Yield after each tick the least number of recent commands, or reads, that any leader has completed everywhere."""
     cluster = TimedCluster(CORES[protocol], "".join(names), seed=links.draw.randrange(2**32))
-    cluster._send = lambda message: links.send(message.source, message.dest, message)
+    for name, adapter in cluster.adapters.items():
+        adapter.send = partial(links.send, name)
     period, recent = links.draw.choice((1, 3, 10)), Counter()
     while True:
         cluster.in_flight[links.now] = [message for _, _, message in links.advance()]
