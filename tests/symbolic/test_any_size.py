@@ -70,6 +70,13 @@ def test_quorum_intersection_is_proved_from_the_threshold(election, assumption, 
     assert comitia.prove_inductive(election(assumption, threshold), "Inv", any_size=True).verdict == verdict
 
 
+@pytest.mark.slow
+@pytest.mark.parametrize(("added", "is_proved"), [(1, True), (2, False)])
+def test_a_quorum_may_count_one_member_apart(election, added, is_proved):
+    threshold = rf"\E p \in n : 2 * (Cardinality(n \ {{p}}) + {added}) > Cardinality(Node)"
+    assert bool(comitia.prove_inductive(election(NO_FAULTS, threshold), "Inv", any_size=True)) is is_proved
+
+
 def test_a_finished_query_frees_its_solver(election, monkeypatch, tmp_path):
     alive, counts = WeakSet(), []
 

@@ -85,6 +85,7 @@ LIBRARY = [
     r"ReduceSet(LAMBDA i, r : «r - i|i - r», S, 0) <= 0",
     r"SumFunctionOnSet(s, S «\cap DOMAIN s|») >= 0",
     r"[n \in A |-> k :> 1] \in UNION {[D -> UNION {[E -> {1}] : E \in SUBSET (k..«k|N»)}] : D \in SUBSET A}",
+    r"[i \in 1..k |-> 0] \in UNION {[m..n -> {0}] : m \in «1|2»..2, n \in 0..k}",
     r"\A f \in UNION {[D -> {0, 1}] : D \in SUBSET S} : DOMAIN f «\subseteq|=» S /\ 2 \notin Range(f)",
     r"SumSet(«0..N|Nat») >= 0",
     r'\A m \in [t : {"a", "b"}] \cup [t : {"c"}, n : S] : m.t = «"c"|"b"» => ~(m.n = 0)',

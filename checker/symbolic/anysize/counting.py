@@ -17,7 +17,7 @@ from itertools import combinations_with_replacement, permutations, product
 from . import terms
 from .sets import bounds_of, is_member, single_branch, subset_sort, such_that, width
 from .sums import ONE, ZERO, Sums, total, varies
-from .terms import BOOL, INT, TRUE, Term, and_, arithmetic, eq, exists, forall, implies, le, literal, not_, or_
+from .terms import BOOL, FALSE, INT, TRUE, Term, and_, arithmetic, eq, exists, forall, implies, le, literal, not_, or_
 from .values import ELEMENT, Branch, Set, equal, for_some, scalars, unknown
 
 HOLE = terms.variable(INT, "size")
@@ -133,16 +133,17 @@ class Counting:
     def _with_excluded(self, member: Term, threshold: Threshold) -> tuple[Term, Threshold]:
         r"""Count `S \ {e}` as `S \cup {e}` minus one, if only that makes the threshold a majority."""
         x = _element(threshold.sort)
-        for conjunct in terms.operands("and", member):
+        for is_excluded in terms.subterms(member):
             if (
                 threshold.weight is ONE
-                and (is_excluded := not_(conjunct)).is_a("=")
+                and is_excluded.is_a("=")
                 and terms.solve([x], is_excluded)[0]
+                and terms.substitute(member, {is_excluded: TRUE}) is FALSE
             ):
                 condition = terms.substitute(threshold.condition, {HOLE: arithmetic("-", HOLE, ONE)})
                 raised = replace(threshold, condition=condition)
                 if self._is_majority(raised) and not self._is_majority(threshold):
-                    return or_(is_excluded, terms.substitute(member, {conjunct: TRUE})), raised
+                    return or_(is_excluded, terms.substitute(member, {is_excluded: FALSE})), raised
         return member, threshold
 
     def _is_majority(self, threshold: Threshold) -> bool:

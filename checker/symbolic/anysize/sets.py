@@ -22,6 +22,7 @@ from .values import (
     contains,
     domain_of,
     for_all,
+    for_some,
     has_domain,
     is_a,
     is_finite,
@@ -96,7 +97,8 @@ def flattened(family: Set) -> Set:
         for outer in map(Branch.opened, family.branches)
         for inner in map(Branch.opened, as_set(outer.element).branches)
     )
-    return Set(branches, and_(is_finite(family), for_all(family, lambda member: is_finite(as_set(member)))))
+    finite = and_(is_finite(family), for_all(family, lambda member: is_finite(as_set(member))))
+    return Set(branches, finite, lambda x: for_some(family, lambda member: contains(as_set(member), x)))
 
 
 def combinations(factors: Sequence[Set]) -> Iterator[tuple[tuple[Term, ...], Term, list[Value]]]:
