@@ -8,11 +8,10 @@ import re
 
 import comitia
 import pytest
-from comitia.checker.symbolic.anysize.proof import prove_for_any_size
-from comitia.checker.symbolic.results import Answer
 from comitia.checker.symbolic.solver import SolverOptions
-from comitia.checker.targets.catalog import Settings, find_target
-from comitia.checker.targets.loading import load_problem
+
+from ..tools.campaigns.symbolic.laws import is_proved, outcome
+from ..tools.campaigns.symbolic.outcomes import AGREES
 
 MODULE = r"""---- MODULE Claim ----
 EXTENDS Integers, SequencesExt
@@ -128,13 +127,6 @@ def written(folder, claim, is_sampled):
     return folder / "Claim.tla"
 
 
-def is_proved(module, resources):
-    problem = load_problem(find_target(str(module), None, (), Settings()))
-    invariant, *implied = problem.invariants
-    proof = prove_for_any_size(problem, invariant, implies=implied, options=SolverOptions(resources=resources))
-    return proof.answer is Answer.PROVED and not proof.generality.abstracted
-
-
 @pytest.mark.slow(quick=2)
 @pytest.mark.sampled(2)
 @pytest.mark.parametrize("claim", SIZES + LIBRARY + RECURSION)
@@ -143,3 +135,38 @@ def test_only_the_true_version_is_proved(tmp_path, claim):
         version = re.sub(r"«(.*?)\|(.*?)»", group, claim)
         assert bool(comitia.check(written(tmp_path, version, True), engine="interpreted")) == is_true, version
         assert is_proved(written(tmp_path, version, False), RESOURCES[is_true]) == is_true, version
+
+
+NUMBERED = r"""---- MODULE Numbered ----
+EXTENDS Integers, FiniteSets
+CONSTANTS N, Faulty
+VARIABLES vote, leaders
+Node == 1..N
+ASSUME N \in Nat /\ Faulty \subseteq Node /\ 3 * Cardinality(Faulty) <= N
+Wins(n) == 3 * Cardinality(Faulty \cup {m \in Node : vote[m] = n}) %s 2 * N
+Init == vote = [n \in Node |-> 0] /\ leaders = {}
+Vote(m, n) == vote[m] = 0 /\ vote' = [vote EXCEPT ![m] = n] /\ UNCHANGED leaders
+Win(n) == Wins(n) /\ leaders' = leaders \cup {n} /\ UNCHANGED vote
+Next == \E m, n \in Node : Vote(m, n) \/ Win(n)
+TypeOK == vote \in [Node -> 0..N] /\ leaders \subseteq Node
+Earned == \A n \in leaders : Wins(n)
+Inv == TypeOK /\ Earned /\ Cardinality(leaders) <= 1
+===="""
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(("relation", "is_true"), [(">", True), (">=", False)])
+def test_byzantine_quorums_of_numbered_nodes_intersect(tmp_path, relation, is_true):
+    module, config = tmp_path / "Numbered.tla", "CONSTANTS N = 3 Faulty = {1} INIT Init NEXT Next INVARIANT Inv"
+    module.write_text(NUMBERED % relation, encoding="utf-8")
+    module.with_suffix(".cfg").write_text(config, encoding="utf-8")
+    assert bool(comitia.check(module, engine="interpreted", deadlock=False)) == is_true
+    assert is_proved(module, RESOURCES[is_true]) == is_true
+
+
+@pytest.mark.slow
+@pytest.mark.sampled(5)
+@pytest.mark.parametrize("seed", range(20))
+def test_the_axioms_allow_the_values_of_the_interpreter(seed):
+    result, details = outcome(seed)
+    assert result == AGREES, details
