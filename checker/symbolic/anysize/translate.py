@@ -57,16 +57,16 @@ class Translator:
         self.follows = follows
         self._recursion = Recursion(self)
         self._dead_ends: list[Term] = []
-        """The paths on which a record was asked for a field that it lacks."""
+        """The paths on which the innermost formula asked a record for a field that it lacks."""
         self._steps = 0
         self._numbers: dict[object, int] = {}
 
     def formula(self, expr: ir.Expr, context: Context, branches: bool = False) -> Term:
         """Translate a formula. With `branches`, all disjuncts must be defined, as in an action that still assigns."""
-        start = len(self._dead_ends)
         with self.tentatively() as abstracted:
             result = truth(self.value(expr, context, branches))
-        if context.path in self._dead_ends[start:]:
+            is_dead = context.path in self._dead_ends
+        if is_dead:
             return FALSE  # a requirement says that evaluation does not get here
         self.abstracted |= {name: span for name, span in abstracted.items() if name not in self.abstracted}
         return result
@@ -219,12 +219,13 @@ class Translator:
 
     @contextmanager
     def tentatively(self) -> Iterator[dict[str, Span]]:
-        """Keep what the block abstracts out of the report, and yield it instead."""
-        reported, self.abstracted = self.abstracted, {}
+        """Keep what the block abstracts out of the report, and yield it instead. Forget its dead ends."""
+        outer = self.abstracted, self._dead_ends
+        self.abstracted, self._dead_ends = {}, []
         try:
             yield self.abstracted
         finally:
-            self.abstracted = reported
+            self.abstracted, self._dead_ends = outer
 
     def _or_abstract(self, construct: str, expr: ir.Expr, context: Context, translate: Callable[[], Value]) -> Value:
         try:
