@@ -58,6 +58,7 @@ if TYPE_CHECKING:
     from .mutation.results import MutationResult
     from .runs.run import Engine
     from .scenarios.source import Scenarios
+    from .symbolic.checks.cross_check import Loader
     from .symbolic.finite import Bounds
     from .symbolic.inference.infer import Inference
     from .symbolic.results import ProofResult
@@ -219,7 +220,7 @@ def prove_inductive(
         proof = run_proof(found, request, problems.append)
         print_proof(text, proof, found.name)
         steps = next((one.counterexample.steps for one in proof.failures if one.counterexample), ())
-        trace = tuple(plain_step(step, Converter(problems[0].model_values)) for step in steps)
+        trace = tuple(plain_step(step, Converter(problems[-1].model_values)) for step in steps)
         details = proof_object(proof, found.name)
     return Proof(
         str(proof.answer),
@@ -436,8 +437,7 @@ def run_proof(target: Target, request: ProofRequest, loaded: Callable[[Problem],
     Raise SpecError if the model cannot be loaded or encoded. The TLA+ values in the result are valid only until the
     next check starts.
     """
-    from .symbolic.checks.induction import Claim, prove, prove_any_size
-    from .targets.settings import state_predicates
+    from .symbolic.checks.strategy import prove_any_size, prove_for_model
 
     if not request.invariants:
         request = _bundled_proof(target, request)
@@ -448,20 +448,30 @@ def run_proof(target: Target, request: ProofRequest, loaded: Callable[[Problem],
     if request.any_size and (request.assume or target.settings.cinit):
         raise InputError("--any-size takes neither --assume nor --cinit", hint="restrict constants with an ASSUME")
     bounds, options = _solver_limits(request)
+    load = _claim_loader(target, request, loaded)
     with ORDER_LOCK:
+        if request.any_size:
+            return prove_any_size(load, request.keep, bounds, options)
+        return prove_for_model(load, bounds, options)
+
+
+def _claim_loader(target: Target, request: ProofRequest, loaded: Callable[[Problem], None] | None) -> Loader:
+    from .symbolic.checks.induction import Claim
+    from .targets.settings import state_predicates
+
+    def load(constants: Sequence[str]) -> tuple[Problem, Claim]:
         settings = replace(target.settings, invariants=request.invariants, properties=(), is_alone=True)
-        problem = _load(replace(target, settings=settings), Request())
+        problem = _load(replace(target, settings=settings.combined_with(Settings(tuple(constants)))), Request())
         if loaded is not None:
             loaded(problem)
-        claim = Claim(
+        return problem, Claim(
             state_predicates(problem, "--invariant", request.invariants),
             state_predicates(problem, "--implies", request.implies),
             state_predicates(problem, "--assume", request.assume),
             request.lemmas,
         )
-        if request.any_size:
-            return prove_any_size(problem, claim, request.keep, bounds, options)
-        return prove(problem, claim, bounds, options)
+
+    return load
 
 
 def run_inference(
@@ -482,7 +492,14 @@ def run_inference(
         if loaded is not None:
             loaded(problem)
         invariants = state_predicates(problem, "--invariant", request.invariants)
-        return infer(problem, invariants, read_atoms(problem, quantifiers, atoms), bounds, options)
+        return infer(
+            problem,
+            invariants,
+            _claim_loader(target, request, None),
+            read_atoms(problem, quantifiers, atoms),
+            bounds,
+            options,
+        )
 
 
 def _solver_limits(request: ProofRequest) -> tuple[Bounds, SolverOptions]:
@@ -492,8 +509,7 @@ def _solver_limits(request: ProofRequest) -> tuple[Bounds, SolverOptions]:
     from .symbolic.solver import SolverOptions
 
     deadline = None if request.stop_after is None else time.monotonic() + request.stop_after
-    limits = {"sequence_length": request.max_length, "set_size": request.max_size, "max_integer": request.max_integer}
-    bounds = Bounds(**{name: value for name, value in limits.items() if value is not None})
+    bounds = Bounds(request.max_length, request.max_size, request.max_integer)
     options = SolverOptions(
         request.seed or 0,
         deadline=deadline,

@@ -105,6 +105,10 @@ class EvaluationError(SpecError):
     exit_code = exit_codes.EVALUATION_ERROR
 
 
+class InfiniteSetError(EvaluationError):
+    """The elements of an infinite set are needed."""
+
+
 class MemoryExhausted(SpecError):
     """The process ran out of memory."""
 

@@ -8,7 +8,7 @@ from __future__ import annotations
 
 import operator
 
-from ...model.diagnostics import EvaluationError
+from ...model.diagnostics import InfiniteSetError
 from ...model.values.core import ATOMS, Domain, LazyFunction, Value
 from ...model.values.order import require_comparable
 from ...model.values.sets import LazySet
@@ -40,7 +40,7 @@ class InternTable(dict[Value, Value]):
             return self[value.expand()]
         assert isinstance(value, LazySet), f"{value!r} is no TLA+ value"
         if not value.is_finite():
-            raise EvaluationError(
+            raise InfiniteSetError(
                 f"a variable would get the infinite set {brief(value)} as its value", expected="a finite value"
             )
         return self[value.expand()]

@@ -42,6 +42,7 @@ def print_proof(stream: TextIO, proof: ProofResult, model: str, *, shows_all: bo
     lines += [Text(f"  bound: {bound}") for bound in proof.bounds]
     lines += [Text(f"  {line}") for line in _scope(proof.generality)] if proof.generality else []
     lines += [Text(f"  assuming: {'; '.join(proof.assumptions)}")] if proof.assumptions else []
+    lines += [Text(f"  cross-check: {line}") for line in proof.cross_checks]
     for line in (*lines, Text(""), *_table(proof, width), Text("")):
         for part in wrapped(line, width):
             printer.print(part)
@@ -54,7 +55,7 @@ def print_proof(stream: TextIO, proof: ProofResult, model: str, *, shows_all: bo
             start = INITIAL if failure.goal is Goal.INITIATION or failure.action == BEHAVIOUR else ARBITRARY
             print_counterexample(printer, failure.counterexample, False, width, start)
             print_explanation(printer, failure.explanation, width)
-    if first is not None and first.goal is Goal.CONSECUTION:
+    if first is not None and first.goal is Goal.CONSECUTION and first.action != BEHAVIOUR:
         printer.print(UNREACHABLE_HINT)
     cached = f" ({proof.cached:,} cached)" if proof.cached else ""
     queries = f"{proof.queries:,} solver queries{cached}{', rechecked by cvc5' if proof.is_rechecked else ''}"
@@ -84,7 +85,6 @@ def headline(proof: ProofResult) -> str:
         implies = f" and implies {', '.join(str(one.lemma) for one in implied)}" if implied else ""
         scopes = {
             ", for any size": proof.generality and proof.generality.generalised,
-            ", if what is abstracted can be evaluated": proof.generality and proof.generality.abstracted,
             ", within the bounds below": proof.bounds,
         }
         return f"{name} is inductive{implies}{''.join(text for text, applies in scopes.items() if applies)}"
@@ -108,6 +108,7 @@ def failure_text(failure: Obligation, invariant: str) -> str:
         Goal.IMPLICATION: (f"{invariant} implies {lemma}", f"{invariant} does not imply {lemma}"),
         Goal.EVALUATION: (f"{subject} can be evaluated", f"{subject} cannot be evaluated"),
         Goal.SATISFIABILITY: ("the hypotheses are satisfiable", "the hypotheses are unsatisfiable"),
+        Goal.BOUNDS: (f"{action} keeps to the default bounds", f"{action} exceeds the default bounds"),
     }[failure.goal]
     if failure.answer is Answer.ERROR and failure.goal is not Goal.EVALUATION:
         return f"an evaluation failed while checking that {claim}"
@@ -157,6 +158,7 @@ def proof_object(proof: ProofResult, model: str) -> dict[str, object]:
         "bounds": list(proof.bounds),
         "assumptions": list(proof.assumptions),
         "any_size": proof.generality and asdict(proof.generality),
+        "cross_checks": list(proof.cross_checks),
         "warnings": list(proof.warnings),
         "obligations": [obligation_object(one, model) for one in proof.obligations],
         "queries": proof.queries,

@@ -10,8 +10,9 @@ which it rests can be evaluated. The interpreter confirms each counterexample.
 from __future__ import annotations
 
 import time
-from collections.abc import Callable, Iterator, Sequence
+from collections.abc import Callable, Collection, Iterator, Sequence
 from dataclasses import replace
+from itertools import chain, product
 
 from ...model.diagnostics import EvaluationError, InputError, UnsupportedError
 from ...model.problem import NamedExpr, Problem
@@ -20,10 +21,10 @@ from ...model.values.text import brief
 from ..analysis.actions import actions_of
 from ..analysis.reachable import nodes_of
 from ..explain.evaluator import Scope
-from ..interpreted.failures import false_assumption
 from ..interpreted.program import Program
 from ..results.check_result import Counterexample, Step
 from . import audit
+from .assumptions import check_assumptions
 from .circuit import NO, YES, Assignment, Lit
 from .finite import Bounds, Encoder, Fault, Formula, State, Transition, prepared
 from .finite.shrinking import small_assignment
@@ -67,6 +68,8 @@ def prove_inductive(
             obligations.append(obligation)
             if on_obligation is not None:
                 on_obligation(obligation)
+        if not only_evaluation and all(one.answer is Answer.PROVED for one in obligations):
+            obligations += proof.default_bounds()
         assumptions = [*model_assumptions(problem), *(f"the other constants satisfy {one.name}" for one in chosen)]
         roots = (problem.init, problem.next, *(one.expr for one in (invariant, *implies, *assume, *chosen)))
         if any(isinstance(node, ir.Choose) for node in nodes_of(program, *roots)):
@@ -77,7 +80,7 @@ def prove_inductive(
             tuple(action.name for action in actions),
             tuple(obligations),
             proof.bounds(assume),
-            tuple(assumptions),
+            (*assumptions, *proof.unchecked),
             tuple(proof.warnings),
             proof.queries,
             time.monotonic() - started,
@@ -106,12 +109,12 @@ class _Path:
         self.transitions = [first]
         self.action: NamedExpr | None = None
         self._solver = Solver(proof.circuit, proof.options)
-        self._facts: list[Lit] = []
+        self.facts: list[Lit] = []
 
     def branch(self) -> _Path:
         """Copy the first state and what is known of it to a new solver, which is faster than one for all actions."""
         other = _Path(self.proof, self.start, self.transitions[0])
-        other.assume(*self._facts)
+        other.assume(*self.facts)
         return other
 
     def extend(self, action: NamedExpr, step: Transition) -> None:
@@ -120,7 +123,7 @@ class _Path:
         self.assume(step.holds, -step.fault.lit)
 
     def assume(self, *lits: Lit) -> None:
-        self._facts += lits
+        self.facts += lits
         self._solver.add(*lits)
 
     def check(self, *lits: Lit) -> bool | None:
@@ -169,11 +172,40 @@ class _Proof:
         self.queries = self.counterexamples = 0
         self._cut: dict[str, Sequence[str]] = {}
         """The bounds that restrict Init and each action, by name."""
+        self.unchecked: list[str] = []
+        self._drawn: list[tuple[_Path, Sequence[NamedExpr]]] = []
+        """Each first state that default bounds restrict, with the predicates of `assume` among its hypotheses."""
+        self._reached: list[tuple[str, Sequence[Lit], State]] = []
+        """For Init and each action, its name, its conditions and the state to which it leads."""
+        self._preserved: Collection[str] = ()
+
+    def default_bounds(self) -> Iterator[Obligation]:
+        """Check that the bounds that the user has not chosen are preserved like a lemma, and exclude no choice."""
+        defaults = self.encoder.space.defaults_used
+        choosing = (name for name, cut in self._cut.items() if not defaults.keys().isdisjoint(cut))
+        if (name := next(chain(choosing, self._leaving()), None)) is None:
+            self._preserved = defaults
+        else:
+            options = " and ".join(sorted({*defaults.values()}))
+            reason = f"only behaviours within them are covered; to accept that, choose {options}"
+            yield Obligation(Goal.BOUNDS, None, name, Answer.UNDECIDED, reason=reason)
+
+    def _leaving(self) -> Iterator[str]:
+        """Yield Init and the actions that may lead to a state that the default bounds exclude."""
+        for (first, assume), (name, facts, state) in product(self._drawn, self._reached):
+            path = _Path(self, first.start, first.transitions[0])
+            formulas = (self.encoder.formula(one.expr, state) for one in assume)
+            path.assume(*facts, *(self.circuit.either(one.holds, one.fault.lit) for one in formulas))
+            if path.check(-self.encoder.covers(first.transitions[0], state)) is not False:
+                yield name
 
     def bounds(self, assume: Sequence[NamedExpr]) -> tuple[str, ...]:
         """List what restricts the states of the proof, and then what restricts its initial states and steps."""
         return (
-            *self.encoder.bounds_used,
+            *(
+                one + "; Init and every step keep to this" * (one in self._preserved)
+                for one in self.encoder.bounds_used
+            ),
             *(f"the first state of each step satisfies {one.name}" for one in assume),
             *(f"{name} is checked only for choices in which {one}" for name, cut in self._cut.items() for one in cut),
         )
@@ -186,13 +218,13 @@ class _Proof:
         chosen: Sequence[NamedExpr],
         assume: Sequence[NamedExpr],
     ) -> Iterator[Obligation]:
-        if (assumption := false_assumption(self.encoder.program)) is not None:
-            reason = f"the assumption at {assumption.span.place} is FALSE"
+        reason, self.unchecked = check_assumptions(self.encoder.program)
+        if reason is not None:
             yield Obligation(Goal.SATISFIABILITY, None, None, Answer.VACUOUS, reason=reason)
             return
         # Draw the first state before any query, so that an invariant that cannot be encoded is refused at once.
         hypotheses = [*chosen, *assume, *self.lemmas]
-        path = self._start(hypotheses)
+        path = self._start(hypotheses, assume)
         initial = self.encoder.initial(init)
         initiation = list(self._initiation(init, initial))
         yield from initiation
@@ -209,10 +241,13 @@ class _Proof:
         else:
             yield from self._implications(path, implies)
 
-    def _start(self, hypotheses: Sequence[NamedExpr]) -> _Path:
+    def _start(self, hypotheses: Sequence[NamedExpr], assume: Sequence[NamedExpr] = ()) -> _Path:
         """Draw a first state that can be any state that satisfies the hypotheses. They are not assumed yet."""
         predicates = tuple(one.expr for one in hypotheses)
-        return _Path(self, ir.Junction(predicates[-1].span, True, predicates), self.encoder.satisfying(predicates))
+        path = _Path(self, ir.Junction(predicates[-1].span, True, predicates), self.encoder.satisfying(predicates))
+        if path.transitions[0].restricted:
+            self._drawn.append((path, assume))
+        return path
 
     def _implications(self, path: _Path, implies: Sequence[NamedExpr]) -> Iterator[Obligation]:
         for conclusion in implies:
@@ -285,6 +320,8 @@ class _Proof:
     def _conclusions(self, path: _Path, goal: Goal, predicates: Sequence[NamedExpr]) -> Iterator[Obligation]:
         """Check each predicate in the last state of a path. Each need only be defined where the earlier ones hold."""
         state = path.transitions[-1].state or ()
+        if goal is not Goal.IMPLICATION:
+            self._reached.append((path.action.name if path.action else "Init", path.facts, state))
         earlier = YES
         for predicate in predicates:
             formula = self.encoder.formula(predicate.expr, state)

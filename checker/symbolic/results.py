@@ -37,6 +37,8 @@ class Goal(StrEnum):
     """Init, an action or the invariant can be evaluated. This obligation is listed only if it is not proved."""
     SATISFIABILITY = "satisfiability"
     """Some state satisfies Init, or the invariant. This obligation is listed only if it is not proved."""
+    BOUNDS = "bounds"
+    """The bounds that the user has not chosen exclude no behaviour. This is listed only if it is not proved."""
 
 
 @dataclass(frozen=True)
@@ -93,6 +95,8 @@ class ProofResult:
     """None if the proof is for the constants of the model only."""
     only: tuple[str, ...] = ()
     """The lemmas that were checked alone, if any. The invariant is then not proved."""
+    cross_checks: tuple[str, ...] = ()
+    """The small instances on which another engine has tested the claim, or the reasons why it could not."""
     cached: int = 0
     """The number of queries whose answer came from the cache."""
     is_rechecked: bool = False

@@ -26,7 +26,7 @@ from collections.abc import Callable, Iterable
 from typing import Final
 from weakref import WeakValueDictionary
 
-from ..diagnostics import EvaluationError
+from ..diagnostics import InfiniteSetError
 from . import order
 from .base import (
     ATOMIC,
@@ -357,7 +357,7 @@ def _require_decidable(a: Value, b: Value) -> None:
         return
     if all(isinstance(values, LazySetBase) and values.is_named for values in (a, b)):
         return
-    raise EvaluationError(
+    raise InfiniteSetError(
         f"cannot tell whether two sets are equal when one is infinite: {brief(a)} and {brief(b)}",
         expected="finite sets",
     )

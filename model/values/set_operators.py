@@ -6,7 +6,7 @@ inspects does not have to be a set.
 
 from __future__ import annotations
 
-from ..diagnostics import EvaluationError
+from ..diagnostics import EvaluationError, InfiniteSetError
 from .core import Value, as_frozenset
 from .order import display_order, ordered
 from .set_errors import no_union
@@ -146,4 +146,4 @@ def is_finite_set(value: Value) -> bool:
 
 
 def _undecided(value: Value) -> EvaluationError:
-    return EvaluationError(f"cannot tell whether a subset of an infinite set is finite: {brief(value)}")
+    return InfiniteSetError(f"cannot tell whether a subset of an infinite set is finite: {brief(value)}")

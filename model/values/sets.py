@@ -9,7 +9,7 @@ import itertools
 from collections.abc import Callable, Iterator
 from typing import Final, TypeGuard
 
-from ..diagnostics import EvaluationError
+from ..diagnostics import EvaluationError, InfiniteSetError
 from .base import LazySetBase
 from .core import (
     ModelValue,
@@ -146,7 +146,7 @@ def loops_in_order(value: Value) -> bool:
 def not_enumerable(value: Value) -> EvaluationError:
     if isinstance(value, LazySet):
         replaced = f", or replace it in the configuration: `{value.name} <- …`" if isinstance(value, Infinite) else ""
-        return EvaluationError(
+        return InfiniteSetError(
             f"cannot enumerate the infinite set {shortened(value.describe())}", hint=f"bound it{replaced}"
         )
     return not_a_set(value)

@@ -24,6 +24,7 @@ from .terms import INT, MODEL_VALUE, TRUE, literal
 from .values import ELEMENT, Set, Unknown, Value, as_set, enumeration, scalars
 
 Name = ir.Constant | ir.Definition
+ANY_SET = "any finite, non-empty set of model values"
 
 
 def _typings(problem: Problem, predicate: ir.Expr) -> Iterator[tuple[ir.Expr, ir.Expr, bool]]:
@@ -36,12 +37,12 @@ def _typings(problem: Problem, predicate: ir.Expr) -> Iterator[tuple[ir.Expr, ir
                 yield subject, bound, conjunct.operator.name == r"\subseteq"
 
 
-def _model_values(value: object) -> Iterator[concrete.ModelValue]:
+def model_values(value: object) -> Iterator[concrete.ModelValue]:
     if isinstance(value, concrete.ModelValue):
         yield value
     elif isinstance(value, frozenset):
         for element in value:
-            yield from _model_values(element)
+            yield from model_values(element)
 
 
 def _is_set_of_model_values(value: object) -> bool:
@@ -105,7 +106,7 @@ class Constants:
     def _find_sorts(self) -> dict[concrete.ModelValue, str]:
         """Map the elements of each generalised set to the name of the largest set that they belong to."""
         given = [(name.name, value) for name, value in self._given.items()]
-        kept = {x for name, value in given if name in self._keep for x in _model_values(value)}
+        kept = {x for name, value in given if name in self._keep for x in model_values(value)}
         groups: list[tuple[str, frozenset[concrete.ModelValue]]] = []
         for name, value in given:
             if isinstance(value, frozenset) and _is_set_of_model_values(value):
@@ -118,7 +119,7 @@ class Constants:
 
     def premises(self) -> list[str]:
         """State the disjointness on which a proof may rely, for the constants that have been used."""
-        used = {x for name in self._values for x in _model_values(self._given[name])}
+        used = {x for name in self._values for x in model_values(self._given[name])}
         sorts = sorted({self._sorts[x] for x in used if x in self._sorts})
         others = sorted(x.name for x in used if x not in self._sorts)
         found = [f"the sets {', '.join(sorts)} are disjoint"] if len(sorts) > 1 else []
@@ -148,9 +149,9 @@ class Constants:
 
     def _generalised(self, name: Name, given: object, typed: tuple[ir.Expr, bool] | None) -> tuple[Value, str] | None:
         source = Unknown(f"constant {name.name} {list(self._given).index(name)}")
-        sorts = {self._sorts[x] for x in _model_values(given) if x in self._sorts}
+        sorts = {self._sorts[x] for x in model_values(given) if x in self._sorts}
         if sorts == {name.name} and given == {x for x, sort in self._sorts.items() if sort == name.name}:
-            return scalars(ELEMENT + name.name), "any finite, non-empty set of model values"
+            return scalars(ELEMENT + name.name), ANY_SET
         if sorts:
             elements, text = self._shape(name, [given])
             self._note_sorts(sorts)
@@ -166,7 +167,7 @@ class Constants:
 
     def _note_sorts(self, sorts: Iterable[str]) -> None:
         for sort in sorted(sorts):
-            self.generalised.setdefault(sort, "any finite, non-empty set of model values")
+            self.generalised.setdefault(sort, ANY_SET)
 
     def _shape(self, name: Name, examples: list[object]) -> tuple[Set, str]:
         """Return the set of all values that have the shape of one of the examples, and its TLA+ text."""

@@ -6,17 +6,18 @@ The translation over-approximates, so a failed search refutes nothing: each obli
 from __future__ import annotations
 
 import time
-from collections.abc import Collection, Sequence
+from collections.abc import Collection, Iterator, Sequence
 
 from ....model.diagnostics import InputError
 from ....model.problem import NamedExpr, Problem
-from ...interpreted.failures import false_assumption
+from ..assumptions import check_assumptions
 from ..finite import prepared
 from ..parts import conjuncts_of
 from ..results import Answer, Generality, Goal, Obligation, ProofResult
 from ..solver import SolverOptions
 from .obligations import Encoding
-from .schedule import Schedule
+from .schedule import Schedule, attempts_of
+from .search import Outcome, Query
 from .terms import not_, or_
 
 
@@ -38,19 +39,21 @@ def prove_for_any_size(
         raise InputError("the model has no behaviour", hint="name a SPECIFICATION, or INIT and NEXT")
     started, options = time.monotonic(), options or SolverOptions()
     with prepared(problem) as program:
-        assumption = false_assumption(program)
+        violation, unchecked = check_assumptions(program)
         encoding = Encoding(program, invariant, implies, keep, options, only)
-        if assumption is not None:
-            obligations = [_vacuous(f"the assumption at {assumption.span.place} is FALSE")]
+        if violation is not None:
+            obligations = [_vacuous(violation)]
+        elif unchecked and _is_contradictory(encoding, options):
+            obligations = [_vacuous("the assumptions contradict each other, the constants that are kept, or Init")]
         elif encoding.search.follows(not_(or_(*encoding.initial))):
             obligations = [_vacuous("no state satisfies Init")]
         else:
             obligations = list(Schedule(encoding.tasks, encoding.search, options).obligations())
+            obligations += _abstractions(encoding)
     generality = _generality(encoding)
+    generality.premises.extend(unchecked)
     warnings = [f"{name} is never enabled" for name, guards in encoding.guards.items() if not guards]
     warnings += encoding.statements.warnings
-    if not generality.generalised:
-        warnings.append("no constant is generalised: the model has no set of model values, and no ASSUME has a number")
     return ProofResult(
         invariant.name,
         tuple(lemma.name for lemma in encoding.lemmas),
@@ -69,6 +72,22 @@ def prove_for_any_size(
         cached=encoding.search.cached,
         is_rechecked=options.recheck,
     )
+
+
+def _is_contradictory(encoding: Encoding, options: SolverOptions) -> bool:
+    """Try as hard to refute the assumptions and Init as to prove any lemma from them."""
+    query = Query(not_(or_(*encoding.initial)))
+    outcomes = (outcome for one in attempts_of(options) for _, outcome in encoding.search.decide([query], one))
+    return any(outcome in (Outcome.PROVED, Outcome.UNCONFIRMED) for outcome in outcomes)
+
+
+def _abstractions(encoding: Encoding) -> Iterator[Obligation]:
+    """Leave the proof undecided if it has abstracted operations, because they may have no value."""
+    if encoding.translator.abstracted:
+        reason = (
+            "the prover does not know when these operations have a value; give each variable a type, or restate them"
+        )
+        yield Obligation(Goal.EVALUATION, None, "what is abstracted", Answer.UNDECIDED, reason=reason)
 
 
 def _vacuous(reason: str) -> Obligation:

@@ -6,9 +6,11 @@ import dataclasses
 import math
 import time
 from collections.abc import Sequence
+from functools import partial
 
 from ....model.diagnostics import EvaluationError, SpecError
 from ....model.problem import NamedExpr, Problem
+from ....model.source import Source
 from ....model.structs import replace
 from ...engine.interface import Limits
 from ...explain.violations import explain_violation
@@ -16,10 +18,14 @@ from ...interpreted.program import Program
 from ...results.check_result import Counterexample
 from ..finite import Bounds
 from ..inference.given import GivenAtom
-from ..inference.infer import Inference, infer_lemmas
-from ..results import Answer, Goal, Obligation
+from ..inference.infer import SOURCE_NAME, Inference, infer_lemmas
+from ..inference.lemmas import read_definitions
+from ..results import Answer, Goal, Obligation, ProofResult
 from ..solver import SolverOptions
 from .bounded import check_bounded, with_only_invariants
+from .cross_check import Loader
+from .induction import Claim
+from .strategy import prove_for_model
 
 DEPTH = 12
 """The depth of the bounded check, which can find a violation that random walks miss."""
@@ -30,6 +36,7 @@ RESOURCES = 10_000_000
 def infer(
     problem: Problem,
     invariants: Sequence[NamedExpr],
+    load: Loader,
     atoms: Sequence[GivenAtom],
     bounds: Bounds,
     options: SolverOptions,
@@ -39,8 +46,17 @@ def infer(
     Raise SpecError for a construct that cannot be encoded.
     """
     started = time.monotonic()
+
+    def with_lemmas(text: str, constants: Sequence[str]) -> tuple[Problem, Claim]:
+        instance, claim = load(constants)
+        *_, inductive = read_definitions(instance, Source(SOURCE_NAME, text))
+        return instance, Claim([inductive], claim.invariants)
+
+    def prove(text: str) -> ProofResult:
+        return prove_for_model(partial(with_lemmas, text), bounds, options)
+
     try:
-        found = infer_lemmas(problem, invariants, atoms=atoms, bounds=bounds, options=options)
+        found = infer_lemmas(problem, invariants, atoms=atoms, bounds=bounds, options=options, prove=prove)
     except EvaluationError as error:
         found = _failed(Inference(Answer.ERROR, " /\\ ".join(one.name for one in invariants), tuple(invariants)), error)
     safety = with_only_invariants(problem, found.goals)

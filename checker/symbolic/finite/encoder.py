@@ -5,8 +5,8 @@ from __future__ import annotations
 from collections.abc import Callable, Iterable, Mapping
 from contextlib import AbstractContextManager
 from dataclasses import dataclass, replace
-from functools import reduce
-from typing import Any, NamedTuple
+from functools import partial, reduce
+from typing import Any, NamedTuple, TypeVar
 
 from ....model.diagnostics import UnsupportedError
 from ....model.problem import Problem
@@ -23,9 +23,11 @@ from .actions import Evaluator, Way
 from .expressions import UNASSIGNED
 from .faults import Fault, Outcome
 from .scopes import Scope
-from .sets import SetSpace
+from .sets import SetSpace, Subsets, member, within_defaults
 from .space import Space
 from .values import Bounds, Guarded, State
+
+T = TypeVar("T")
 
 
 def prepared(problem: Problem) -> AbstractContextManager[Program]:
@@ -58,6 +60,8 @@ class Transition:
     """The bounds that exclude some of the states that the formula allows, as phrases."""
     _space: Space
     _picked: Mapping[Span, list[Guarded]]
+    restricted: tuple[ir.Expr, ...] = ()
+    """The conjuncts from which `Encoder.satisfying` has drawn values only within default bounds."""
 
     def witnesses(self, assignment: Assignment) -> dict[Span, list[Value]]:
         r"""Return the elements picked for each `\E` whose set is too large for the interpreter, by its bound's span."""
@@ -121,7 +125,7 @@ class Encoder:
         guard, state = outcome.value or (NO, None)
         return Transition(state, guard, outcome.fault, self._evaluator.is_enumerable, bounds, self.space, picked)
 
-    def _with_bounds(self, compute: Callable[[], Outcome]) -> tuple[Outcome, tuple[str, ...]]:
+    def _with_bounds(self, compute: Callable[[], T]) -> tuple[T, tuple[str, ...]]:
         """Run an evaluation, and return its outcome with the bounds that it has used."""
         earlier, self.space.bounds_used = self.space.bounds_used, {}
         try:
@@ -149,19 +153,42 @@ class Encoder:
         `holds` covers only those conjuncts, so the caller must still assume the predicates.
         """
         conjuncts = [_as_subset(one) for expr in predicates for one in conjuncts_of(self.program.problem, expr)]
+        restricted: list[ir.Expr] = []
         self.space.bounds, self._evaluator.checks_assignments = self._bounds, False
         try:
-            outcome, bounds = self._with_bounds(lambda: self.space.capture(self._drawn, conjuncts))
+            outcome, bounds = self._with_bounds(lambda: self.space.capture(self._drawn, conjuncts, restricted))
         finally:
             self.space.bounds, self._evaluator.checks_assignments = replace(self._bounds, max_integer=None), True
         guard, state = outcome.value or (NO, None)
-        return Transition(state, guard, outcome.fault, False, bounds, self.space, {})
+        return Transition(state, guard, outcome.fault, False, bounds, self.space, {}, tuple(restricted))
 
-    def _drawn(self, conjuncts: list[ir.Expr]) -> Way | None:
+    def covers(self, drawn: Transition, state: State) -> Lit:
+        """Return a condition under which the default bounds do not keep a result of `satisfying` from being `state`."""
+        self.space.bounds = self._bounds
+        try:
+            outcomes = [self._evaluate(self._is_drawn, one, Scope({}, state, None)) for one in drawn.restricted]
+        finally:
+            self.space.bounds = replace(self._bounds, max_integer=None)
+        return self.circuit.all(self.circuit.both(one.value or NO, -one.fault.lit) for one in outcomes)
+
+    def _is_drawn(self, conjunct: ir.Expr, scope: Scope) -> Lit:
+        if not (isinstance(conjunct, ir.Builtin) and conjunct.operator.name in (r"\in", r"\subseteq")):
+            return NO
+        subject, bound = conjunct.args
+        assert isinstance(subject, ir.Expr) and isinstance(bound, ir.Expr)
+        if self.program.analysis.facts(bound).reads:
+            return NO  # the set may be small here, but too large to list in the state that was drawn
+        values = self._evaluator.value(bound, scope)
+        values = values if conjunct.operator.name == r"\in" else Subsets(self.space, values)
+        return member(self.space, self._evaluator.value(subject, scope), within_defaults(self.space, values))
+
+    def _drawn(self, conjuncts: list[ir.Expr], restricted: list[ir.Expr]) -> Way | None:
         way = Way(YES, self._blank)
         while missing := self._missing(way.assigned):
-            draws = ((position, self._draw(one, way.assigned)) for position, one in enumerate(conjuncts))
-            position, found = next((draw for draw in draws if draw[1] is not None), (0, None))
+            draws = ((i, *self._with_bounds(partial(self._draw, one, way.assigned))) for i, one in enumerate(conjuncts))
+            position, found, bounds = next((draw for draw in draws if draw[1] is not None), (0, None, ()))
+            if not self.space.defaults_used.keys().isdisjoint(bounds):
+                restricted.append(conjuncts[position])
             if found is None:
                 raise UnsupportedError(
                     f"the invariant does not say which values {', '.join(missing)} can have",

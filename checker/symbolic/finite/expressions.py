@@ -86,6 +86,8 @@ class Expressions(Calls):
         return evaluate(node, scope)
 
     def test(self, node: ir.Expr, scope: Scope) -> Lit:
+        if (most := self.space.bounds.max_nodes) is not None and self.space.circuit.size > most:
+            self.space.refuse("so large a model in a cross-check")
         evaluate = self._tests.get(type(node))
         return self._truth(node, scope) if evaluate is None else evaluate(node, scope)
 

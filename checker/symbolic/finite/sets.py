@@ -12,7 +12,20 @@ from ..circuit import NO, YES, Lit
 from . import functions, integers, outlines
 from .comparison import classes_of, domain, member, subset
 from .space import Space
-from .values import Guarded, Integer, LazySet, Outline, Set, Symbolic, kind_of, make_function, make_set, make_table
+from .values import (
+    DEFAULT_LENGTH,
+    DEFAULT_SIZE,
+    Guarded,
+    Integer,
+    LazySet,
+    Outline,
+    Set,
+    Symbolic,
+    kind_of,
+    make_function,
+    make_set,
+    make_table,
+)
 
 MAX_INTERVAL = 64
 """An interval with more elements than this is lazy, and an unknown element of it is left to the solver's arithmetic."""
@@ -107,9 +120,10 @@ def _subset_items(space: Space, values: Value) -> list[Guarded]:
     if size(values) <= MAX_BITS:
         items = space.elements(values)
     else:
-        count = space.bounds.set_size
+        chosen = space.bounds.set_size
+        count, option = (DEFAULT_SIZE, "--max-size") if chosen is None else (chosen, None)
         where = f" ({space.span.place})" if space.span else ""
-        space.use_bound(f"subsets of an infinite or very large set have a size of at most {count}{where}")
+        space.use_bound(f"subsets of an infinite or very large set have a size of at most {count}{where}", option)
         items = [pick(space, values) for _ in range(count)]
     return [(circuit.both(guard, circuit.unknown()), item) for guard, item in items]
 
@@ -447,8 +461,35 @@ class Sequences(_Rule):
     def _length(self) -> int:
         if self.longest is not None:
             return self.longest
-        self.space.use_bound(f"elements of Seq(S) have a length of at most {self.space.bounds.sequence_length}")
-        return self.space.bounds.sequence_length
+        chosen = self.space.bounds.sequence_length
+        length, option = (DEFAULT_LENGTH, "--max-length") if chosen is None else (chosen, None)
+        self.space.use_bound(f"elements of Seq(S) have a length of at most {length}", option)
+        return length
 
     def bounded(self) -> Value:
         return Sequences(self.space, bounded(self.base), self._length())
+
+
+def within_defaults(space: Space, values: Value) -> Value:
+    """Return a part of a set in which no default bound keeps `pick` from any element."""
+    match values:
+        case Sequences():
+            longest = DEFAULT_LENGTH if space.bounds.sequence_length is None else None
+            return Sequences(space, within_defaults(space, values.base), longest)
+        case Subsets():
+            subsets = Subsets(space, within_defaults(space, values.base))
+            if space.bounds.set_size is not None or size(bounded(values.base)) <= MAX_BITS:
+                return subsets
+            return Filter(
+                space, subsets, lambda one: integers.at_most(space, integers.cardinality(space, one), DEFAULT_SIZE)
+            )
+        case Functions():
+            return Functions(
+                space, values.keys, lambda key: within_defaults(space, values.range_at(key)), values.key_kind
+            )
+        case Union():
+            return Union(space, [(guard, within_defaults(space, part)) for guard, part in values.parts])
+        case Filter():
+            return Filter(space, within_defaults(space, values.base), values.test)
+        case _:
+            return values

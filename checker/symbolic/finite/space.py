@@ -53,14 +53,18 @@ class Space(Faults):
         self.bounds = bounds
         self.bounds_used: dict[str, None] = {}
         """The bounds that have cut off some value, as phrases, in the order of their first use."""
+        self.defaults_used: dict[str, str] = {}
+        """For each of those phrases that the user has not chosen, the option that would choose it."""
         self.outlines: dict[Value, Outline] = {}
         """A cache for `outlines.outline_of`."""
         self.disorders: dict[Value, Lit] = {}
         """A cache for `comparison._disorder`."""
         self._constant_sets: dict[Value, Set] = {}
 
-    def use_bound(self, phrase: str) -> None:
+    def use_bound(self, phrase: str, missing_option: str | None = None) -> None:
         self.bounds_used[phrase] = None
+        if missing_option is not None:
+            self.defaults_used[phrase] = missing_option
 
     # --- kinds --------------------------------------------------------------------------------------------------------
 

@@ -24,16 +24,21 @@ State = tuple[Value, ...]
 """The value of each variable, by index. In a state under construction, None marks a variable without a value."""
 
 
+DEFAULT_LENGTH, DEFAULT_SIZE = 3, 4
+
+
 @dataclass(frozen=True)
 class Bounds:
     """Limits on unknown values that are drawn from infinite sets. A verdict names those that were needed."""
 
-    sequence_length: int = 3
-    """The length of an unknown element of `Seq(S)`."""
-    set_size: int = 4
-    """The size of an unknown subset of a set that is infinite or too large to list."""
+    sequence_length: int | None = None
+    """The length of an unknown element of `Seq(S)`, or None for DEFAULT_LENGTH."""
+    set_size: int | None = None
+    """The size of an unknown subset of a set that is infinite or too large to list, or None for DEFAULT_SIZE."""
     max_integer: int | None = None
     """The absolute value of an unknown element of Nat or Int in the first state of an induction step."""
+    max_nodes: int | None = None
+    """The size of the circuit at which the encoding is refused."""
 
 
 class Symbolic:

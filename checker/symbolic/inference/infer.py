@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import dataclasses
 import time
-from collections.abc import Iterator, Sequence
+from collections.abc import Callable, Iterator, Sequence
 from contextlib import suppress
 from dataclasses import dataclass
 from functools import reduce
@@ -17,11 +17,10 @@ from ....model.source import Source
 from ....model.structs import replace
 from ....model.types import NEVER, find_any, infer_types, join, type_of
 from ....model.types.inference import unbounded
-from ...interpreted.failures import false_assumption
 from ...interpreted.program import Program, State
 from ...results.check_result import Counterexample, Step, Verdict, Violation
+from ..assumptions import check_assumptions
 from ..finite import Bounds, Encoder, prepared
-from ..induction import prove_inductive
 from ..parts import conjuncts_of, lemmas_of
 from ..replay import Replay, failure_of
 from ..results import Answer, Goal, Obligation, ProofResult, exit_code_of
@@ -100,11 +99,13 @@ def infer_lemmas(
     atoms: Sequence[GivenAtom] = (),
     bounds: Bounds | None = None,
     options: SolverOptions | None = None,
+    prove: Callable[[str], ProofResult],
     effort: int = EFFORT,
 ) -> Inference:
     """Find lemmas that make the conjunction of `invariants` inductive. The name of each must be its TLA+ text.
 
-    Raise SpecError for a construct that cannot be encoded, or an error in a reachable state.
+    `prove` checks the text of the definitions that are found. Raise SpecError for a construct that cannot be encoded,
+    or an error in a reachable state.
     """
     if problem.init is None or problem.next is None:
         raise InputError("the model has no behaviour", hint="name a SPECIFICATION, or INIT and NEXT")
@@ -112,14 +113,15 @@ def infer_lemmas(
     with prepared(problem) as program:
         result = _Inferrer(program, invariants, options).run(atoms, bounds, effort)
     if result.text is not None:
-        *_, inductive = read_definitions(problem, Source(SOURCE_NAME, result.text))
-        proof = prove_inductive(problem, inductive, implies=invariants, bounds=bounds, options=options)
+        proof = prove(result.text)
         for failure in proof.failures:
             if failure.error is not None and failure.counterexample is None:
                 raise failure.error  # Init cannot be evaluated
         answer = proof.answer if proof.answer in (Answer.PROVED, Answer.VACUOUS) else Answer.UNDECIDED
         reason = {Answer.PROVED: None, Answer.VACUOUS: "the proof would be vacuous"}.get(answer, UNCONFIRMED)
-        warnings = (*result.warnings, BEYOND_BOUNDS) if answer is Answer.PROVED and proof.bounds else result.warnings
+        reason = BEYOND_BOUNDS if any(one.goal is Goal.BOUNDS for one in proof.failures) else reason
+        is_bounded = answer is Answer.PROVED and proof.bounds and bounds != Bounds()
+        warnings = (*result.warnings, BEYOND_BOUNDS) if is_bounded else result.warnings
         result = dataclasses.replace(result, answer=answer, proof=proof, reason=reason, warnings=warnings)
     return dataclasses.replace(result, seconds=time.monotonic() - started)
 
@@ -212,7 +214,7 @@ class _Inferrer:
     # --- the search ---------------------------------------------------------------------------------------------------
 
     def run(self, given: Sequence[GivenAtom], bounds: Bounds | None, effort: int) -> Inference:
-        if false_assumption(self._program) is not None:
+        if check_assumptions(self._program).violation is not None:
             return self._without_lemmas()
         encoder = Encoder(self._program, bounds)
         search, changes = None, dict[str, object]()
@@ -288,6 +290,12 @@ class _Inferrer:
 
     def _violation(self, violated: Violated) -> Violation:
         first, *rest = violated.path
+        if any(self._program.analysis.facts(one).impure for one in (self._init, self._next)):
+            # A step that has drawn a random value cannot be replayed. The encoder refuses it, with its place.
+            encoder = Encoder(self._program)
+            encoder.initial(self._init)
+            for state in violated.path[:-1]:
+                encoder.successor(self._next, state)
         steps = [Replay(self._program, self._sampler.witnesses.get(first, {})).first_step(self._init, first)]
         for state in rest:
             steps.append(Replay(self._program, {}).next_step(self._next, steps, state))

@@ -49,7 +49,7 @@ class Sampler:
         self._checked: set[State] = set()
         self.failed: list[State] = []
         """The states whose successors the interpreter cannot enumerate, be it for an error or an infinite set."""
-        self.initial = [state for state, _ in _enumerated(program.compile_init(problem.init))[0]]
+        self.initial = [state for state, _ in enumerated(program.compile_init(problem.init))[0]]
         self.witnesses: dict[State, Witnesses] = {}
         """For each initial state that the solver has found, the witnesses with which to replay it."""
         self.states: dict[State, None] = {}
@@ -96,21 +96,18 @@ class Sampler:
             yield self._random.choice([index for index in range(states.bit_length()) if states >> index & 1])
 
     def _walk(self, state: State, length: int) -> None:
-        # Each walk has its own weights for the actions. Otherwise the actions that are always enabled, such as timeouts
-        # and requests, would dominate every walk.
         weights: dict[int, float] = {}
         for _ in range(length):
             if not (groups := self._visit(state)):
                 return
-            chances = [weights.setdefault(action, self._random.random() ** 3 + 0.01) for action in groups]
-            state = self._random.choice(self._random.choices(list(groups.values()), chances)[0])
+            state = weighted_successor(self._random, groups, weights)
 
     def _visit(self, state: State) -> dict[int, list[State]]:
         """Sample a state and one successor for each action, and return all its successors by action."""
         self.states[state] = None
         if state not in self._successors:
-            steps, has_failed = _enumerated(lambda found: self._next(state, found))
-            self.failed += [state] * has_failed
+            steps, failure = enumerated(lambda found: self._next(state, found))
+            self.failed += [state] * (failure is not None)
             groups = self._successors[state] = {}
             for successor, action in steps:
                 if successor != state:
@@ -160,14 +157,23 @@ class Sampler:
             except EVALUATION_FAILURES:
                 return
             yield state
-            steps, _ = _enumerated(lambda found, state=state: self._next(state, found))
+            steps, _ = enumerated(lambda found, state=state: self._next(state, found))
             if not (successors := [successor for successor, _ in steps if successor != state]):
                 return
             state = self._random.choice(successors)
 
 
-def _enumerated(generate: Callable[[Found], None]) -> tuple[list[tuple[State, int]], bool]:
-    """Collect the states that `generate` finds, each with its action. The flag is True if the interpreter failed."""
+def weighted_successor(rng: random.Random, groups: dict[int, list[State]], weights: dict[int, float]) -> State:
+    """Draw an action by the weights of this walk, which are chosen on first use, and then one of its successors.
+
+    With equal weights, the actions that are always enabled, such as timeouts and requests, would dominate every walk.
+    """
+    chances = [weights.setdefault(action, rng.random() ** 3 + 0.01) for action in groups]
+    return rng.choice(rng.choices(list(groups.values()), chances)[0])
+
+
+def enumerated(generate: Callable[[Found], None]) -> tuple[list[tuple[State, int]], BaseException | None]:
+    """Collect the states that `generate` finds, each with its action, and the interpreter's failure, if any."""
     steps: list[tuple[State, int]] = []
 
     def found(step: tuple[State, int]) -> None:
@@ -178,7 +184,7 @@ def _enumerated(generate: Callable[[Found], None]) -> tuple[list[tuple[State, in
     try:
         generate(found)
     except _TooMany:
-        return steps, False
-    except EVALUATION_FAILURES:
-        return steps, True
-    return steps, False
+        return steps, None
+    except EVALUATION_FAILURES as failure:
+        return steps, failure
+    return steps, None

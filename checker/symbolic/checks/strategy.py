@@ -1,0 +1,69 @@
+"""Combines the finite prover, the prover for any size and the cross-check into one verdict."""
+
+from __future__ import annotations
+
+import time
+from collections.abc import Sequence
+from dataclasses import replace
+
+from ....model.diagnostics import UnsupportedError
+from ....model.problem import Problem
+from ..anysize.proof import prove_for_any_size
+from ..finite import Bounds
+from ..induction import model_assumptions
+from ..results import Answer, ProofResult
+from ..solver import SolverOptions
+from .cross_check import Loader, cross_checked
+from .induction import Claim, prove
+
+
+def prove_any_size(load: Loader, keep: Sequence[str], bounds: Bounds, options: SolverOptions) -> ProofResult:
+    """Prove a claim for generalised constants, and examine it on small instances. `bounds` applies only to those."""
+    problem, claim = load(())
+    started = time.monotonic()
+    proof = _unbounded(problem, claim, keep, options)
+    if proof.generality and not proof.generality.generalised:
+        warning = "no constant is generalised: the model has no set of model values, and no ASSUME has a number"
+        proof = replace(proof, warnings=(*proof.warnings, warning))
+    if not claim.only and proof.answer in (Answer.PROVED, Answer.UNDECIDED):
+        proof = cross_checked(proof, problem, claim, load, bounds, options)
+    return replace(proof, seconds=time.monotonic() - started)
+
+
+def prove_for_model(load: Loader, bounds: Bounds, options: SolverOptions) -> ProofResult:
+    """Prove a claim for the model's constants. If the finite prover does not decide it, try without its bounds."""
+    started = time.monotonic()
+    problem, claim = load(())
+    try:
+        proof = prove(problem, claim, bounds, options)
+    except UnsupportedError:
+        if (proof := prove_without_bounds(load, bounds, options)) is None:
+            raise
+    else:
+        if proof.answer is Answer.UNDECIDED:
+            proof = prove_without_bounds(load, bounds, options) or proof
+    return replace(proof, seconds=time.monotonic() - started)
+
+
+def prove_without_bounds(load: Loader, bounds: Bounds, options: SolverOptions) -> ProofResult | None:
+    """Run the prover for any size with all constants kept. Return None if it finds no proof."""
+    problem, claim = load(())
+    if claim.assumed or problem.constant_init or options.is_expired:
+        return None
+    try:
+        proof = _unbounded(problem, claim, [name.name for name in (*problem.constants, *problem.overrides)], options)
+    except UnsupportedError:
+        return None  # the caller reports the finite prover's obstacle
+    if proof.answer is not Answer.PROVED:
+        return None
+    proof = cross_checked(proof, problem, claim, load, bounds, options)
+    if proof.generality is None:
+        return proof
+    return replace(proof, generality=None, assumptions=(*model_assumptions(problem), *proof.generality.premises))
+
+
+def _unbounded(problem: Problem, claim: Claim, keep: Sequence[str], options: SolverOptions) -> ProofResult:
+    proof = prove_for_any_size(
+        problem, claim.invariant, implies=claim.implied, keep=keep, options=options, only=claim.only
+    )
+    return replace(proof, warnings=(*problem.warnings, *proof.warnings))
