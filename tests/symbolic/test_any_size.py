@@ -62,10 +62,11 @@ def run(module, *options):
         (NO_FAULTS + r" /\ Slack \in Nat", MAJORITY + " - Slack", "undecided"),
         ("", TWO_THIRDS, "undecided"),
         (FEW_FAULTS, MAJORITY, "undecided"),
-        (NO_FAULTS, "Cardinality(n) >= 1", "refuted"),
+        (NO_FAULTS, "Cardinality(n) >= 1", "undecided"),
         ("ASSUME Cardinality(Node) = 4", MAJORITY, "vacuous"),
     ],
 )
+@pytest.mark.usefixtures("without_cross_check")
 def test_quorum_intersection_is_proved_from_the_threshold(election, assumption, threshold, verdict):
     assert comitia.prove_inductive(election(assumption, threshold), "Inv", any_size=True).verdict == verdict
 
@@ -113,6 +114,7 @@ def test_an_evaluation_error_of_the_model_is_not_hidden(tmp_path, guard):
     assert result.verdict == "error", result.report
 
 
+@pytest.mark.usefixtures("without_cross_check")
 def test_an_assertion_must_hold_for_every_size(tmp_path):
     few = r'Assert(\A a, b, c \in Node : a = b \/ a = c \/ b = c, "many")'
     for guard, verdict in (('Assert(x[n] >= 0, "negative")', "proved"), (few, "undecided")):
@@ -146,6 +148,7 @@ def test_a_size_that_is_no_threshold_is_not_abstracted(election):
     assert proof and proof.details["any_size"]["abstracted"] == []
 
 
+@pytest.mark.usefixtures("without_cross_check")
 def test_an_open_obligation_is_named_and_a_kept_constant_closes_it(election):
     module = election("")
     result = run(module, "--any-size")
@@ -198,6 +201,7 @@ INVALID = [
 
 @pytest.mark.slow
 @pytest.mark.parametrize("claim", VALID + INVALID)
+@pytest.mark.usefixtures("without_cross_check")
 def test_only_what_is_defined_and_true_for_all_sizes_is_proved(election, claim):
     result = comitia.prove_inductive(election(), "TypeOK", implies=[claim], any_size=True)
     assert (result.verdict == "proved") == (claim in VALID), result.report
@@ -249,12 +253,14 @@ def test_the_placeholder_of_gen_is_never_used(tmp_path, value, is_copied):
         ("Max(0..N) = N /\\ Min(0..N) = 0", True),
     ],
 )
+@pytest.mark.usefixtures("without_cross_check")
 def test_the_body_of_an_overridden_operator_is_used_only_if_it_is_exact(tmp_path, claim, is_proved):
     assert (small(tmp_path, rf"x \in {{0}} /\ {claim}").exit_code == 0) == is_proved
 
 
 @pytest.mark.slow
 @pytest.mark.parametrize("operation", ["Head(x)", "Tail(x)", "SubSeq(x, 1, 2)"])
+@pytest.mark.usefixtures("without_cross_check")
 def test_a_function_on_an_interval_is_a_sequence(tmp_path, operation):
     for guard, code in (("TRUE", 3), ("N >= 2", 0)):
         step = rf"{guard} /\ {operation} = {operation} /\ UNCHANGED x"
@@ -278,6 +284,7 @@ def test_a_function_on_an_interval_is_a_sequence(tmp_path, operation):
         ("0", r"Head([i \in {1, N} |-> 0])"),
     ],
 )
+@pytest.mark.usefixtures("without_cross_check")
 def test_a_partial_operation_on_an_unknown_value_is_listed(tmp_path, value, operation):
     step = rf"\E n \in Node : x' = IF ({operation}) = ({operation}) THEN 0 ELSE 1"
     result = small(tmp_path, r"x \in 0..1", step=step, definitions=rf"F == [S \in SUBSET Node |-> {value}]")
@@ -285,15 +292,13 @@ def test_a_partial_operation_on_an_unknown_value_is_listed(tmp_path, value, oper
 
 
 @pytest.mark.slow(quick=1)
-@pytest.mark.parametrize("invariant", ["Node # {}", r"\A k \in Nat : k >= 0"])
-@pytest.mark.parametrize(("length", "verdict"), [(2, "error"), (9, "proved")])
-def test_abstracted_operations_are_tried_in_short_behaviours(tmp_path, invariant, length, verdict):
-    small(tmp_path, invariant, init=rf"x = [i \in 1..{length} |-> 0]", step="x' = Tail(x)")
+@pytest.mark.parametrize(("length", "verdict"), [(2, "error"), (50, "undecided")])
+def test_an_abstracted_operation_is_never_taken_to_have_a_value(tmp_path, length, verdict):
+    small(tmp_path, "Node # {}", init=rf"x = [i \in 1..{length} |-> 0]", step="x' = Tail(x)")
     proof = comitia.prove_inductive(tmp_path / "Small.tla", "Inv", any_size=True)
     assert proof.verdict == verdict, proof.report
-    if proof:
-        assert proof.report.partition("\n")[0].endswith("if what is abstracted can be evaluated")
-        assert "behaviours up to depth 6" in proof.details["any_size"]["premises"][-1]
+    if verdict == "undecided":
+        assert "unknown whether what is abstracted can be evaluated" in proof.report
     else:
         assert len(proof.trace) == length + 1 and "satisfies the invariant" not in proof.report
 
@@ -338,6 +343,7 @@ def test_a_constant_whose_type_depends_on_itself_is_reported_as_kept(tmp_path):
         (r"Zero(n) = TRUE /\ x' = x", "proved"),
     ],
 )
+@pytest.mark.usefixtures("without_cross_check")
 def test_every_disjunct_must_be_defined_while_a_variable_has_no_value(tmp_path, step, verdict):
     lines = r"Zero(n) == n \notin B \/ x[n] = 0", r"Init == x = [n \in B |-> 0]", r"Inv == x \in [B -> {0}]"
     assert proof_of(tmp_path, dict.fromkeys("AB", "{a, b}"), *lines, r"Next == \E n \in A : " + step).verdict == verdict

@@ -173,7 +173,9 @@ def test_voting_is_proved_and_the_text_depends_only_on_the_seed(tmp_path):
     assert first == second and "ShowsSafe" in first[0]
 
 
-def test_a_proof_that_rests_on_a_default_bound_warns(write):
+def test_a_proof_that_rests_on_a_default_bound_is_undecided(write):
     body = "\nEXTENDS Naturals, Sequences\nVARIABLE q\nInit == q = <<>>\nNext == q' = Append(q, 1)"
     found = comitia.prove_infer(write(body), "Len(q) <= 200")
-    assert found.bounds and infer.BEYOND_BOUNDS in found.warnings
+    assert found.exit_code == 3 and "--max-length" in found.report
+    found = comitia.prove_infer(write(body), "Len(q) <= 200", max_length=3)
+    assert found and found.bounds and infer.BEYOND_BOUNDS in found.warnings

@@ -59,6 +59,8 @@ class Statements:
         shown = {part for goal in goals for part in conjuncts_of(problem, goal)}
         predicates = (one for one in conjoined(hypothesis) if level(one) < ir.Level.ACTION)
         given = [part for one in predicates for part in conjuncts_of(problem, one)]
+        if problem.init is not None and {*conjuncts_of(problem, problem.init)} <= {*given}:
+            return  # initiation has no lemmas to choose from
         owners = {part: next((name for name in self._order if part in self._conjuncts[name]), None) for part in given}
         premises = frozenset(filter(None, owners.values()))
         stranger = next((part for part in given if owners[part] is None and level(part) is ir.Level.STATE), None)
