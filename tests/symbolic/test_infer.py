@@ -121,7 +121,7 @@ Init == queue = <<>> /\ full = FALSE
 Next == IF full THEN queue' = Tail(queue) /\ full' = FALSE ELSE queue' = Append(queue, 1) /\ full' = TRUE
 TypeOK == queue \in Seq({1}) /\ full \in BOOLEAN"""
     found = comitia.prove_infer(write(body), "TypeOK")
-    assert found and found.details["lemmas"] == 1 and "within the bounds" in found.report
+    assert found and found.details["lemmas"] == 1 and not found.bounds
     for change, length in (((r"/\ full = FALSE", r"/\ full = TRUE"), 1), (("queue = <<>>", "queue = Tail(<<>>)"), 0)):
         found = comitia.prove_infer(write(body.replace(*change)), "TypeOK")
         assert (found.verdict, found.exit_code, len(found.trace)) == ("error", 1, length) and "Tail" in found.report

@@ -65,19 +65,19 @@ def test_an_implication_is_refuted_by_one_state(module):
 def test_an_assumed_predicate_is_no_premise_of_an_implication(module, invariant, implied, verdict):
     invariants = rf"{invariant} /\ log \in Seq(Nat)"
     proof = comitia.prove_inductive(
-        module, invariants, implies=[implied], assume=[r"x \in 0..2"], constants={"Step": 1}
+        module, invariants, implies=[implied], assume=[r"x \in 0..2"], constants={"Step": 1}, max_length=3
     )
     assert proof.verdict == verdict, proof.report
 
 
 @pytest.mark.parametrize("zero", ["0", r"CHOOSE k \in 0..1 : TRUE", "ApaFoldSet(LAMBDA a, b : b, 0, {-1, 0})"])
 def test_the_verdict_says_if_it_may_rest_on_the_order_of_choose(module, zero):
-    proof = comitia.prove_inductive(module, "Inv", implies=[f"x >= {zero}"], constants={"Step": 2})
+    proof = comitia.prove_inductive(module, "Inv", implies=[f"x >= {zero}"], constants={"Step": 2}, max_length=3)
     assert proof and any("CHOOSE" in one for one in proof.assumptions) == (zero != "0")
 
 
 def test_cinit_covers_all_values_of_the_constants(module):
-    proof = comitia.prove_inductive(module, "Inv", cinit="ConstInit")
+    proof = comitia.prove_inductive(module, "Inv", cinit="ConstInit", max_length=3)
     assert proof and "ConstInit" in proof.report and proof.details["actions"] == ["Add", "Note"]
     assert comitia.prove_inductive(module, "Inv", cinit="AnyStep").trace[0]["Step"] == 1
 

@@ -8,7 +8,6 @@ from dataclasses import replace
 
 from ....model.diagnostics import UnsupportedError
 from ....model.problem import Problem
-from ..anysize.proof import prove_for_any_size
 from ..finite import Bounds
 from ..induction import model_assumptions
 from ..results import Answer, ProofResult
@@ -63,6 +62,8 @@ def prove_without_bounds(load: Loader, bounds: Bounds, options: SolverOptions) -
 
 
 def _unbounded(problem: Problem, claim: Claim, keep: Sequence[str], options: SolverOptions) -> ProofResult:
+    from ..anysize.proof import prove_for_any_size  # most proofs for a model do not need it
+
     proof = prove_for_any_size(
         problem, claim.invariant, implies=claim.implied, keep=keep, options=options, only=claim.only
     )
