@@ -54,7 +54,7 @@ def cross_checked(
     examiner = _Examiner(proof, load, bounds, replace(options, recheck=False, smtlib=None))
     try:
         kinds = examiner.examine(problem, claim, ())
-        examiner.examine_others(variations(problem, proof.generality.generalised))
+        examiner.examine_others(variations(problem, [claim.invariant, *claim.implied], proof.generality.generalised))
     except _Refuted as refuted:
         found = refuted.result
         is_contradicted = examiner.is_proved and found.answer is Answer.REFUTED

@@ -2,21 +2,22 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Mapping
+from collections.abc import Iterable, Iterator, Mapping
 from itertools import chain, count, islice, zip_longest
 
-from ....model.problem import Problem
+from ....model.problem import NamedExpr, Problem
 from ....model.values import ModelValue
-from ..anysize.constants import ANY_SET, model_values
+from ..anysize.constants import ANY_SET, mentioned, model_values
 
 SIZES = (2, 4, 1, 3)
 OFFSETS = (1, -1, 2)
 
 
-def variations(problem: Problem, generalised: Mapping[str, str]) -> list[str]:
+def variations(problem: Problem, claims: Iterable[NamedExpr], generalised: Mapping[str, str]) -> list[str]:
     """List assignments that each change one generalised constant. Some may violate the ASSUMEs."""
     given = {name.name: value for name, value in (*problem.constants.items(), *problem.overrides.items())}
-    names = [name for name in given if name in generalised]
+    used = mentioned(problem, filter(None, (problem.init, problem.next, *(one.expr for one in claims))))
+    names = [one.name for one in (*problem.constants, *problem.overrides) if one in used and one.name in generalised]
     rows = [[f"{name} = {text}" for text in _values(problem, name, given, generalised)] for name in names]
     return [*filter(None, chain(*zip_longest(*rows)))]
 

@@ -54,14 +54,13 @@ def _tests(obligations: Sequence[Sequence[Any]]) -> tuple[list[str], int]:
     def shown(goal: Goal, action: str | None = None) -> str:
         return r" /\ ".join(["TRUE", *(one[1] for one in proved if (one[0], one[2]) == (goal, action))])
 
-    # A lemma need have a value only in states of the right type.
-    steps = (
-        rf"""(Inv /\ {action} /\ Assert((IF TypeOK THEN {lemmas} ELSE {str("TypeOK" not in lemmas).upper()})', "{action}") /\ FALSE)"""
-        for action in ("A0", "A1")
-        for lemmas in [shown(Goal.CONSECUTION, action)]
-    )
+    def step(action: str) -> str:
+        lemmas = shown(Goal.CONSECUTION, action)
+        test = lemmas if "TypeOK" in lemmas else f"TypeOK => {lemmas}"  # elsewhere, a lemma need not have a value
+        return rf"""(Inv /\ {action} /\ Assert(({test})', "{action}") /\ FALSE)"""
+
     lines = [f"Initially == Init => {shown(Goal.INITIATION)}", f"Implied == Inv => {shown(Goal.IMPLICATION)}"]
-    return [*lines, "Steps == " + r" \/ ".join(steps)], len(proved)
+    return [*lines, rf"Steps == {step('A0')} \/ {step('A1')}"], len(proved)
 
 
 def _constants(rng: random.Random, size: int) -> dict[str, str]:
