@@ -5,13 +5,13 @@
 (*                                                                           *)
 (* A server supports at most one candidate in a term (OneVote), and every    *)
 (* leader had the support of a quorum (LeadersEarned). Two quorums share a   *)
-(* server, so a term has at most one leader. No lemma mentions the logs, and *)
-(* the proof holds whatever they contain.                                    *)
+(* server, so a term has at most one leader. The proof holds whatever        *)
+(* entries the logs contain.                                                 *)
 (*****************************************************************************)
 EXTENDS MCRaft
 
 (*****************************************************************************)
-(* The part of TypeOK that concerns elections.                               *)
+(* The types, and the range that every action needs to have a value.         *)
 (*****************************************************************************)
 ElectionTypes ==
   /\ currentTerm \in [Server -> Term]
@@ -19,9 +19,14 @@ ElectionTypes ==
   /\ role \in [Server -> Role]
   /\ votesGranted \in [Server -> SUBSET Server]
   /\ elected \subseteq [term : Term, leader : Server]
-  /\ \A m \in messages : /\ m.mterm \in Term
-                         /\ m.msource \in Server
-                         /\ m.mdest \in Server
+  /\ log \in [Server -> Seq(Entry)]
+  /\ commitIndex \in [Server -> Index]
+  /\ nextIndex \in [Server -> [Server -> Index \ {0}]]
+  /\ matchIndex \in [Server -> [Server -> Index]]
+  /\ messages \subseteq VoteRequest \cup VoteResponse \cup
+                        AppendRequest \cup AppendResponse
+  /\ committed \in Seq([entry : Entry, term : Term])
+  /\ \A i \in Server : commitIndex[i] <= Len(committed)
 
 (*****************************************************************************)
 (* There is still a record of the vote of v for c in term t: at the voter,   *)
