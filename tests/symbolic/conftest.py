@@ -1,3 +1,5 @@
+"""Fixtures for the tests of the provers."""
+
 import pytest
 from comitia.checker.symbolic.checks import strategy
 

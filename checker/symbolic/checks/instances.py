@@ -9,7 +9,7 @@ from ....model.problem import NamedExpr, Problem
 from ....model.values import ModelValue
 from ..anysize.constants import ANY_SET, mentioned, model_values
 
-SIZES = (2, 4, 1, 3)
+SIZES = (2, 4, 1, 3, 5)
 OFFSETS = (1, -1, 2)
 
 
