@@ -11,8 +11,7 @@ from __future__ import annotations
 import io
 import itertools
 import os
-import time
-from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
+from collections.abc import Callable, Iterable, Iterator, Mapping
 from contextlib import ExitStack
 from pathlib import Path
 
@@ -41,8 +40,6 @@ __all__ = [
     "prove_inductive",
     "prove_infer",
     "run_check",
-    "run_inference",
-    "run_proof",
     "scenarios",
     "simulate",
     "sweep",
@@ -58,11 +55,6 @@ if TYPE_CHECKING:
     from .mutation.results import MutationResult
     from .runs.run import Engine
     from .scenarios.source import Scenarios
-    from .symbolic.checks.cross_check import Loader
-    from .symbolic.finite import Bounds
-    from .symbolic.inference.infer import Inference
-    from .symbolic.results import ProofResult
-    from .symbolic.solver import SolverOptions
 
 ENGINES = ("auto", "interpreted", "compiled")
 """The engines that enumerate states."""
@@ -84,26 +76,6 @@ class Request(Struct, eq=True):
     no_deadlock: bool = False
     watches: tuple[str, ...] = ()
     seed: int | None = None
-
-
-class ProofRequest(Struct, eq=True):
-    """The options of `prove inductive`. Predicates are given as names or TLA+ expressions."""
-
-    invariants: tuple[str, ...]
-    implies: tuple[str, ...] = ()
-    assume: tuple[str, ...] = ()
-    max_length: int | None = None
-    max_size: int | None = None
-    max_integer: int | None = None
-    seed: int | None = None
-    stop_after: float | None = None
-    any_size: bool = False
-    keep: tuple[str, ...] = ()
-    lemmas: tuple[str, ...] = ()
-    workers: int = 1
-    recheck: bool = False
-    smtlib: Path | None = None
-    progress: Callable[[float, str], None] | None = None
 
 
 def check(
@@ -201,6 +173,7 @@ def prove_inductive(
     Raise SpecError if the model cannot be loaded, or uses a construct that the prover does not support.
     """
     from .report.proof import print_proof, proof_object
+    from .symbolic.checks.requests import ProofRequest, run_proof
 
     if not isinstance(invariant, str | None):
         raise TypeError(f"invariant must be a name or a TLA+ expression, not {invariant!r}")
@@ -254,6 +227,7 @@ def prove_infer(
     Raise SpecError if the model cannot be loaded or encoded, or if an atom is invalid.
     """
     from .report.inference import inference_object, print_inference
+    from .symbolic.checks.requests import ProofRequest, run_inference
 
     if not isinstance(invariant, str):
         raise TypeError(f"invariant must be a name or a TLA+ expression, not {invariant!r}")
@@ -429,113 +403,6 @@ def run_check(
         if loaded is not None:
             loaded(problem)
         return _run(problem, target, request, observer)
-
-
-def run_proof(target: Target, request: ProofRequest, loaded: Callable[[Problem], None] | None = None) -> ProofResult:
-    """Load a model, pass it to `loaded`, and try the proof. Without invariants, try the target's bundled proof.
-
-    Raise SpecError if the model cannot be loaded or encoded. The TLA+ values in the result are valid only until the
-    next check starts.
-    """
-    from .symbolic.checks.strategy import prove_any_size, prove_for_model
-
-    if not request.invariants:
-        request = _bundled_proof(target, request)
-    if request.keep and not request.any_size:
-        raise InputError("--keep has no effect without --any-size")
-    if request.lemmas and not request.any_size:
-        raise InputError("--lemma needs --any-size")
-    if request.any_size and (request.assume or target.settings.cinit):
-        raise InputError("--any-size takes neither --assume nor --cinit", hint="restrict constants with an ASSUME")
-    bounds, options = _solver_limits(request)
-    load = _claim_loader(target, request, loaded)
-    with ORDER_LOCK:
-        if request.any_size:
-            return prove_any_size(load, request.keep, bounds, options)
-        return prove_for_model(load, bounds, options)
-
-
-def _claim_loader(target: Target, request: ProofRequest, loaded: Callable[[Problem], None] | None) -> Loader:
-    from .symbolic.checks.induction import Claim
-    from .targets.settings import state_predicates
-
-    def load(constants: Sequence[str]) -> tuple[Problem, Claim]:
-        settings = replace(target.settings, invariants=request.invariants, properties=(), is_alone=True)
-        problem = _load(replace(target, settings=settings.combined_with(Settings(tuple(constants)))), Request())
-        if loaded is not None:
-            loaded(problem)
-        return problem, Claim(
-            state_predicates(problem, "--invariant", request.invariants),
-            state_predicates(problem, "--implies", request.implies),
-            state_predicates(problem, "--assume", request.assume),
-            request.lemmas,
-        )
-
-    return load
-
-
-def run_inference(
-    target: Target,
-    request: ProofRequest,
-    quantifiers: Sequence[str] = (),
-    atoms: Sequence[str] = (),
-    loaded: Callable[[Problem], None] | None = None,
-) -> Inference:
-    """Load a model, pass it to `loaded`, and find lemmas for the request's invariants. See `run_proof`."""
-    from .symbolic.checks.inference import infer
-    from .symbolic.inference.given import read_atoms
-    from .targets.settings import state_predicates
-
-    bounds, options = _solver_limits(request)
-    with ORDER_LOCK:
-        problem = _load(replace(target, settings=replace(target.settings, invariants=request.invariants)), Request())
-        if loaded is not None:
-            loaded(problem)
-        invariants = state_predicates(problem, "--invariant", request.invariants)
-        return infer(
-            problem,
-            invariants,
-            _claim_loader(target, request, None),
-            read_atoms(problem, quantifiers, atoms),
-            bounds,
-            options,
-        )
-
-
-def _solver_limits(request: ProofRequest) -> tuple[Bounds, SolverOptions]:
-    """Return the bounds and the solver's options for a proof that starts now."""
-    from .symbolic.audit import require_available
-    from .symbolic.finite import Bounds
-    from .symbolic.solver import SolverOptions
-
-    deadline = None if request.stop_after is None else time.monotonic() + request.stop_after
-    bounds = Bounds(request.max_length, request.max_size, request.max_integer)
-    options = SolverOptions(
-        request.seed or 0,
-        deadline=deadline,
-        workers=request.workers,
-        recheck=request.recheck,
-        smtlib=request.smtlib,
-        progress=request.progress or SolverOptions.progress,
-    )
-    require_available(options)
-    return bounds, options
-
-
-def _bundled_proof(target: Target, request: ProofRequest) -> ProofRequest:
-    """Complete a request from the target's entry in the catalog. Raise InputError if the target is no bundled proof."""
-    if (proof := target.proof) is None:
-        raise InputError(f"there is no invariant to prove for {target.name}", hint="name one with --invariant")
-    return replace(
-        request,
-        invariants=(proof.invariant,),
-        implies=(*proof.implies, *request.implies),
-        assume=(*proof.assume, *request.assume),
-        any_size=proof.any_size or request.any_size,
-        max_length=proof.max_length if request.max_length is None else request.max_length,
-        max_size=proof.max_size if request.max_size is None else request.max_size,
-        max_integer=proof.max_integer if request.max_integer is None else request.max_integer,
-    )
 
 
 def _run(problem: Problem, target: Target, request: Request, observer: Observer | None) -> CheckResult:

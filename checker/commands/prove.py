@@ -11,7 +11,6 @@ from typing import Any
 import click
 
 from ...model.diagnostics import SpecError
-from ..api import ProofRequest, run_inference, run_proof
 from ..engine.interface import Interruption
 from ..engine.interrupts import STOP_REQUESTS
 from ..engine.workers import AUTO
@@ -122,6 +121,8 @@ def inductive(
 
     The exit code is 0 if it is proved, 1 if it is refuted, and 3 if it is not decided.
     """
+    from ..symbolic.checks.requests import ProofRequest, run_proof
+
     with _proving(target, config, json_file), closing(ProgressBar(sys.stderr)) as bar:
         found = find_target(target, config, library, Settings(constants, cinit=cinit))
         proof = run_proof(found, ProofRequest(invariants, progress=bar.show, **given))
@@ -168,6 +169,7 @@ def infer(
     The exit code is 0 if the invariant is proved, 1 if it is violated, and 3 if no lemmas are found.
     """
     from ..report.inference import inference_object, print_inference
+    from ..symbolic.checks.requests import ProofRequest, run_inference
 
     if quantifiers and not atoms:
         raise click.UsageError("--quantifier has no effect without --atom")

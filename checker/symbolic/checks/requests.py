@@ -1,0 +1,145 @@
+"""Runs the proofs that a command or the Python interface asks for."""
+
+from __future__ import annotations
+
+import time
+from collections.abc import Callable, Sequence
+from pathlib import Path
+from typing import TYPE_CHECKING
+
+from ....model.diagnostics import InputError
+from ....model.problem import Problem
+from ....model.structs import Struct, replace
+from ....model.values.order import ORDER_LOCK
+from ...targets.catalog import Settings, Target
+from ...targets.loading import load_problem
+from ...targets.settings import state_predicates
+from ..audit import require_available
+from ..finite import Bounds
+from ..results import ProofResult
+from ..solver import SolverOptions
+from .cross_check import Loader
+from .induction import Claim
+from .strategy import prove_any_size, prove_for_model
+
+if TYPE_CHECKING:
+    from ..inference.infer import Inference
+
+
+class ProofRequest(Struct, eq=True):
+    """The options of `prove inductive`. Predicates are given as names or TLA+ expressions."""
+
+    invariants: tuple[str, ...]
+    implies: tuple[str, ...] = ()
+    assume: tuple[str, ...] = ()
+    max_length: int | None = None
+    max_size: int | None = None
+    max_integer: int | None = None
+    seed: int | None = None
+    stop_after: float | None = None
+    any_size: bool = False
+    keep: tuple[str, ...] = ()
+    lemmas: tuple[str, ...] = ()
+    workers: int = 1
+    recheck: bool = False
+    smtlib: Path | None = None
+    progress: Callable[[float, str], None] | None = None
+
+
+def run_proof(target: Target, request: ProofRequest, loaded: Callable[[Problem], None] | None = None) -> ProofResult:
+    """Load a model, pass it to `loaded`, and try the proof. Without invariants, try the target's bundled proof.
+
+    Raise SpecError if the model cannot be loaded or encoded. The TLA+ values in the result are valid only until the
+    next check starts.
+    """
+    if not request.invariants:
+        request = _bundled_proof(target, request)
+    if request.keep and not request.any_size:
+        raise InputError("--keep has no effect without --any-size")
+    if request.lemmas and not request.any_size:
+        raise InputError("--lemma needs --any-size")
+    if request.any_size and (request.assume or target.settings.cinit):
+        raise InputError("--any-size takes neither --assume nor --cinit", hint="restrict constants with an ASSUME")
+    bounds, options = _solver_limits(request)
+    load = _claim_loader(target, request, loaded)
+    with ORDER_LOCK:
+        if request.any_size:
+            return prove_any_size(load, request.keep, bounds, options)
+        return prove_for_model(load, bounds, options)
+
+
+def run_inference(
+    target: Target,
+    request: ProofRequest,
+    quantifiers: Sequence[str] = (),
+    atoms: Sequence[str] = (),
+    loaded: Callable[[Problem], None] | None = None,
+) -> Inference:
+    """Load a model, pass it to `loaded`, and find lemmas for the request's invariants. See `run_proof`."""
+    from ..inference.given import read_atoms
+    from .inference import infer  # slow to import
+
+    bounds, options = _solver_limits(request)
+    with ORDER_LOCK:
+        problem = load_problem(replace(target, settings=replace(target.settings, invariants=request.invariants)))
+        if loaded is not None:
+            loaded(problem)
+        invariants = state_predicates(problem, "--invariant", request.invariants)
+        return infer(
+            problem,
+            invariants,
+            _claim_loader(target, request, None),
+            read_atoms(problem, quantifiers, atoms),
+            bounds,
+            options,
+        )
+
+
+def _claim_loader(target: Target, request: ProofRequest, loaded: Callable[[Problem], None] | None) -> Loader:
+
+    def load(constants: Sequence[str]) -> tuple[Problem, Claim]:
+        settings = replace(target.settings, invariants=request.invariants, properties=(), is_alone=True)
+        problem = load_problem(replace(target, settings=settings.combined_with(Settings(tuple(constants)))))
+        if loaded is not None:
+            loaded(problem)
+        return problem, Claim(
+            state_predicates(problem, "--invariant", request.invariants),
+            state_predicates(problem, "--implies", request.implies),
+            state_predicates(problem, "--assume", request.assume),
+            request.lemmas,
+        )
+
+    return load
+
+
+def _solver_limits(request: ProofRequest) -> tuple[Bounds, SolverOptions]:
+    """Return the bounds and the solver's options for a proof that starts now."""
+
+    deadline = None if request.stop_after is None else time.monotonic() + request.stop_after
+    bounds = Bounds(request.max_length, request.max_size, request.max_integer)
+    options = SolverOptions(
+        request.seed or 0,
+        deadline=deadline,
+        workers=request.workers,
+        recheck=request.recheck,
+        smtlib=request.smtlib,
+        progress=request.progress or SolverOptions.progress,
+    )
+    require_available(options)
+    return bounds, options
+
+
+def _bundled_proof(target: Target, request: ProofRequest) -> ProofRequest:
+    """Complete a request from the target's entry in the catalog. Raise InputError if the target is no bundled proof."""
+    if (proof := target.proof) is None:
+        raise InputError(f"there is no invariant to prove for {target.name}", hint="name one with --invariant")
+    return replace(
+        request,
+        invariants=(proof.invariant,),
+        implies=(*proof.implies, *request.implies),
+        assume=(*proof.assume, *request.assume),
+        any_size=proof.any_size or request.any_size,
+        max_length=proof.max_length if request.max_length is None else request.max_length,
+        max_size=proof.max_size if request.max_size is None else request.max_size,
+        max_integer=proof.max_integer if request.max_integer is None else request.max_integer,
+    )
