@@ -19,6 +19,11 @@ from comitia.impl.protocols import PROTOCOLS
 EXPLICIT_STATES = 1_000
 GATE_SECONDS = 5
 """Only the complete run takes the proofs that need more time than this."""
+FINITE_SETS = {
+    "raft/election-safety-any-size": {"Term": "0..4"},
+    "zab/total-order-any-size": {"Epoch": "1..2", "Place": "1..2"},
+}
+"""Replacements for the sets of numbers that the explicit engine cannot enumerate."""
 
 
 class Refuted(BaseException):
@@ -97,8 +102,7 @@ def test_a_seeded_bug_breaks_the_proof(proof: CatalogProof, bug: CatalogModel, m
 @pytest.mark.sampled(3)
 @pytest.mark.parametrize("proof", first_proofs(), ids=name_of)
 def test_the_explicit_engine_finds_no_violation_of_the_lemmas(proof: CatalogProof) -> None:
-    # The lemmas of this proof quantify over all terms, which the explicit engine cannot enumerate.
-    constants = {"Term": "0..4"} if proof.name == "raft/election-safety-any-size" else {}
+    constants = FINITE_SETS.get(proof.name, {})
     result = comitia.check(
         proof.name, constants=constants, invariants=[proof.invariant], engine="interpreted", max_states=EXPLICIT_STATES
     )
