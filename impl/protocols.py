@@ -97,7 +97,7 @@ class ReplicationProtocol:
     heartbeat_ticks: int = 0
     """The interval between a leader's heartbeats, for those checks."""
     salvage: Callable[[Any, bool], Tail] | None = None
-    """Returns the end of a stopped core's log, given whether commands commute. `comitia recover` needs it."""
+    """Returns the end of a stopped core's log, given whether commands commute. Else only decided ones count."""
 
 
 def find_protocol(name: str) -> ReplicationProtocol:

@@ -74,6 +74,9 @@ from .state import DurableState, Snapshot, admission_in
 Argument: TypeAlias = int | str | Message | Command | Membership
 Observer: TypeAlias = Callable[[str, Mapping[str, Argument]], None]
 """A callback that gets the name and arguments of each action of the specification, right after the server takes it."""
+# Every message is tested against these, and building a union takes longer than the test.
+_CANDIDACIES = VoteRequest, PreVoteRequest
+_FROM_LEADER = AppendRequest, HeartbeatRequest, SnapshotRequest, TimeoutNow
 
 
 class RaftCore:
@@ -324,7 +327,7 @@ class RaftCore:
 
     def _ignores(self, message: Message) -> bool:
         """Return True for a repeated admission, and for a candidate that must not even raise this server's term."""
-        if not isinstance(message, VoteRequest | PreVoteRequest):
+        if not isinstance(message, _CANDIDACIES):
             return isinstance(message, JoinResponse)
         is_outdated = not self._is_admitted_by(message.last_log_index, message.last_log_term)
         return is_outdated or (not _is_transfer(message) and self._is_loyal())
@@ -459,7 +462,7 @@ class RaftCore:
         leads_this_term = self.role is Role.LEADER and message.term == self.current_term
         if leads_this_term:
             # Election safety: "at most one leader can be elected in a given term".
-            if isinstance(message, AppendRequest | HeartbeatRequest | SnapshotRequest | TimeoutNow):
+            if isinstance(message, _FROM_LEADER):
                 return Refusal.RIVAL_LEADER
             # Leader append-only: within its term a leader's log does not get shorter than what it has sent.
             if isinstance(message, AppendResponse) and message.index > self.log.last_index:
@@ -498,8 +501,8 @@ class RaftCore:
                 self.role is Role.LEADER and self._index_held(self.log.last_index) > self.commit_index
             )
             if is_same_ballot and self.role is Role.LEADER:
-                early = tuple(message for message in send if _may_leave_early(message, durable_index))
-                send = tuple(message for message in send if not _may_leave_early(message, durable_index))
+                early = tuple([message for message in send if _may_leave_early(message, durable_index)])
+                send = () if early == send else tuple([one for one in send if not _may_leave_early(one, durable_index)])
         committed = self.log.slice(self.last_applied + 1, last) if last > self.last_applied else ()
         first = self.last_applied + 1
         self.last_applied = last

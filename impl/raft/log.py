@@ -73,6 +73,9 @@ class Log:
 
     def memberships_after(self, index: int) -> list[Membership]:
         """Return the membership in force at `index` and all later ones."""
+        at, latest = self._memberships[-1]
+        if at <= index:
+            return [latest]
         later = [membership for at, membership in self._memberships if at > index]
         return [self.membership_at(index), *later]
 
@@ -86,8 +89,9 @@ class Log:
 
     def entry(self, index: int) -> Entry:
         """Return the entry at `index`, which must be in memory."""
-        assert self.first_index <= index <= self.last_index
-        return self._entries[index - self.first_index]
+        place = index - self._base_index - 1
+        assert 0 <= place < len(self._entries)
+        return self._entries[place]
 
     def term_at(self, index: int) -> int:
         """Return the term of the entry at `index`, which may be `first_index - 1`. Index 0 has term 0."""
@@ -102,8 +106,9 @@ class Log:
 
     def slice(self, first: int, last: int) -> tuple[Entry, ...]:
         """Return the existing entries from `first` to `last`. `first` must not be before `first_index`."""
-        assert first >= self.first_index
-        return tuple(self._entries[first - self.first_index : max(0, last - self._base_index)])
+        base = self._base_index
+        assert first > base
+        return tuple(self._entries[first - base - 1 : last - base]) if last >= first else ()
 
     def first_index_of_term(self, term: int) -> int:
         """Return the index of the first entry in memory whose term is at least `term`."""
@@ -111,6 +116,8 @@ class Log:
 
     def first_conflict(self, prev_index: int, entries: Sequence[Entry]) -> int | None:
         """Return the first index at which `entries`, which follow `prev_index`, conflict with the log, or None."""
+        if prev_index >= self.last_index:
+            return None
         known = max(0, self._base_index - prev_index)
         for index, entry in enumerate(entries[known:], start=prev_index + known + 1):
             if index > self.last_index:

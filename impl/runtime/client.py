@@ -19,7 +19,7 @@ from .delivery import PATIENCE_SECONDS, PAUSE_SECONDS, Delivery, Routes, Session
 from .errors import NotLeader, OutcomeUnknown, ServiceError, reason_of
 from .exports import BARRIER, download
 from .limits import Limit
-from .members.sessions import MAX_COMMAND_BYTES, MAX_UNANSWERED, NEW_SESSION, envelope, farewell
+from .members.sessions import ENVELOPE, MAX_COMMAND_BYTES, MAX_UNANSWERED, NEW_SESSION, envelope, farewell
 from .network.caller import Local, Overdue, Reply
 from .network.handshake import (
     REQUEST_BYTES,
@@ -55,13 +55,11 @@ class _Session:
         self.name = name
         self._answered = secrets.randbits(62)
         self._next = self._answered + 1
-        self._under_way: set[int] = set()
-        self.has_room = asyncio.Event()
-
-    @property
-    def is_full(self) -> bool:
+        # The commands that have ended before an earlier one.
+        self._ended: set[int] = set()
+        self.is_full = False
         """True if too many commands are unanswered for another to begin."""
-        return self._next - self._answered > MAX_UNANSWERED
+        self.has_room = asyncio.Event()
 
     async def wait_for_room(self) -> None:
         """Wait until another command may begin."""
@@ -73,15 +71,20 @@ class _Session:
         """Return the number and the envelope of a new command."""
         number = self._next
         self._next += 1
-        self._under_way.add(number)
-        return number, envelope(self.name, number, self._answered, command)
+        self.is_full = self._next - self._answered > MAX_UNANSWERED
+        return number, ENVELOPE.pack(self.name, number, self._answered) + command
 
     def end(self, number: int) -> None:
         """Record that a command has its result, or that its caller has given up."""
-        self._under_way.discard(number)
-        while self._answered + 1 < self._next and self._answered + 1 not in self._under_way:
-            self._answered += 1
-        self.has_room.set()
+        if number != self._answered + 1:
+            self._ended.add(number)
+            return
+        while number + 1 in self._ended:
+            self._ended.remove(number := number + 1)
+        if self.is_full:
+            self.is_full = False
+            self.has_room.set()
+        self._answered = number
 
 
 def require_size(what: str, body: bytes, limit: Limit) -> None:

@@ -40,7 +40,8 @@ class SessionOver(Exception):
 def patience_before(deadline: float, seconds: float = PATIENCE_SECONDS) -> float:
     """Return the time at which to ask another member, if the one that is asked now stays silent."""
     now = time.monotonic()
-    return now + min(seconds, (deadline - now) * PATIENCE_SHARE)
+    share = (deadline - now) * PATIENCE_SHARE
+    return now + (share if share < seconds else seconds)
 
 
 class Routes:

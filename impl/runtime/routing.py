@@ -59,8 +59,7 @@ class Router:
 
         def answer(status: Status, result: bytes) -> None:
             if status is _STARTED:
-                connection.send(started_notice(number))
-                connection.flush()
+                connection.send_now(started_notice(number))
                 return
             if len(result) >= self._result_limit.warning_at and not self._result_limit.admits(len(result)):
                 reason = (

@@ -14,7 +14,7 @@ MAX_BATCH_COMMANDS = 64
 MAX_BATCH_BYTES = 2**16
 """A larger command gets an entry of its own."""
 _MARK = b"\xff" * 8
-_NO_SESSION = bytes(8)
+_FIRST_SESSION = (1).to_bytes(8)
 
 _encode = msgspec.msgpack.Encoder().encode
 _decode = msgspec.msgpack.Decoder(list[bytes]).decode
@@ -28,7 +28,7 @@ def split_batches(envelopes: Sequence[bytes]) -> Iterator[slice]:
     first = size = 0
     for at, envelope in enumerate(envelopes):
         size += len(envelope)
-        if at > first and (size > MAX_BATCH_BYTES or at - first == MAX_BATCH_COMMANDS or envelope[:8] == _NO_SESSION):
+        if at > first and (size > MAX_BATCH_BYTES or at - first == MAX_BATCH_COMMANDS or envelope < _FIRST_SESSION):
             yield slice(first, at)
             first, size = at, len(envelope)
     if envelopes:

@@ -4,18 +4,18 @@ from __future__ import annotations
 
 import random
 from collections import deque
-from collections.abc import Mapping, Sequence
+from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass, replace
 from pathlib import Path
 from typing import Any, NamedTuple, cast
 
 import msgspec  # pyright: ignore[reportMissingImports]
 
-from ...protocols import ReplicationProtocol
+from ...protocols import REGISTERED, ReplicationProtocol, Tail, find_protocol
 from ...quorum import majority
 from ...replication import Compaction, Effects, Input, Proposal, Read, Receipt, Tick
 from ...trace import Event, Value
-from ..errors import StorageRefused
+from ..logs import Log
 from ..machine import StateMachine, require_state_size
 from ..network.codec import Codec
 from ..network.requests import Answer, Kind, Status
@@ -300,12 +300,16 @@ class CoreMember(SessionMember):
             self._inputs += [Tick()] * LOYALTY_TICKS
 
     def salvage(self) -> tuple[int, int]:
-        if self._protocol.salvage is None:
-            raise StorageRefused(f"{self._protocol.title} has no `salvage`, so acknowledged commands could be missed")
         while self.has_work:
             self.handle(0)
             self.saved()
-        position, commands = self._protocol.salvage(self.core, self._commuting is not None)
+        salvage = self._protocol.salvage or _bundled_salvage(self.core)
+        if salvage is None:
+            Log(member=self.core.node_id).warning(
+                "the protocol has no `salvage`, so only decided commands are replayed"
+            )
+            return 0, cast(int, self.core.status().get("applied", 0))
+        position, commands = salvage(self.core, self._commuting is not None)
         self._effects = Effects(apply=tuple(commands))
         self.saved()
         return position
@@ -325,6 +329,11 @@ class CoreMember(SessionMember):
         self._inputs.clear()
         if self._trace is not None:
             self._trace.close()
+
+
+def _bundled_salvage(core: object) -> Callable[[Any, bool], Tail] | None:
+    """Return the `salvage` of the bundled protocol from whose core `core` derives, if any."""
+    return next((one.salvage for one in map(find_protocol, REGISTERED) if one.make_core in type(core).__mro__), None)
 
 
 def _draw_timeout() -> int:

@@ -228,7 +228,7 @@ class RaftMember(SessionMember):
         first: list[Input] = [] if self._compaction is None else [self._compaction]
         self._compaction = None
         taken = [self._inputs.popleft() for _ in range(min(len(self._inputs), MAX_INPUTS_A_ROUND))]
-        if not self.core.config.lease_ticks:
+        if ticks and self.may_skip_ticks:
             # After a pause of this process, read the queued messages before any timeout can expire.
             ticks = min(ticks, MAX_TICKS_AFTER_PAUSE)
         first += [Tick()] * ticks
@@ -236,12 +236,7 @@ class RaftMember(SessionMember):
             # A change comes before the messages, which could alter the membership that it was derived from.
             taken[:0] = self._changes.take(ticks)
         inputs = first + [cause for cause, _ in taken]
-        submitted, self._commands = self._commands[:MAX_INPUTS_A_ROUND], self._commands[MAX_INPUTS_A_ROUND:]
-        answers, self._answers = self._answers[:MAX_INPUTS_A_ROUND], self._answers[MAX_INPUTS_A_ROUND:]
-        batches = list(split_batches(submitted))
-        if batches:
-            submitted[0] = self.sessions.stamp(submitted[0])
-            inputs.append(Proposals(tuple([pack_batch(submitted[batch]) for batch in batches])))
+        batches = self._propose_commands(inputs) if self._commands else ()
         effects = self._effects = self.core.handle(inputs)
         self._records += effects.persist is not None
         if self._trace is not None:
@@ -255,8 +250,17 @@ class RaftMember(SessionMember):
                 if isinstance(cause, Transfer) and outcome is None:
                     answer(Status.BUSY, b"")
         if batches:
-            self._note([answers[batch] for batch in batches], effects.outcomes[-1])
+            self._note(batches, effects.outcomes[-1])
         return self._round(effects)
+
+    def _propose_commands(self, inputs: list[Input]) -> list[list[Answer]]:
+        """Add the queued commands to `inputs`, and return their callbacks by entry."""
+        submitted, self._commands = self._commands[:MAX_INPUTS_A_ROUND], self._commands[MAX_INPUTS_A_ROUND:]
+        answers, self._answers = self._answers[:MAX_INPUTS_A_ROUND], self._answers[MAX_INPUTS_A_ROUND:]
+        batches = list(split_batches(submitted))
+        submitted[0] = self.sessions.stamp(submitted[0])
+        inputs.append(Proposals(tuple([pack_batch(submitted[batch]) for batch in batches])))
+        return [answers[batch] for batch in batches]
 
     def _note(self, batches: Sequence[list[Answer]], outcome: Position | Refusal | None) -> None:
         """Remember the callbacks for the entries that begin at a position, or report a refusal to them."""
@@ -292,7 +296,7 @@ class RaftMember(SessionMember):
         return done
 
     def _follow_membership(self) -> None:
-        peers, membership = self.core.peers, self.core.membership
+        peers, membership = self.core.peers, self.core.log.membership
         if (peers, membership) != self._connected:
             self._connected = peers, membership
             known = self._addresses()
@@ -450,4 +454,4 @@ def _tell(answers: Sequence[Answer], status: Status, body: bytes = b"") -> None:
 
 
 def _letters(messages: Sequence[Message]) -> list[Letter]:
-    return [(message.dest, encode_message(message)) for message in messages]
+    return [(message.dest, encode_message(message)) for message in messages] if messages else []

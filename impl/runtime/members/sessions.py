@@ -221,10 +221,12 @@ class Sessions:
             else:
                 if checksum is None and self._is_ordered:
                     self.results.note_digest(self.machine, index)
-                outcome = results[number] = _attempt(apply, enveloped[ENVELOPE_BYTES:])
-                if outcome.verdict is _APPLIED:
-                    checksum = crc32(outcome.result, checksum or 0)
-                else:
+                try:
+                    result = apply(enveloped[ENVELOPE_BYTES:])
+                    checksum = crc32(result if type(result) is bytes else _as_result(result), checksum or 0)
+                    outcome = results[number] = Applied(_APPLIED, result)
+                except BaseException as error:
+                    outcome = results[number] = _failure(error)
                     kind, _ = split_failure(_deterministic(outcome).result)
                     checksum = crc32(kind, (checksum or 0) + outcome.verdict)
             outcomes.append(outcome)
@@ -329,13 +331,21 @@ def _describe(error: BaseException) -> bytes:
 def _attempt(operation: Callable[[bytes], bytes], argument: bytes) -> Applied:
     """Call `operation`, and turn an exception into a verdict."""
     try:
-        result = operation(argument)
-        if not isinstance(result, bytes):
-            raise TypeError(f"the state machine returned {type(result).__name__}, not bytes")
+        return Applied(_APPLIED, _as_result(operation(argument)))
     except BaseException as error:
-        if not is_outcome(error):
-            raise
-        level = logging.DEBUG if NOT_UPGRADED in getattr(error, "__notes__", ()) else logging.ERROR
-        LOGGER.log(level, "the state machine raised", extra=exception_fields(error))
-        return _OUT_OF_MEMORY if isinstance(error, MemoryError) else Applied(Verdict.FAILED, _describe(error))
-    return Applied(_APPLIED, result)
+        return _failure(error)
+
+
+def _as_result(result: object) -> bytes:
+    if not isinstance(result, bytes):
+        raise TypeError(f"the state machine returned {type(result).__name__}, not bytes")
+    return result
+
+
+def _failure(error: BaseException) -> Applied:
+    """Return the verdict for an exception of the state machine, and raise any other again."""
+    if not is_outcome(error):
+        raise error
+    level = logging.DEBUG if NOT_UPGRADED in getattr(error, "__notes__", ()) else logging.ERROR
+    LOGGER.log(level, "the state machine raised", extra=exception_fields(error))
+    return _OUT_OF_MEMORY if isinstance(error, MemoryError) else Applied(Verdict.FAILED, _describe(error))

@@ -37,6 +37,7 @@ class _Calls:
     def __init__(self) -> None:
         self._loop = asyncio.get_running_loop()
         self._number = 0
+        self.have_overlapped = False
         # The reply, the limit and the deadline of each call.
         self._waiting: dict[int, tuple[asyncio.Future[Reply], float, float]] = {}
         self._started: set[int] = set()
@@ -46,6 +47,8 @@ class _Calls:
     def add(self, limit: float, deadline: float) -> tuple[int, asyncio.Future[Reply]]:
         """Return the number and the reply of a new call."""
         self._number += 1
+        if self._waiting:
+            self.have_overlapped = True
         reply = self._loop.create_future()
         self._waiting[self._number] = reply, limit, deadline
         if limit < self._next_limit:
@@ -55,7 +58,8 @@ class _Calls:
     def answer(self, number: int, status: Status, body: bytes) -> None:
         """Complete a call, unless its caller has given up."""
         reply, _, _ = self._waiting.pop(number, _NOBODY)
-        self._started.discard(number)
+        if self._started:
+            self._started.discard(number)
         if reply is not None and not reply.done():
             reply.set_result((status, body))
 
@@ -116,7 +120,10 @@ class Caller(Dialled):
         Both are times of `time.monotonic`.
         """
         number, reply = self._calls.add(limit, deadline)
-        self.send(pack_head(number, kind), body)
+        if self._calls.have_overlapped:
+            self.send(pack_head(number, kind), body)
+        else:  # No further call is expected that could share the write.
+            self.send_now(pack_head(number, kind) + body)
         if not self.is_open:
             self._calls.fail(reason_of(self.failure))
         return reply

@@ -64,8 +64,16 @@ class Connection(asyncio.Protocol):
         if not self._unsent:
             self.will_flush()
         frame = b"".join(parts)
-        self._unsent += (_LENGTH.pack(len(frame)), frame)
-        self.sent_bytes += _LENGTH_BYTES + len(frame)
+        self._unsent += (_LENGTH.pack(size := len(frame)), frame)
+        self.sent_bytes += _LENGTH_BYTES + size
+
+    def send_now(self, frame: bytes) -> None:
+        """Send one frame, after the pending ones, without waiting for the end of the turn."""
+        if self._unsent:
+            self.flush()
+        if self.is_open:
+            self.transport.write(_LENGTH.pack(size := len(frame)) + frame)
+            self.sent_bytes += _LENGTH_BYTES + size
 
     def will_flush(self) -> None:
         """Have `flush` called in this turn of the event loop."""

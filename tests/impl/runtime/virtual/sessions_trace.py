@@ -71,7 +71,7 @@ class SessionsRecorder:
             around(client_module.Client, "submit", self._submit)
             around(client_module._Session, "__init__", self._open)
             around(client_module._Session, "begin", self._begin)
-            around(sessions_module, "_attempt", self._attempt)
+            around(sessions_module, "Applied", self._note_outcome)
             around(sessions_module.Sessions, "apply_batch", self._apply)
             around(sessions_module.Sessions, "_end", self._end)
 
@@ -107,9 +107,11 @@ class SessionsRecorder:
         _CALL.get().send(body, CURRENT.get().pid, *sessions_module.ENVELOPE.unpack_from(body))
         return number, body
 
-    def _attempt(self, attempt, *arguments):
-        self._executed.append(attempt(*arguments))
-        return self._executed[-1]
+    def _note_outcome(self, make, *arguments):
+        applied = make(*arguments)
+        if applied.verdict in (sessions_module.Verdict.APPLIED, sessions_module.Verdict.FAILED):
+            self._executed.append(applied)
+        return applied
 
     def _apply(self, apply, sessions, index: int, envelopes):
         def observed():

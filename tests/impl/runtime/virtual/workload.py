@@ -36,7 +36,7 @@ def forked(client, file: Path):
     child = copy.copy(client)
     child._routes, child._session, child._loop = copy.copy(client._routes), copy.copy(client._session), None
     if child._session is not None:
-        child._session._under_way = set(child._session._under_way)
+        child._session._ended = set(child._session._ended)
     return child
 
 
