@@ -13,6 +13,7 @@ position in the log from which the rules of that protocol hold.
 from __future__ import annotations
 
 import inspect
+import math
 import statistics
 import time
 from collections import deque
@@ -91,6 +92,7 @@ class AgreedClock:
     def __init__(self, machine: StateMachine) -> None:
         self.microseconds = self.index = 0
         self.is_current = False
+        self.local = LocalClock()
         self._store: TimedStore | None = getattr(machine, "coordinated_store", None)
         self._extensible: Extensible | None = getattr(machine, "extensible_service", None)
         self._need = need_of(machine.apply)
@@ -138,11 +140,16 @@ class AgreedClock:
             self._store.elapse(ages, self.microseconds / MICROSECONDS)
 
     def _apply_in_context(self, command: bytes) -> bytes:
-        if self.microseconds and (self.is_current or self.need):
-            self.index += 1
-        elif self.need is not Need.REQUIRED:
-            return self._apply(command)
-        return self._apply(command, context=Context(self.index, self.microseconds / MICROSECONDS))
+        try:
+            if self.microseconds and (self.is_current or self.need):
+                self.index += 1
+            elif self.need is not Need.REQUIRED:
+                return self._apply(command)
+            return self._apply(command, context=Context(self.index, self.microseconds / MICROSECONDS))
+        except Exception as error:
+            if NOT_UPGRADED in getattr(error, "__notes__", ()):
+                self.local.note_demand()
+            raise
 
 
 class LocalClock:
@@ -150,10 +157,15 @@ class LocalClock:
 
     def __init__(self) -> None:
         self.is_ready = self.is_current = False
+        self.demanded_at = math.inf
         self._reported_offset = 0
         # The differences between each peer's clock and this process's monotonic clock, and the highest of them.
         self._samples: dict[str, deque[int]] = {}
         self._offsets: list[int] = []
+
+    def note_demand(self) -> None:
+        """Record that a client needs the agreed time, which may not have started."""
+        self.demanded_at = min(self.demanded_at, time.monotonic())
 
     def hear(self, peer: str, microseconds: int, voters: Collection[str]) -> None:
         """Record the reading of a peer's clock that has just arrived. Only the clocks of `voters` count."""

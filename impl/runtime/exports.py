@@ -2,7 +2,7 @@
 
 The client puts a command into the log that interferes with all others and changes nothing. A member captures its state
 when it applies that command, and keeps it with the client's connection. The client then asks for digests, and downloads
-the state in parts from one member.
+the state in parts from one member. If the machine allows it, the member keeps serving while the state is saved.
 
 With the protocols that tolerate crashes the command is BARRIER, and the member that answers it captures. With the
 Byzantine ones it is a random marker, which the client announces to all members first. They capture at the same
@@ -16,6 +16,7 @@ import hashlib
 import secrets
 import time
 from collections.abc import Collection, Iterable
+from functools import partial
 from weakref import WeakSet
 
 from .errors import MachineFailed, ServiceError
@@ -39,6 +40,7 @@ class Exports:
         self._machine = machine
         self._waiting: WeakSet[Incoming] = WeakSet()
         self._hashing: set[asyncio.Task[None]] = set()
+        self._saving: dict[Incoming, asyncio.Future[bytes]] = {}
         machine.marker_reached = self._marker_reached
 
     def capturing(self, connection: Incoming, answer: Answer) -> Answer:
@@ -56,10 +58,11 @@ class Exports:
         """Handle a request of EXPORT_KINDS. Raises ValueError if it is malformed."""
         state = connection.export
         if kind is Kind.CAPTURE:
-            connection.marker, connection.export = body, None
+            self._release(connection)
+            connection.marker = body
             self._waiting.add(connection)
             answer(Status.DONE, b"")
-        elif state is None and connection in self._waiting:
+        elif state is None and (connection in self._waiting or connection in self._saving):
             answer(Status.BUSY, b"")
         elif not isinstance(state, bytes):
             answer(Status.REFUSED, (state or "the connection was interrupted").encode())
@@ -79,10 +82,36 @@ class Exports:
             self._capture(connection)
 
     def _capture(self, connection: Incoming) -> None:
+        for one in [connection, *[other for other in self._saving if not other.is_open]]:
+            self._release(one)
         try:
-            connection.export = self._machine.save()
+            # Each save needs memory, so only one runs in the background.
+            if self._saving or (saving := self._machine.save_in_background()) is None:
+                connection.export = self._machine.save()
+            else:
+                self._saving[connection] = saving
+                saving.add_done_callback(partial(self._saved, connection))
         except MachineFailed as error:
             connection.export = str(error)
+
+    def _saved(self, connection: Incoming, saving: asyncio.Future[bytes]) -> None:
+        if self._saving.get(connection) is saving and not saving.cancelled():
+            del self._saving[connection]
+            if (error := saving.exception()) is not None:
+                connection.export = str(error)
+            else:
+                connection.export, self._machine.saved_bytes = saving.result(), len(saving.result())
+
+    def _release(self, connection: Incoming) -> None:
+        connection.export = None
+        if (saving := self._saving.pop(connection, None)) is not None:
+            saving.cancel()
+
+    async def close(self) -> None:
+        """Abandon the save in the background, if there is one."""
+        for connection, saving in list(self._saving.items()):
+            self._release(connection)
+            await asyncio.wait([saving])
 
 
 async def _answer_digest(state: bytes, answer: Answer) -> None:

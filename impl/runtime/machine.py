@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import asyncio
 import signal
 import traceback
 from collections.abc import Callable, Collection, Generator, Iterable, Iterator
@@ -117,6 +118,17 @@ class CheckedMachine:
         with _calling(name):
             parts = iter(save())
         return self.files.detach(self._checked_parts(name, parts))
+
+    def save_in_background(self) -> asyncio.Future[bytes] | None:
+        """Return a future for the state as it is now, or None if `save` must be called. Both raise MachineFailed."""
+        with _calling("save"):
+            saving = None if self.extensible_service is None else self.extensible_service.save_if_large()
+        if saving is not None or self._streamable is None:
+            return saving
+        self.files.before_pause(max(self.saved_bytes, self.files.latest_bytes))
+        with _calling("save_in_parts"):
+            parts = self._checked_parts("save_in_parts", iter(self._streamable.save_in_parts()))
+        return asyncio.get_running_loop().run_in_executor(None, b"".join, parts)
 
     def _checked_parts(self, name: str, parts: Iterator[object]) -> Iterator[bytes]:
         size = 0

@@ -10,11 +10,16 @@ every other, or hears that another has. From then on it refuses old members, and
 commands that depend on them. It reports this before it sends anything else, so no member passes a stamp to an old one.
 The upgrade from release 47da3c2 becomes final in the same way, once every member has reported wire protocol 4.
 
+A new cluster need not wait for members that have never started. A founder is *native* if it began with this release and
+has met no older member. A quorum of those shows that older members have decided nothing. Since that shuts them out, it
+ends the upgrade only once a client has waited for it for FOUNDING_SECONDS.
+
 With a Byzantine protocol reports are signed, and a member believes only what f + 1 others say.
 """
 
 from __future__ import annotations
 
+import time
 from collections.abc import Callable, Collection
 from contextlib import suppress
 from typing import NamedTuple
@@ -35,6 +40,7 @@ from .storage.lineage import Lineage, Sighting
 from .storage.roster import MANUAL, Origin, Roster, listed
 
 MAX_REPORT_BYTES = 2**22
+FOUNDING_SECONDS = 1.0
 
 
 class _Report(msgspec.Struct, frozen=True):
@@ -50,6 +56,7 @@ class _Report(msgspec.Struct, frozen=True):
     wire_protocol: int = 3
     is_current: bool = False
     offer: Offer | None = None
+    is_native: bool = False
 
 
 class _Sealed(NamedTuple):
@@ -101,6 +108,7 @@ class Peers:
         # The wire protocol of each member's last connection, and the one that it reports all members to have run.
         self._spoken: dict[str, int] = {name: WIRE_PROTOCOL}
         self._finished: dict[str, int] = {}
+        self._is_native: dict[str, bool] = {}
         self._reported_upgrade = _common_protocol(roster)
         member.local_clock.is_ready, member.local_clock.is_current = roster.is_upgraded, roster.is_current
 
@@ -113,6 +121,16 @@ class Peers:
     def not_upgraded(self) -> list[str]:
         """The members that keep the upgrade from becoming final."""
         return [] if self._roster.is_current else self._members_before(WIRE_PROTOCOL)
+
+    @property
+    def too_old(self) -> list[str]:
+        """The members whose last connection had a wire protocol that is no longer allowed."""
+        return [name for name, protocol in self._spoken.items() if protocol < _common_protocol(self._roster)]
+
+    @property
+    def _has_native_quorum(self) -> bool:
+        voters, natives = self._member.voters, self._is_native | {self._name: self._roster.is_native}
+        return all(natives.values()) and len(voters & natives.keys()) >= majority(len(voters) + self._tolerated)
 
     def _members_before(self, protocol: int) -> list[str]:
         members = self._member.members.union(*self._members_of.values())
@@ -127,9 +145,13 @@ class Peers:
     def check_upgrade(self) -> None:
         """Make an upgrade final if all members are known to have had it. Raises StorageFailed."""
         roster, clock = self._roster, self._member.local_clock
+        if roster.is_native and min(self._spoken.values()) < WIRE_PROTOCOL:
+            roster.note_older_member()
+        is_founded = time.monotonic() - clock.demanded_at >= FOUNDING_SECONDS and self._has_native_quorum
         for protocol in range(WIRE_PROTOCOL, _common_protocol(roster), -1):
             finished = sum(reported >= protocol for reported in self._finished.values())
-            if finished > self._tolerated or (self._member.members and not self._members_before(protocol)):
+            is_unanimous = self._member.members and not self._members_before(protocol)
+            if finished > self._tolerated or is_unanimous or is_founded:
                 roster.finish_upgrade(is_current=protocol == WIRE_PROTOCOL)
                 clock.is_ready, clock.is_current = True, roster.is_current
                 return
@@ -190,6 +212,7 @@ class Peers:
             if self._rollout is not None:
                 self._rollout.hear(sender, report.offer)
             self._spoken[sender], self._finished[sender] = report.wire_protocol, _common_protocol(report)
+            self._is_native[sender] = report.is_native
             self.check_upgrade()
         except StorageFailed as error:
             self._stop(error)
@@ -224,7 +247,7 @@ class Peers:
         roster, offer = self._roster, None if self._rollout is None else self._rollout.offer()
         known = roster.origin, roster.lineage, roster.sightings, self._member.members, results, roster.is_copy
         later = roster.is_upgraded, wall_clock(), self._member.successors, WIRE_PROTOCOL, roster.is_current
-        report = _encode(_Report(*known, *later, offer))
+        report = _encode(_Report(*known, *later, offer, roster.is_native))
         return _encode(_Sealed(report, self._faults.sign_report(report)))
 
     def _open(self, sender: str, data: bytes) -> _Report:

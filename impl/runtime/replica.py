@@ -117,9 +117,10 @@ class Replica(Receiver):
         self._admission = Admission(name, self.nodes, cluster, self._protocol, machine, self._storage, beginning)
         checked = self._admission.checked
         self.counters = Counters()
+        self._exports = Exports(checked)
         self._router = Router(
             self._seal,
-            Exports(checked),
+            self._exports,
             administrators,
             self.log,
             self.counters,
@@ -396,6 +397,7 @@ class Replica(Receiver):
             if self._rollout is not None:
                 self._rollout.close()
             member.close(reason)
+            await self._exports.close()
             await self._keeper.close()
             await self._transport.close()
             await self._checkpoints.finish()
@@ -425,7 +427,7 @@ class Replica(Receiver):
         self._reported_at = time.monotonic()
         self._peers.check_upgrade()
         if self._peers.must_report:
-            self._transport.drop_old_members()
+            self._transport.drop_members(self._peers.too_old)
         report = self._peers.next_report()
         if report is not None:
             self._transport.send_report(report)

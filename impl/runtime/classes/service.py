@@ -8,6 +8,7 @@ release until the log shows that every member has been upgraded. From that comma
 
 from __future__ import annotations
 
+import asyncio
 import math
 import struct
 from collections import defaultdict
@@ -18,11 +19,21 @@ from zlib import crc32
 import msgspec  # pyright: ignore[reportMissingImports]
 
 from ..clock import NOT_UPGRADED, Context, Need
-from ..errors import WrongCode
+from ..errors import WrongCode, reason_of
 from ..faults import CrashFaults, FaultModel
 from ..keyvalue import NO_STORE_YET, KeyValueStore, is_store_command
+from ..logs import Log
 from ..machine import is_outcome
-from ..snapshots.objects import NESTING, RELEASED_NESTING, convert_objects, digest_objects, load_objects, save_objects
+from ..snapshots.forks import save_in_child
+from ..snapshots.objects import (
+    NESTING,
+    RELEASED_NESTING,
+    convert_objects,
+    digest_objects,
+    is_large,
+    load_objects,
+    save_objects,
+)
 from .code import Code, Fingerprint, versions_of
 from .guards import Guard, defaultdicts_in
 from .methods import methods_of
@@ -275,6 +286,19 @@ class Service:
 
     def save(self) -> bytes:
         return b"".join(self.save_in_parts())
+
+    def save_if_large(self) -> asyncio.Task[bytes] | None:
+        """Begin to save the state in another process, if the pass over its objects would delay requests."""
+
+        def save() -> Iterable[bytes]:
+            self.working = lambda: None
+            return self.save_in_parts()
+
+        try:
+            return save_in_child(save) if is_large(self.instance, self._current().fields) else None
+        except OSError as error:
+            Log().warning("cannot fork, so requests wait for the backup", extra={"reason": reason_of(error)})
+            return None
 
     def save_in_parts(self) -> Iterable[bytes]:
         nesting = NESTING if self.is_extended else RELEASED_NESTING

@@ -11,9 +11,9 @@ from typing import Any, NamedTuple, cast
 
 import msgspec  # pyright: ignore[reportMissingImports]
 
-from ...protocols import REGISTERED, ReplicationProtocol, Tail, find_protocol
+from ...protocols import REGISTERED, ReplicationProtocol, find_protocol
 from ...quorum import majority
-from ...replication import Compaction, Effects, Input, Proposal, Read, Receipt, Tick
+from ...replication import Compaction, Effects, Input, Proposal, Read, Receipt, Tail, Tick
 from ...trace import Event, Value
 from ..logs import Log
 from ..machine import StateMachine, require_state_size

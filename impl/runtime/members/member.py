@@ -59,6 +59,8 @@ class Member(ABC):
     """The members that speak a wire protocol before 4. As Raft's leader they cannot admit a new member."""
     states: StateFiles
     """All saving and loading of the state goes through this."""
+    before_query: Callable[[], None] = staticmethod(lambda: None)
+    """Called before queries that may keep this member silent."""
     may_skip_ticks = True
     """False if safety depends on the clock, as with a leader's lease."""
 

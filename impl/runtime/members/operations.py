@@ -29,7 +29,7 @@ import msgspec  # pyright: ignore[reportMissingImports]
 from ...pbft import Config
 from ...pbft.messages import Request
 from ...signing import MAX_NUMBER, Authentication
-from ..clock import AgreedClock, LocalClock, Need
+from ..clock import AgreedClock, Need
 from ..limits import Limit
 from ..logs import Log
 from ..machine import CheckedMachine, Readable, StateMachine
@@ -146,7 +146,7 @@ class Executor:
 
     def __init__(self, machine: StateMachine, config: Config, signer: Authentication) -> None:
         self.clock = AgreedClock(machine)
-        self.local_clock = LocalClock()
+        self.local_clock = self.clock.local
         self._machine = machine
         self._is_readable = isinstance(machine, Readable)
         self._config = config
@@ -257,6 +257,8 @@ class Executor:
                 keyring = self._signer.keyring
                 signature = keyring.sign(signed_reading(self._signer.cluster, now, ages))
                 self._reading = Reading(now, keyring.member, signature + ages)
+        elif self.clock.need is Need.REQUIRED:
+            self.local_clock.note_demand()
         return _encode(ClockAnswer(self._reading, self.clock.lasting_need))
 
     def failures_of(self, client: str) -> bytes:

@@ -15,12 +15,14 @@ from ..machine import Readable, files_of
 from ..network.requests import Answer, Kind, Status
 from .member import Member
 from .saver import Saver
-from .sessions import ENVELOPE_BYTES, STATUS_OF, Sessions, ages_envelope, check_envelope, read_machine
+from .sessions import ENVELOPE_BYTES, STATUS_OF, Applied, Sessions, ages_envelope, check_envelope, read_machine
 from .waiters import Waiters
 
 MAX_WAITING = 20_000
 MAX_INPUTS_A_ROUND = 4096
 MAX_AGES_AN_ENTRY = 1024
+QUICK_SECONDS, MAX_QUICK_QUERIES = 0.01, 2**16
+"""A query that was this quick the last time is not announced to the other members."""
 _SUBMIT = Kind.SUBMIT  # Python 3.11 is slow to look up a member of an enumeration.
 
 
@@ -36,6 +38,7 @@ class SessionMember(Member):
         self._waiters = None if store is None else Waiters(store)
         # The store's own queries are quick, so they need no notice.
         self._has_quick_queries = store is not None and getattr(sessions.machine, "read", None) == store.read
+        self._quick_queries: set[int] = set()
         self._is_proposing_ages = False
 
     def request_received(self, client: str, kind: Kind, body: bytes, answer: Answer) -> None:
@@ -65,6 +68,7 @@ class SessionMember(Member):
             else:
                 answer(Status.BUSY, b"")
         elif not self.local_clock.is_ready and self.sessions.must_wait(body):
+            self.local_clock.note_demand()
             answer(Status.BUSY, NOT_UPGRADED.encode())
         else:
             check_envelope(body)
@@ -93,8 +97,20 @@ class SessionMember(Member):
             for answer, _ in queries:
                 answer(Status.STARTED, b"")
         for answer, query in queries:
-            applied = read_machine(self.sessions.machine, query)
+            applied = read_machine(self.sessions.machine, query) if self._has_quick_queries else self._read(query)
             answer(STATUS_OF[applied.verdict], applied.result)
+
+    def _read(self, query: bytes) -> Applied:
+        """Answer a query that may be slow, without the other members taking the silence for a crash."""
+        quick, key = self._quick_queries, hash(query)
+        if key not in quick:
+            self.before_query()
+        began = time.monotonic()
+        applied = read_machine(self.sessions.machine, query)
+        if len(quick) >= MAX_QUICK_QUERIES:
+            quick.clear()
+        (quick.add if time.monotonic() - began < QUICK_SECONDS else quick.discard)(key)
+        return applied
 
     # Hooks for protocols ---------------------------------------------------------------------------------------------
 

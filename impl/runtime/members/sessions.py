@@ -22,7 +22,7 @@ from zlib import crc32
 
 import msgspec  # pyright: ignore[reportMissingImports]
 
-from ..clock import NOT_UPGRADED, AgreedClock, LocalClock, Need
+from ..clock import NOT_UPGRADED, AgreedClock, Need
 from ..errors import MachineFailed
 from ..logs import LOGGER, exception_fields
 from ..machine import Readable, StateMachine, is_outcome
@@ -149,7 +149,7 @@ class Sessions:
         self.machine = machine
         self.results = Results()
         self.clock = AgreedClock(machine)
-        self.local_clock = LocalClock()
+        self.local_clock = self.clock.local
         self._is_ordered = is_ordered
         self._max_sessions = max_sessions
         # The least recently used session comes first.

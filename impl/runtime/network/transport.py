@@ -10,7 +10,7 @@ import asyncio
 import resource
 import sys
 from abc import ABC, abstractmethod
-from collections.abc import Callable, Mapping
+from collections.abc import Callable, Collection, Mapping
 from typing import Protocol
 
 from ..errors import ServiceError, reason_of
@@ -271,12 +271,12 @@ class Transport:
         for dest in self.reporting:
             self.links[dest].send(parts)
 
-    def drop_old_members(self) -> None:
-        """End the connections to members that speak wire protocol 2."""
-        for link in self.links.values():
-            if link.connection is not None and link.connection.version == OLD_VERSION:
+    def drop_members(self, names: Collection[str]) -> None:
+        """End the connections to and from these members."""
+        for dest, link in self.links.items():
+            if link.connection is not None and dest in names:
                 link.connection.abort()
-        for connection in [one for one in self.incoming if one.version == OLD_VERSION and one.role == "member"]:
+        for connection in [one for one in self.incoming if one.sender in names and one.role == "member"]:
             connection.abort()
 
     def _link_back(self, dest: str) -> Link[Outgoing] | None:

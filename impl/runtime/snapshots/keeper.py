@@ -40,6 +40,7 @@ class StateKeeper:
         self.pauses = Pauses(transport.identity.name, self._announce, is_byzantine=member.faults.votes_on_states)
         transport.is_paused = self.pauses.is_paused
         member.states.before_pause = self.pauses.begin
+        member.before_query = self.pauses.begin_query
         # The references in the latest checkpoint and the records after it, and the last ones sent to each peer.
         self._stored: set[bytes] = set()
         self._offered: dict[str, set[bytes]] = {}

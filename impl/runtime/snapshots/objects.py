@@ -46,6 +46,7 @@ NESTING = 8
 RELEASED_NESTING = 200
 """The height while a member may run release 47da3c2, which has no table and fails not far above this."""
 PROGRESS_OBJECTS = 2**15
+LARGE_ITEMS = 2**17
 _SHARED = "<shared>"
 _CLASS, _LONG_INT, _RAW_TEXT = "<class>", "<long int>", "<raw text>"
 """The names of items for the factory of a `defaultdict`, and for plain values that MessagePack cannot hold."""
@@ -77,6 +78,15 @@ def digest_objects(service: object, fields: Collection[str], max_bytes: float) -
         if (max_bytes := max_bytes - len(part)) < 0:
             raise TooLarge
     return digest.digest() if flattener.is_canonical else b""
+
+
+def is_large(service: object, fields: Collection[str]) -> bool:
+    """Return True if `save_objects` would visit more than LARGE_ITEMS items. Raises TypeError."""
+    try:
+        _Flattener(service, NESTING, lambda: None, LARGE_ITEMS).flatten(fields)
+    except TooLarge:
+        return True
+    return False
 
 
 def load_objects(

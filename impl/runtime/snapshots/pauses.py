@@ -1,9 +1,10 @@
-"""Keeps a member's silence during `save` or `load` from being taken for a crash.
+"""Keeps a member's silence during `save`, `load` or a query from being taken for a crash.
 
 These methods run on the event loop. A thread would not help, because an encoder written in C holds the interpreter's
 lock, and some state machines must stay in one thread. So a member announces the pause. The others stop their timers if
 it leads, or if they have no quorum without it, until it resumes or the announced time is over. A class
-repeats the announcement as long as its saving advances, so its state may take any time.
+repeats the announcement as long as its saving advances, so its state may take any time. A query gets only
+BASE_SECONDS, because nobody can write or renew a lease meanwhile.
 """
 
 from __future__ import annotations
@@ -31,6 +32,7 @@ class Pauses:
         self._is_byzantine = is_byzantine
         self._paused_until: dict[str, float] = {}
         self._began_at: float | None = None
+        self._is_announced = False
         self._trusts_until = self._last_seconds = 0.0
 
     def begin(self, state_bytes: int) -> None:
@@ -38,7 +40,16 @@ class Pauses:
         if self._began_at is None:
             self._began_at = time.monotonic()
         expected = max(state_bytes // BYTES_PER_SECOND, int(2 * self._last_seconds))
-        self._announce(PAUSE + _SECONDS.pack(min(MAX_SECONDS, BASE_SECONDS + expected)))
+        self._announce_seconds(min(MAX_SECONDS, BASE_SECONDS + expected))
+
+    def begin_query(self) -> None:
+        """Announce that this member is about to answer a query that may be slow."""
+        if not self._is_announced:
+            self._announce_seconds(BASE_SECONDS)
+
+    def _announce_seconds(self, seconds: int) -> None:
+        self._is_announced = seconds > 0
+        self._announce(PAUSE + _SECONDS.pack(seconds))
 
     def end(self) -> None:
         """Announce the end of this member's pause, if there is one."""
@@ -46,7 +57,8 @@ class Pauses:
             now = time.monotonic()
             self._trusts_until = max(self._trusts_until, now + TRUST_FACTOR * (now - self._began_at))
             self._began_at, self._last_seconds = None, now - self._began_at
-            self._announce(PAUSE + _SECONDS.pack(0))
+        if self._is_announced:
+            self._announce_seconds(0)
 
     def frame_received(self, sender: str, body: bytes) -> None:
         """Handle an announcement. Raises ValueError if it is malformed."""

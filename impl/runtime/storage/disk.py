@@ -27,7 +27,18 @@ from pathlib import Path
 from typing import ParamSpec, TypeVar
 
 from ..errors import StorageDamaged, StorageFailed, StorageRefused, reason_of
-from .files import DRAFT_SUFFIX, copy_access, make_folder, replace, sync, sync_folder, use_draft, write_all, write_draft
+from .files import (
+    DRAFT_SUFFIX,
+    copy_access,
+    make_folder,
+    replace,
+    sync,
+    sync_folder,
+    unmark_if_linked,
+    use_draft,
+    write_all,
+    write_draft,
+)
 from .interface import LOCATION, NOTES, REPLACED, Recovered
 from .segments import (
     SEGMENT_HEADER_BYTES,
@@ -317,6 +328,7 @@ class DiskStorage:
 
     def _begin_segment(self) -> None:
         assert self._descriptor is not None, "the storage is not open"
+        unmark_if_linked(self.path_of_note(LOCATION))  # A copy that is made of hard links will lack the new segment.
         before = self._descriptor
         self._open_segment(self._header.number + 1)
         os.close(before)

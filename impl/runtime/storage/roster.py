@@ -19,7 +19,7 @@ from typing import TypeVar
 import msgspec  # pyright: ignore[reportMissingImports]
 
 from ..errors import ServiceError, StorageDamaged, StorageRefused, reason_of
-from .files import birth_stamp
+from .files import birth_stamp, is_original, mark_original, unmark_if_linked
 from .interface import LOCATION, MACHINE, MEMBER, REPLACED, STOPPED, UPGRADED, Notebook
 from .lineage import Lineage, Sighting
 
@@ -67,6 +67,7 @@ class _Note(msgspec.Struct):
     sightings: dict[str, Sighting]
     is_open: bool = False
     """True from the moment when the member may vote until it has stopped cleanly."""
+    is_native: bool = False
 
 
 class Roster:
@@ -81,13 +82,15 @@ class Roster:
         self.origin = origin
         self.sightings: dict[str, Sighting] = {}
         self.is_copy = False
+        self.is_native = is_new and bool(origin.founders)
+        """True for a founder that began with this release, and has met no member of an earlier one."""
         upgraded = None if notebook is None else notebook.read_note(UPGRADED)
         self.is_current = upgraded == _UPGRADED_TO % 4
         # No earlier release can be a member of a cluster that has an initial state.
         self.is_upgraded = bool(origin.state) or upgraded is not None
         self._notebook = notebook
         self._lineage: Lineage | None = None
-        self._is_changed = self._is_open = False
+        self._is_changed = self._is_open = self._is_located = False
         if notebook is None:
             return
         for name in (REPLACED, STOPPED):
@@ -103,6 +106,7 @@ class Roster:
             raise StorageDamaged(where, 0, "the log is older than this file, so the folder is incomplete")
         # Members that have met count on each other, even if this one has not voted yet.
         self.origin, self.sightings = origin if is_new and not note.sightings else note.origin, note.sightings
+        self.is_native = note.is_native
         self._lineage = note.lineage.restarted(notebook.recovered_writes)
         before, now = notebook.read_note(LOCATION), notebook.location.encode()
         self.is_copy, self._is_open = before is not None and _is_copy(notebook, before, note), note.is_open
@@ -145,8 +149,10 @@ class Roster:
         """Stop treating the folder as a copy."""
         self.is_copy = False
         notebook = self._notebook
-        if notebook is not None and notebook.read_note(LOCATION) != notebook.location.encode():
+        if notebook is not None and not self._is_located:
             notebook.write_note(LOCATION, notebook.location.encode())
+            mark_original(notebook.path_of_note(LOCATION))
+            self._is_located = True
         if not self._is_open:
             self._is_open = True
             self._write()
@@ -174,6 +180,11 @@ class Roster:
             self._lineage = msgspec.structs.replace(self._lineage, generation=seen.generation_of(self._lineage.mark))
             self._write()
 
+    def note_older_member(self) -> None:
+        """Store that this member has met one of an earlier release."""
+        self.is_native = False
+        self._write()
+
     def finish_upgrade(self, *, is_current: bool) -> None:
         """Record that every member has run wire protocol 3, or 4 if `is_current`. Older ones misread later entries."""
         if self._notebook is not None:
@@ -193,7 +204,7 @@ class Roster:
     def _write(self) -> None:
         self._is_changed = False
         if self._notebook is not None and (lineage := self.lineage) is not None:
-            note = _Note(FORMAT, self.origin, lineage, self.sightings, self._is_open)
+            note = _Note(FORMAT, self.origin, lineage, self.sightings, self._is_open, self.is_native)
             self._notebook.write_note(MEMBER, msgspec.json.encode(note) + b"\n")
 
 
@@ -234,20 +245,23 @@ def _is_copy(notebook: Notebook, recorded: bytes, note: _Note) -> bool:
     """Return True unless the folder is certainly the one whose location was `recorded`.
 
     Every run replaces member.json, so if that is still the very file of the last clean stop, no run has followed.
-    After a crash, a chmod looks the same as an older copy that was written over the files.
+    After a crash, only the mark of `mark_original` tells a chmod from an older copy that was written over the files.
     """
     location, _, stamp = recorded.partition(_STOPPED_WITH)
     if stamp and not note.is_open and (found := birth_stamp(notebook.path_of_note(MEMBER))):
         return found != stamp
-    return location != notebook.location.encode()
+    now = notebook.location.encode()
+    is_same_file = location.split()[:1] == now.split()[:1]
+    return location != now and not (is_same_file and is_original(notebook.path_of_note(LOCATION)))
 
 
 def _outdate_links(notebook: Notebook) -> None:
-    """Change the stamp of member.json if it lives on in a copy that is made of hard links."""
+    """Keep a copy that is made of hard links from passing for this folder."""
     path = notebook.path_of_note(MEMBER)
     try:
         if path.exists() and path.stat().st_nlink > 1:
             path.touch()
+        unmark_if_linked(notebook.path_of_note(LOCATION))
     except OSError as error:
         raise StorageRefused(f"{path}: {reason_of(error)}") from error
 
