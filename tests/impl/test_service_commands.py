@@ -9,10 +9,14 @@ import socket
 import subprocess
 import sys
 import urllib.request
+from pathlib import Path
 
 import pytest
 from click.testing import CliRunner
 from comitia.checker.commands.cli import main
+from comitia.impl.runtime import connect
+
+from .runtime.tally import Tally
 
 COMMAND = [sys.executable, "-c", "from comitia.checker.start import main; main()"]
 
@@ -178,3 +182,17 @@ def test_without_an_extra_a_short_message_says_so(tmp_path, package, command, co
 def test_a_timeout_that_is_not_a_number_is_refused(line):
     result = CliRunner().invoke(main, line.split())
     assert result.exit_code == 2 and "nan is not a number" in result.output
+
+
+@pytest.mark.slow
+def test_a_cluster_runs_a_class_from_the_current_folder_beside_the_store(tmp_path, monkeypatch):
+    monkeypatch.chdir(Path(__file__).with_name("runtime"))
+    for total in (5, 10):
+        process = start("cluster", "raft", "--nodes", 1, "--folder", tmp_path, "--machine", "tally:Tally")
+        try:
+            read_until(process, "Ctrl-C")
+            with connect(tmp_path / "cluster.json", Tally, timeout=50) as tally:
+                assert tally.add(5) == total
+            assert client(tmp_path, "put", "colour", "green") == (0, "")
+        finally:
+            stop(process)

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import asyncio
 import pickle
+import random
 import sys
 from pathlib import Path
 
@@ -88,3 +89,19 @@ def test_the_index_follows_the_keys():
     assert table.delete("b2") and not table.delete("b2")
     assert list(table.keys("b", "a")) == ["b", "b\0", "b1"]
     assert list(table.keys("b", "b")) == ["b\0", "b1"]
+
+
+def test_the_index_of_keys_follows_puts_and_deletions(monkeypatch):
+    monkeypatch.setattr("comitia.impl.runtime.table.RUN_KEYS", 8)
+    monkeypatch.setattr("comitia.impl.runtime.table.INSERTED_KEYS", 2)
+    draw, table = random.Random(1), Table(dict.fromkeys(map(str, range(30)), b""))
+    for _ in range(5000):
+        key, chance = str(draw.randrange(150)), draw.random()
+        if chance < 0.5:
+            table.put(key, b"")
+        elif chance < 0.9:
+            assert (key in table.values) == table.delete(key)
+        else:
+            prefix, after = key[: draw.randrange(2)], draw.choice((key, ""))
+            expected = sorted(one for one in table.values if one.startswith(prefix) and one > after)
+            assert list(table.keys(prefix, after)) == expected

@@ -94,18 +94,22 @@ class Site(Processes):
 
 @pytest.fixture(scope="module")
 def released(tmp_path_factory):
-    """Return the command line of the release, which is taken from this repository's history."""
-    root, folder = Path(__file__).parents[3], tmp_path_factory.mktemp("released")
-    line = ["git", "archive", RELEASE, "impl", "model", "checker", "specs"]
+    return sys.executable, "-c", f"{unpack_release(RELEASE, tmp_path_factory.mktemp('released'))}; {MAIN}"
+
+
+def unpack_release(commit, folder):
+    """Take a release from this repository's history, and return the statements that make Python import it."""
+    root = Path(__file__).parents[3]
+    line = ["git", "archive", commit, "impl", "model", "checker", "specs"]
     found = subprocess.run(line, cwd=root, capture_output=True, check=False) if shutil.which("git") else None
     if found is None or found.returncode:
-        pytest.skip(f"the commit {RELEASE} is not in this checkout")
+        pytest.skip(f"the commit {commit} is not in this checkout")
     with tarfile.open(fileobj=BytesIO(found.stdout)) as archive:
         archive.extractall(folder / "comitia", filter="data")
     shutil.copytree(folder / "comitia" / "model" / "comitia", folder / "comitia", dirs_exist_ok=True)
     # An editable installation has a finder that would supply today's packages.
     finders = "sys.meta_path[:] = [one for one in sys.meta_path if 'editable' not in repr(one).lower()]"
-    return sys.executable, "-c", f"import sys; sys.path.insert(0, {str(folder)!r}); {finders}; {MAIN}"
+    return f"import sys; sys.path.insert(0, {str(folder)!r}); {finders}"
 
 
 @pytest.mark.parametrize("protocol", ["raft", "pbft"])

@@ -137,18 +137,39 @@ def test_the_examples_in_the_manual(tmp_path, monkeypatch):
 
 
 @pytest.mark.parametrize("protocol", ["raft", "tendermint"])
-def test_new_commands_wait_for_every_member(tmp_path, protocol, monkeypatch):
-    monkeypatch.setattr(store_module, "UPGRADE_SECONDS", 0)
+def test_new_commands_wait_for_an_older_member(tmp_path, protocol, monkeypatch):
+    monkeypatch.setattr(store_module, "UPGRADE_SECONDS", 0.5)
+    monkeypatch.setattr("comitia.impl.runtime.peers.FOUNDING_SECONDS", 0)
 
     async def main():
         async with (
             deployed(tmp_path, protocol, size=4, machine=KeyValueStore, started=("n1", "n2", "n3")) as cluster,
             connect_async(cluster.file, timeout=50) as store,
         ):
+            for replica in cluster.replicas.values():
+                assert not replica._peers.refusal_of_old("n4")
             await store.put("a", "b")
             with pytest.raises(NotUpgraded):
                 await store.grant(5)
             assert cluster.replicas["n1"].status()["not_upgraded"] == ["n4"]
+
+    run(main)
+
+
+@pytest.mark.slow(quick=1)
+@pytest.mark.parametrize("protocol", ["raft", "epaxos", "pbft"])
+def test_a_quorum_of_a_new_cluster_serves_locks(tmp_path, protocol, monkeypatch):
+    monkeypatch.setattr(store_module, "UPGRADE_SECONDS", 50)
+    started = ("n1", "n2", "n3")[: 2 + (protocol == "pbft")]
+
+    async def main():
+        async with (
+            deployed(tmp_path, protocol, machine=KeyValueStore, started=started) as cluster,
+            connect_async(cluster.file, timeout=50) as store,
+            store.lock("job", 600),
+        ):
+            await cluster.start(late := cluster.names[-1])
+            await until(lambda: cluster.replicas[late].machine.lease_count == 1, 50)
 
     run(main)
 

@@ -3,12 +3,14 @@
 from __future__ import annotations
 
 import asyncio
+from dataclasses import replace
 
 import pytest
 from comitia.impl.protocols import REGISTERED, find_protocol
-from comitia.impl.runtime import Client, Replicated, ServiceError
+from comitia.impl.runtime import Client, Replica, Replicated, ServiceError
+from comitia.impl.runtime.processes import free_addresses
 
-from .harness import run, service, until
+from .harness import Counter, run, service, until
 
 
 @pytest.fixture(params=REGISTERED)
@@ -49,5 +51,20 @@ def test_a_replica_that_was_away_gets_the_state(protocol):
             await cluster.stop()
             await cluster.start()
             assert await cluster.replicas["n3"].submit(b"1", 30) == b"1502"
+
+    run(main)
+
+
+@pytest.mark.parametrize("is_foreign", [False, True])
+def test_a_protocol_without_salvage_is_salvaged_as_far_as_possible(tmp_path, monkeypatch, caplog, is_foreign):
+    if is_foreign:
+        monkeypatch.setattr("comitia.impl.runtime.members.core_member.REGISTERED", ())
+    own, nodes = Replicated(replace(find_protocol("paxos"), salvage=None)), {"n1": free_addresses(1)[0]}
+
+    async def main():
+        async with Replica("n1", nodes, Counter(), tmp_path, protocol=own) as replica:
+            await replica.submit(b"5", 30)
+        _, state, _, _ = await Replica("n1", nodes, Counter(), tmp_path, protocol=own).salvage(pytest.fail)
+        assert state == b"5" and ("only decided commands" in caplog.text) == is_foreign
 
     run(main)

@@ -18,7 +18,8 @@ from comitia.impl.runtime.cluster import PROTOCOLS
 from comitia.impl.runtime.members import hotstuff, tendermint
 from comitia.impl.runtime.processes import free_addresses
 from comitia.impl.runtime.snapshots.files import StateFiles, size_of
-from comitia.impl.runtime.storage.files import birth_stamp
+from comitia.impl.runtime.storage.files import birth_stamp, is_original
+from comitia.impl.runtime.storage.roster import Roster
 from comitia.impl.zab.core import ZabCore
 
 from .deployment import PATIENCE_SECONDS, deployed
@@ -189,5 +190,35 @@ def test_a_chmod_makes_no_copy_but_older_files_do(tmp_path, action):
             await asyncio.sleep(0.02)  # The times of files are coarse.
             await cluster.start("n1")
             assert ("waits_for" in cluster.replicas["n1"].status()) == (action != "chmod" or not has_birth_times)
+
+    run(main)
+
+
+@pytest.mark.parametrize("action", ["chmod", "overwrite", "hard links", "hard links before a new segment"])
+def test_a_chmod_makes_no_copy_after_a_crash_either(tmp_path, monkeypatch, action):
+    monkeypatch.setattr(Roster, "end_run", lambda _self: None)
+    folder, copy = tmp_path / "n1", tmp_path / "copy"
+
+    async def main():
+        async with deployed(tmp_path, "raft", started=["n1"]) as cluster:
+            has_marks, identity = is_original(folder / "location"), folder / "identity.json"
+            created = identity.stat().st_ctime_ns
+            shutil.copytree(folder, copy, copy_function=os.link if "links" in action else shutil.copy2)
+            if action == "hard links":
+                await cluster.stop()
+                await cluster.start("n1")
+            elif "segment" in action:
+                cluster.replicas["n1"]._storage.mark()
+            await cluster.stop()
+            if "links" in action:
+                cluster.wipe("n1")
+                copy.rename(folder)
+            elif action == "overwrite":
+                shutil.copytree(copy, folder, dirs_exist_ok=True)
+            while identity.stat().st_ctime_ns == created:
+                for path in folder.iterdir():
+                    path.chmod(0o640)
+            await cluster.start("n1")
+            assert ("waits_for" in cluster.replicas["n1"].status()) == (action != "chmod" or not has_marks)
 
     run(main)
