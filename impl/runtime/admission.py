@@ -118,7 +118,7 @@ class Admission:
                 self.checked.remember_blank_state()
             except MachineFailed as error:
                 self._log.error(CANNOT_SAVE, extra=failure_fields(error))
-        elif self.history.has_records:
+        elif self.history.needs_rehearsal:
             self._rehearse(self.history, recovered, founders)
         self._rewind(self.checked)
         self._beginning.state = None
@@ -155,6 +155,7 @@ class Admission:
         with suppress(Replayed, StorageRefused):
             self._make_member(protocol, machine, recovered, founders).salvage()
         history.is_rehearsing = False
+        history.require_checked()
 
     def salvage(self, recovered: Recovered, note_failure: Callable[[bytes], None]) -> Salvaged:
         """Apply every stored command, and change no note; see `Replica.salvage`."""
@@ -176,7 +177,10 @@ class Admission:
         self._open_history(is_new=recovered == Recovered())
         self._rewind(self.checked)
         member = self._make_member(self._protocol, self.checked, recovered, self.nodes)
-        return member.salvage(), self.checked.save(), bool(machine_of(self._notebook)), member.members
+        position = member.salvage()
+        if self.history is not None:
+            self.history.require_checked()
+        return position, self.checked.save(), bool(machine_of(self._notebook)), member.members
 
     def _rewind(self, machine: CheckedMachine) -> None:
         """Give the machine its state at the start of the log."""

@@ -231,7 +231,13 @@ class Peers:
                 self._member.leader_resigned(report.successors)
 
     def _difference_in_code(self, report: _Report) -> str | None:
-        difference = None if self._rollout is None else self._rollout.difference(report.offer)
+        difference = None
+        if self._rollout is not None:
+            try:
+                self._rollout.reconsider(report.offer)
+            except StorageFailed as error:
+                self._stop(error)
+            difference = self._rollout.difference(report.offer)
         if self._rollout is None or report.offer is None:
             return difference or self._roster.origin.difference_in_commands(report.origin)
         return difference

@@ -283,7 +283,7 @@ class AsyncStore:
         except msgspec.ValidationError as error:
             raise ValueError(f"invalid argument for {type(request).__name__.lower()}: {error}") from None
         call = self._service.read if as_query else self._service.submit
-        deadline = time.monotonic() + min(UPGRADE_SECONDS, timeout or math.inf)
+        deadline = time.monotonic() + (timeout or math.inf)
         while True:
             try:
                 return msgspec.msgpack.decode(await call(encoded, timeout), type=result)
@@ -291,7 +291,8 @@ class AsyncStore:
                 # The request is valid, so the store does not know its kind yet, and has changed nothing.
                 if error.kind != "ValidationError" and error.text != NO_STORE_YET:
                     raise
-                if time.monotonic() > deadline:
+                deadline = min(deadline, time.monotonic() + UPGRADE_SECONDS)
+                if time.monotonic() >= deadline:
                     raise NotUpgraded(
                         "leases, locks, watches and transactions start once every member has run this version;"
                         " `comitia client status` lists the others as not_upgraded, and shows whether the machine is"

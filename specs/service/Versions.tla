@@ -65,8 +65,8 @@ Init ==
 
 -----------------------------------------------------------------------------
 (* A member starts with the versions oldest..latest, and a constructor     *)
-(* that makes f. CleanStop is an assumption: the entries that a member     *)
-(* applied between its last record and a crash cannot be checked.          *)
+(* that makes f. CleanStop refuses edited code for the entries that a      *)
+(* member applied between its last record and a crash.                     *)
 Start(m, oldest, latest, f, edit) ==
     LET kept == IF first[m] = None \/ "StoredFirst" \in DroppedGuards THEN f ELSE first[m]
     IN  /\ ~IsUp(m)

@@ -2,16 +2,17 @@
 
 from __future__ import annotations
 
+import copy
 import hashlib
 import typing
 from collections.abc import Callable, Iterable
 from dataclasses import KW_ONLY
 from typing import ClassVar, NamedTuple, TypeVar
 
-from ..snapshots.classes import slots_of
+from ..snapshots.classes import maker_of, slots_of
 from ..snapshots.layouts import Classes
-from ..snapshots.objects import save_objects
-from .guards import class_attributes, fields_with_inner_defaultdicts, refuse_set_pops, refuse_unsaved_state
+from ..snapshots.objects import load_objects, save_objects
+from .guards import class_attributes, fields_with_inner_defaultdicts, refuse_set_pops, refuse_unsaved_state, tables_of
 from .methods import digest_of, is_service, methods_of, signature_of
 
 Class = TypeVar("Class", bound=type)
@@ -38,8 +39,13 @@ def version(number: int, previous: Callable[[], object] | None = None) -> Callab
 class Fingerprint(NamedTuple):
     """Digests of a version's commands and attributes, and of its first state. Source text does not count."""
 
-    interface: str
+    commands: str
+    attributes: str
     first_state: str
+
+    def has_other_first_state(self, other: Fingerprint) -> bool:
+        """Return True if the first states differ. After a change of the attributes they cannot be compared."""
+        return self.attributes == other.attributes and self.first_state != other.first_state
 
 
 class Code:
@@ -55,7 +61,8 @@ class Code:
         refuse_set_pops(kind, [name for name, hint in self.fields.items() if hint is set])
         refuse_unsaved_state(kind, self.fields)
         self.drop_unsaved(instance)
-        self.constants = class_attributes(kind)
+        self.tables = tables_of(kind)
+        self.constants = {name: base for name, base in class_attributes(kind).items() if name not in self.tables}
         self.deep_fields = fields_with_inner_defaultdicts(kind)
         self.takes_context = any(method.contexts for method in self.methods.values())
         commands = [method for method in self.methods.values() if not method.is_query]
@@ -69,8 +76,22 @@ class Code:
     @property
     def fingerprint(self) -> Fingerprint:
         return Fingerprint(
-            digest_of((self.signatures, self.layouts)), hashlib.sha256(self.first_state).hexdigest()[:16]
+            digest_of(self.signatures), digest_of(self.layouts), hashlib.sha256(self.first_state).hexdigest()[:16]
         )
+
+    def restore_tables(self) -> None:
+        """Undo any change to the `tables`, and raise TypeError if there was one."""
+        if changed := [name for name, table in self.tables.items() if getattr(self.kind, name) != table]:
+            for name in changed:
+                setattr(class_attributes(self.kind)[name], name, copy.deepcopy(self.tables[name]))
+            raise TypeError(f"{self.kind.__name__}.{changed[0]} needs an annotation in the class to be saved")
+
+    def complete(self, stored: bytes) -> bytes:
+        """Return a `stored` first state with the attributes that the class has gained since. Raises TypeError."""
+        instance = maker_of(self.kind)()
+        for name, value in (load_objects(instance, self.first_state) | load_objects(instance, stored)).items():
+            setattr(instance, name, value)
+        return b"".join(save_objects(instance, self.fields))
 
     def drop_unsaved(self, instance: object) -> None:
         """Delete the attributes that are not part of the state, and raise TypeError if there were any."""

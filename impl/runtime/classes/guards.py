@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import copy
 import dataclasses
 import dis
 import inspect
@@ -50,12 +51,37 @@ def refuse_unsaved_state(kind: type, fields: Collection[str]) -> None:
     for base in BUILT_IN.intersection(kind.__mro__):
         raise TypeError(f"{kind.__name__} is a {base.__name__}, whose items are not saved; keep them in an attribute")
     unsaved = [name for name in slots_of(kind) if name not in fields]
-    unsaved += [name for name in class_attributes(kind) if not (name.isupper() or _is_constant(getattr(kind, name)))]
+    unsaved += [name for name, value in _mutable_attributes(kind).items() if not _is_table(value)]
     if unsaved:
         raise TypeError(
             f"{kind.__name__}.{unsaved[0]} needs an annotation in the class to be saved; annotate it as a ClassVar if"
             " it is not state"
         )
+
+
+def tables_of(kind: type) -> dict[str, Any]:
+    """Return copies of the filled containers among the class attributes. They are constants while they equal these."""
+    return copy.deepcopy(_mutable_attributes(kind))
+
+
+def _mutable_attributes(kind: type) -> dict[str, Any]:
+    found = {name: getattr(kind, name) for name in class_attributes(kind)}
+    return {name: value for name, value in found.items() if not (name.isupper() or _is_constant(value))}
+
+
+def _is_table(value: Any) -> bool:
+    """Return True for nested containers of constants. Without any, they can only be meant to be filled."""
+    pending, seen, has_items = [value], set[int](), False
+    while pending:
+        one = pending.pop()
+        if type(one) in (dict, list, set, tuple):
+            pending += () if id(one) in seen else [*one, *one.values()] if type(one) is dict else one
+            seen.add(id(one))
+        elif _is_constant(one) or callable(one):
+            has_items = True
+        else:
+            return False
+    return has_items and copy.deepcopy(value) == value
 
 
 def _is_constant(value: Any) -> bool:

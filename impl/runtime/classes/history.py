@@ -3,6 +3,9 @@
 The note `versions` has the commands, attributes and first state of each version that has been in effect. The note
 `results` has checksums of the results and of the state, at recent positions. A replay must reproduce them. So any
 change that matters is noticed, wherever it is in the program, and no other change is.
+
+After a crash, the log may have commands whose effect no record shows. So while a member runs, the note also has the
+`dependencies` of its commands, and a program in which they have been edited must not replay those commands.
 """
 
 from __future__ import annotations
@@ -18,9 +21,11 @@ import msgspec  # pyright: ignore[reportMissingImports]
 
 from ..errors import MachineFailed, WrongCode
 from ..logs import Log, exception_fields
-from ..snapshots.objects import TooLarge
+from ..snapshots.objects import Digest, TooLarge
 from ..storage.interface import BODIES, RESULTS, VERSIONS, Notebook
 from ..storage.roster import commands_of, listed, read_json_note
+from .code import Code
+from .dependencies import Dependencies, dependencies_of
 from .service import EXTENDED, Progress, Service, version_in
 
 FORMAT = 1
@@ -50,12 +55,14 @@ class _Versions(msgspec.Struct):
 
 class _Record(NamedTuple):
     progress: Progress
-    state: bytes
+    state: Digest | None
 
 
 class _Results(msgspec.Struct):
     records: list[_Record] = []
     """The last record, after the last one with a state if it has none."""
+    running: dict[int, Dependencies] = {}
+    """By version; empty if the last run has ended with a record of its state."""
     format: int = FORMAT
 
 
@@ -66,7 +73,10 @@ class History:
         if notebook is None and max(service.codes) > 1:
             raise ValueError("a class with versions needs a folder, or a storage with the methods of Notebook")
         self.service = service
-        self.is_rehearsing = False
+        self.is_rehearsing = self.is_new = False
+        # The dependencies of this program, and the names that have been edited since a run that did not end cleanly.
+        self._running: dict[int, Dependencies] = {}
+        self._edited: set[str] = set()
         self.note = _Versions(1)
         self._notebook, self._log = notebook, log
         self._records: list[_Record] = []
@@ -91,23 +101,55 @@ class History:
         codes, notebook = self.service.codes, self._notebook
         saved_by = None if initial_state is None else version_in(initial_state) or 1
         self._guess = saved_by if saved_by is not None and saved_by in codes else max(codes)
+        self.is_new = is_new
+        if notebook is not None:
+            self._running = {number: self._dependencies_of(code) for number, code in codes.items()}
         if is_new or notebook is None:
             self.note = _Versions(None if is_joining else self._guess)
             return
         self.note = read_json_note(notebook, VERSIONS, _Versions, FORMAT) or self._inherit(notebook)
-        self._records = (read_json_note(notebook, RESULTS, _Results, FORMAT) or _Results()).records
+        results = read_json_note(notebook, RESULTS, _Results, FORMAT) or _Results()
+        self._records = results.records
         self.service.has_released_log = self.note.has_released_log
         if (latest := max(self.note.versions, default=0)) > max(codes):
             raise WrongCode(
                 f"version {latest} of the class is in effect, which this program lacks; start the later one"
             )
         for number in self.note.versions.keys() & codes.keys():
-            known, code = self.note.versions[number], codes[number]
-            self._require_same("commands", known.signatures, code.signatures)
+            self._adopt(self.note.versions[number], codes[number])
+            if number in results.running:
+                self._note_edits(results.running[number], self._running[number])
+
+    def _dependencies_of(self, code: Code) -> Dependencies:
+        logged = code.methods if self.service.faults.votes_on_states else code.signatures
+        return dependencies_of(code.kind, logged, code.fields)
+
+    def _adopt(self, known: _Version, code: Code) -> None:
+        """Give `code` its stored first state. Raises WrongCode if it is not the `known` version."""
+        self._require_same("commands", known.signatures, code.signatures)
+        if self.service.faults.votes_on_states:
+            # These members must all save the same bytes.
             self._require_same("attributes", known.layouts, code.layouts)
-            if known.first_state != code.first_state:
-                self._log.warning("the constructor makes another first state, so the stored one is used")
-                code.first_state = known.first_state
+        try:
+            stored = known.first_state if known.layouts == code.layouts else code.complete(known.first_state)
+        except TypeError as error:
+            raise self._unreadable(error) from None
+        if stored != code.first_state:
+            self._log.warning("the constructor makes another first state, so the stored one is used")
+            code.first_state = stored
+
+    def _unreadable(self, error: TypeError) -> WrongCode:
+        return WrongCode(f"the log in {self._path.parent} was written for other attributes: {error}")
+
+    def _note_edits(self, before: Dependencies, now: Dependencies) -> None:
+        changes = before.changes_in(now)
+        if not set(before.files) <= set(now.files):
+            self._edited.update(changes)
+        elif changes:
+            # The same files give other values, or another Python runs them. Such a restart must stay unattended.
+            self._log.warning(
+                "the last run did not end cleanly, and its commands used other values", extra={"names": changes}
+            )
 
     def _inherit(self, notebook: Notebook) -> _Versions:
         """Return the note for a folder of release 47da3c2, which has recorded the signatures."""
@@ -117,6 +159,9 @@ class History:
         # A folder without either note is of release 2dbf04e, which has only plain state machines.
         if before is not None or notebook.read_note(BODIES) is None:
             self._require_same("commands", before or {}, signatures)
+        self._log.warning(
+            "the earlier release has recorded no results, so this replay assumes that the class is unchanged"
+        )
         return _Versions(1, has_released_log=True)
 
     def _require_same(self, subject: str, before: Mapping[str, str], now: Mapping[str, str]) -> None:
@@ -144,17 +189,17 @@ class History:
 
     def join(self, first: int, *, has_released_log: bool) -> None:
         """Take the start of the log from the cluster that this empty member joins. Raises StorageFailed."""
-        self.note.first = first
+        self.note.first, self.note.versions = first, {}
         self.note.has_released_log = self.service.has_released_log = has_released_log
-        if first != self._guess:
+        if first != self.service.version:
             (self.service.forget if self._has_initial_state else self.service.begin)(first)
         self.store_versions()
 
     # Comparing -------------------------------------------------------------------------------------------------------
 
     @property
-    def has_records(self) -> bool:
-        return bool(self._records)
+    def needs_rehearsal(self) -> bool:
+        return bool(self._records or self._edited)
 
     @property
     def is_replaying(self) -> bool:
@@ -171,12 +216,28 @@ class History:
             if then.commands == now.commands and (then.base, then.inputs) == (now.base, now.inputs):
                 if then.results != now.results:
                     raise self._refusal("other results")
-                if state and state not in self._confirmed:
-                    if state != self._digest(math.inf):
-                        raise self._refusal("another state")
-                    self._confirmed.add(state)
-        if self.is_rehearsing and not self.is_replaying:
+                if state is not None and state.value not in self._confirmed:
+                    self._confirm(state)
+        if self.is_rehearsing and not self.is_replaying and not self._edited:
             raise Replayed
+
+    def _confirm(self, state: Digest) -> None:
+        try:
+            if not self.service.has_state(state):
+                raise self._refusal("another state")
+        except TypeError as error:
+            raise self._unreadable(error) from None
+        self._confirmed.add(state.value)
+
+    def require_checked(self) -> None:
+        """Raise WrongCode if edited code has replayed commands whose effect no record shows."""
+        now = self.service.progress
+        if self._edited and now.inputs and not any(state and then == now for then, state in self._records):
+            raise WrongCode(
+                f"the code has changed ({listed(self._edited)}), and the last run on {self._path.parent} has not"
+                f" recorded the effect of its last calls. {_DECLARE}. If the change is harmless, let the previous code"
+                f" catch up and stop it cleanly, or delete {self._path}"
+            )
 
     def _refusal(self, difference: str) -> WrongCode:
         return WrongCode(
@@ -184,8 +245,8 @@ class History:
             f" not deterministic. {_DECLARE}. If these calls should have their new effect, delete {self._path}"
         )
 
-    def _digest(self, max_bytes: float) -> bytes:
-        """Return the digest of the state, or b"" if it has none."""
+    def _digest(self, max_bytes: float) -> Digest | None:
+        """Return the digest of the state, or None if it has none."""
         try:
             return self.service.digest(max_bytes)
         except TooLarge:
@@ -193,15 +254,18 @@ class History:
         except Exception as error:  # As with a checkpoint, the member keeps serving from its log.
             self._log.error("the state cannot be saved", extra=exception_fields(error))
             self._is_large = True
-        return b""
+        return None
 
     # Recording -------------------------------------------------------------------------------------------------------
 
     def begin_run(self) -> None:
         """Store the versions of an admitted folder. Raises StorageFailed."""
-        if self._records and not self._records[-1].state:
-            self._log.warning("the last run has not recorded its state, so the replay is checked by its results alone")
         self.store_versions()
+        self._write_results(self._running)
+
+    def _write_results(self, running: dict[int, Dependencies]) -> None:
+        if self._notebook is not None:
+            self._notebook.write_note(RESULTS, msgspec.json.encode(_Results(self._records, running)) + b"\n")
 
     def store_versions(self) -> None:
         """Store the versions that have been in effect so far. Raises StorageFailed."""
@@ -218,12 +282,12 @@ class History:
         is_due = is_last or time.monotonic() - self._recorded_at >= RECORD_SECONDS
         if self._notebook is None or not is_due or not now.commands or self.is_replaying:
             return
-        if self._records and self._records[-1].progress == now and (self._records[-1].state or not is_last):
+        if self._records and self._records[-1].progress == now and not is_last:
             return
-        state = self._digest(math.inf) if is_last else b"" if self._is_large else self._digest(SMALL_STATE_BYTES)
+        state = self._digest(math.inf) if is_last else None if self._is_large else self._digest(SMALL_STATE_BYTES)
         earlier = [] if state else [one for one in self._records if one.state]
         self._records, self._recorded_at = [*earlier, _Record(copy.copy(now), state)], time.monotonic()
-        self._notebook.write_note(RESULTS, msgspec.json.encode(_Results(self._records)) + b"\n")
+        self._write_results({} if is_last and state else self._running)
 
 
 def refuse_class_data(notebook: Notebook | None) -> None:

@@ -60,6 +60,15 @@ class Rollout:
         uses_first_state = self._history.uses_first_state and not note.has_released_log
         return Offer(note.first, self._current, self._own, note.has_released_log, uses_first_state)
 
+    def reconsider(self, other: Offer | None) -> None:
+        """Let a founder that starts late take an earlier first version from its first peer. Raises StorageFailed."""
+        history, service = self._history, self._service
+        is_untouched = history.is_new and len(self._offered) == 1 and not service.progress.commands
+        if not is_untouched or not service.faults.trusts_peers or other is None or other.first is None:
+            return
+        if min(service.codes) <= other.first < (history.note.first or 0):
+            history.join(other.first, has_released_log=other.has_released_log)
+
     def difference(self, other: Offer | None) -> str | None:
         """Return why a member with the offer `other` cannot work with this one. Release 47da3c2 makes no offer."""
         own = self.offer()
@@ -71,9 +80,11 @@ class Rollout:
         for number in sorted(own.versions.keys() & other.versions.keys()):
             if first <= number <= max(own.current, other.current):
                 (ours, _), (theirs, _) = own.versions[number], other.versions[number]
-                if ours.interface != theirs.interface:
+                saves_other_bytes = self._service.faults.votes_on_states and ours.attributes != theirs.attributes
+                if ours.commands != theirs.commands or saves_other_bytes:
                     return f"its version {number} of the class has other commands or attributes"
-                if ours != theirs and (number > first or (own.uses_first_state and other.uses_first_state)):
+                is_used = number > first or (own.uses_first_state and other.uses_first_state)
+                if is_used and ours.has_other_first_state(theirs):
                     return f"the constructor of its version {number} of the class makes another first state"
         return None
 

@@ -28,6 +28,7 @@ from ..snapshots.forks import save_in_child
 from ..snapshots.objects import (
     NESTING,
     RELEASED_NESTING,
+    Digest,
     convert_objects,
     digest_objects,
     is_large,
@@ -238,6 +239,8 @@ class Service:
             result = getattr(self.instance, name)(**arguments, **dict.fromkeys(method.contexts, context))
         finally:
             code.drop_unsaved(self.instance)
+            if code.tables and not as_released:
+                code.restore_tables()
         return method.result.encode(result, as_released=not self.is_extended)
 
     def _switch(self, switch: Switch) -> None:
@@ -247,8 +250,9 @@ class Service:
         if not self.faults.is_unanimous(switch.signed_part, switch.votes):
             raise PermissionError(f"not every member has offered version {switch.number}")
         earlier, later = self._current(), self._require(switch.number)
-        if later.fingerprint != switch.fingerprint:
-            raise WrongCode(f"the cluster's version {later.number} has other commands, attributes or first values")
+        ours, agreed = later.fingerprint, switch.fingerprint
+        if ours.commands != agreed.commands or ours.has_other_first_state(agreed):
+            raise WrongCode(f"the cluster's version {later.number} has other commands or first values")
         try:
             if later.keeps_records:
                 self.instance.__class__ = later.kind
@@ -280,9 +284,17 @@ class Service:
     def _own_digest(self) -> bytes:
         return getattr(self.instance, "state_digest", bytes)()
 
-    def digest(self, max_bytes: float = math.inf) -> bytes:
+    def digest(self, max_bytes: float = math.inf) -> Digest | None:
         """Return a digest of the instance's state; see `digest_objects`."""
         return digest_objects(self.instance, self._current().fields, max_bytes)
+
+    def has_state(self, recorded: Digest) -> bool:
+        """Return True if the state is the `recorded` one, with first values in any new attributes. Raises TypeError."""
+        code, fields = self._current(), [name for name, _ in recorded.layouts[0].fields]
+        if new := code.fields.keys() - fields:
+            first = load_objects(self.instance, code.first_state)
+            fields += [name for name in new if getattr(self.instance, name) != first[name]]
+        return digest_objects(self.instance, fields, math.inf, recorded.layouts) == recorded
 
     def save(self) -> bytes:
         return b"".join(self.save_in_parts())

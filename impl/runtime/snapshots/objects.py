@@ -22,7 +22,8 @@ from collections import defaultdict, deque
 from collections.abc import Callable, Collection, Generator, Iterator, Sequence
 from contextlib import contextmanager
 from enum import Enum
-from typing import Any
+from functools import partial
+from typing import Any, NamedTuple
 
 import msgspec  # pyright: ignore[reportMissingImports]
 
@@ -66,18 +67,31 @@ def save_objects(
     return _parts(_Flattener(service, nesting, progress).flatten(fields))
 
 
-def digest_objects(service: object, fields: Collection[str], max_bytes: float) -> bytes:
-    """Return a digest of what `save_objects` saves, or b"" if equal states may have different bytes.
+class Digest(NamedTuple):
+    """The hash of a state whose classes had these `layouts`."""
 
+    value: bytes
+    layouts: list[Layout]
+
+
+def digest_objects(
+    service: object, fields: Collection[str], max_bytes: float, earlier: list[Layout] | None = None
+) -> Digest | None:
+    """Return a digest of what `save_objects` saves, or None if equal states may have different bytes.
+
+    With `earlier` layouts, it is the digest that those classes would give, as long as new fields have their defaults.
     Raises TypeError, and TooLarge soon after the state turns out to exceed `max_bytes`.
     """
     flattener, digest = _Flattener(service, NESTING, lambda: None, max_bytes), hashlib.sha256()
     flattener.omit_caches()
-    for part in _parts(flattener.flatten(fields)):
+    flattener.imitate(earlier or [])
+    flat = flattener.flatten(fields)
+    layouts = flat.pop(1)
+    for part in _parts(flat):
         digest.update(part)
         if (max_bytes := max_bytes - len(part)) < 0:
             raise TooLarge
-    return digest.digest() if flattener.is_canonical else b""
+    return Digest(digest.digest(), earlier or layouts) if flattener.is_canonical else None
 
 
 def is_large(service: object, fields: Collection[str]) -> bool:
@@ -142,14 +156,34 @@ class _Flattener(Classes):
         self._table: dict[bytes, tuple[int, Any]] = {}
         self._known: dict[int, tuple[Any, Any, int]] = {}
         self._open: set[int] = set()
-        self._caching: set[type] = set()
+        # The mutable records that are not taken apart by `attributes_of`.
+        self._splitters: dict[type, Callable[[Any], Any]] = {}
 
     def omit_caches(self) -> None:
         """Leave out the cached properties of records, which a query may have filled on this member alone."""
-        self._caching = set(filter(cached_properties_of, self.names))
-        for kind in self._caching & self.immutables.keys():
-            if self.immutables[kind].split is attributes_of:
-                self.immutables[kind] = self.immutables[kind]._replace(split=uncached_attributes_of)
+        for kind in filter(cached_properties_of, self.names):
+            if self._splitter_of(kind) is attributes_of:
+                self._split_by(kind, uncached_attributes_of)
+
+    def imitate(self, earlier: list[Layout]) -> None:
+        """Give classes the names and fields of `earlier` layouts. Raises TypeError if they have changed too much."""
+        self.adopt(earlier)
+        for name, _, fields in earlier:
+            if name != SERVICE:
+                kind, order = self.find(name), [field for field, _ in fields]
+                self.names[kind] = name
+                if order != list(self._fields(kind)):
+                    defaults = {field: make() for field, make in self._new_fields.get(name, {}).items()}
+                    self._split_by(kind, partial(_earlier_attributes, self._splitter_of(kind), order, defaults))
+
+    def _splitter_of(self, kind: type) -> Callable[[Any], Any]:
+        return self.immutables[kind].split if kind in self.immutables else self._splitters.get(kind, attributes_of)
+
+    def _split_by(self, kind: type, split: Callable[[Any], Any]) -> None:
+        if kind in self.immutables:
+            self.immutables[kind] = self.immutables[kind]._replace(split=split)
+        else:
+            self._splitters[kind] = split
 
     def flatten(self, fields: Collection[str]) -> list[Any]:
         flat: list[Any] = [FORMAT, None, SERVICE, 2 * len(fields), *fields]
@@ -168,7 +202,8 @@ class _Flattener(Classes):
     def _add_nodes(self, flat: list[Any]) -> None:
         """Add the pending objects. Most are records of plain values, so those take a short way."""
         pending, names, are_atoms = self._pending, self.names, ATOMS.issuperset
-        records = {kind for kind in names if kind not in CONTAINERS and not hasattr(kind, "__slots__")} - self._caching
+        records = {kind for kind in names if kind not in CONTAINERS and not hasattr(kind, "__slots__")}
+        records -= self._splitters.keys()
         while pending:
             value, self._place = pending.popleft()
             kind = type(value)
@@ -185,7 +220,7 @@ class _Flattener(Classes):
     def _content(self, value: Any) -> list[Any]:
         kind = type(value)
         if kind not in CONTAINERS:
-            return self._items((uncached_attributes_of if kind in self._caching else attributes_of)(value))
+            return self._items(self._splitters.get(kind, attributes_of)(value))
         if kind is bytearray:
             return [bytes(value)]
         if len(value) > self._spare_bytes:
@@ -284,6 +319,12 @@ class _Flattener(Classes):
             raise TypeError(f"{self._place}: {getattr(kind, '__name__', kind)} cannot be saved; {SUPPORTED}")
         self._used.add(kind)
         return self.names[kind]
+
+
+def _earlier_attributes(split: Callable[[Any], Any], order: list[str], new: dict[str, Any], record: Any) -> list[Any]:
+    found = {name: value for name, value in pairs_in(split(record)) if (name, value) not in new.items()}
+    found = {name: found[name] for name in order if name in found} | found
+    return [*found, *found.values()]
 
 
 def _encode(items: Any) -> bytes:

@@ -80,6 +80,7 @@ class Board:
     anything: Any = None
     PRICES = {"a": 1}  # noqa: RUF012
     visits = 0
+    moves = {"new": ["done"], "done": []}  # noqa: RUF012
 
     @command
     def add(self, name: str, context: Context) -> list[str]:
@@ -125,11 +126,11 @@ def test_a_container_is_no_service_and_a_class_variable_is_no_state():
     assert not Service(type("Queue", (), {"__annotations__": {"seen": ClassVar[list]}, "seen": []})()).codes[1].fields
 
 
-@pytest.mark.parametrize("statement", ["self.PRICES['a'] = 2", "Board.visits += 1"])
+@pytest.mark.parametrize("statement", ["self.PRICES['a'] = 2", "Board.visits += 1", "self.moves['done'].append(1)"])
 def test_a_command_cannot_change_a_constant(statement):
     with pytest.raises(TypeError, match="needs an annotation"):
         extended(Board()).apply(encoded("do", statement))
-    assert (Board.PRICES, Board.visits) == ({"a": 1}, 0)
+    assert (Board.PRICES, Board.visits) == ({"a": 1}, 0) and not Board.moves["done"]
 
 
 def test_a_query_leaves_the_state_as_it_was():
@@ -283,11 +284,12 @@ def test_a_backup_has_the_index_and_the_store_beside_the_class(tmp_path, protoco
 
 
 SLOW_MODULE = """
-import os, time
+import os, sys, time
 from dataclasses import dataclass
 from comitia.impl.runtime import query
 from comitia.impl.runtime.snapshots import objects
 objects.PROGRESS_OBJECTS = 1
+sys.modules['comitia.impl.runtime.classes.service'].is_large = lambda *_: False
 @dataclass
 class Shelf:
     def __getattribute__(self, name):

@@ -9,13 +9,14 @@ import asyncio
 import importlib.util
 import itertools
 import math
+import shutil
 import sys
 from typing import Annotated, NamedTuple, TypedDict
 
 import msgspec
 import pytest
 from comitia.impl.runtime import CommandFailed, ServiceError, back_up, connect_async, restore, survey, version
-from comitia.impl.runtime.classes import rollout
+from comitia.impl.runtime.classes import history, rollout
 from comitia.impl.runtime.classes.code import Code
 from comitia.impl.runtime.classes.service import SWITCH, Service, version_in
 from comitia.impl.runtime.classes.values import ValueType
@@ -201,8 +202,8 @@ def test_changed_commands_are_refused_and_leave_the_folder_intact(tmp_path, shop
                 ({"@command": "@query"}, "removed: amend, order"),
                 ({"110": "120"}, "another state than before"),
                 ({"return len(self.orders)": "return 7"}, "other results than before"),
-                ({"#attribute": "visits: int = 0"}, "other attributes .changed: the service"),
-                ({"#field": "note: str = ''"}, "other attributes .changed: Order"),
+                ({"#attribute": "visits: int = 0", "return len": "self.visits += 1; return len"}, "another state"),
+                ({"#field": "note: str = ''", "self.price(qty)": "self.price(qty), note='x'"}, "another state"),
             ]:
                 with pytest.raises(ServiceError, match=f"{message}.*@version"):
                     await cluster.start(machine=shop(edits))
@@ -358,7 +359,7 @@ def test_a_signing_client_cannot_switch_the_version(tmp_path, shop):
         async with deployed(tmp_path / "site", "pbft", size=1, machine=shop()) as cluster:
             await place_orders(cluster, cluster.machine, 1)
             with pytest.raises(CommandFailed, match="PermissionError"):
-                await cluster.client.submit(SWITCH + msgspec.msgpack.encode((2, ("", ""), {"n1": bytes(64)})))
+                await cluster.client.submit(SWITCH + msgspec.msgpack.encode((2, ("", "", ""), {"n1": bytes(64)})))
             assert await place_orders(cluster, cluster.machine, 1) == [2]
 
     run(main)
@@ -495,3 +496,93 @@ def test_unknown_fields_are_found_at_any_depth(annotation, known, unknown):
     kind.refuse_unknown_fields(kind.decode(known), known)
     with pytest.raises(TypeError, match="has no field"):
         kind.refuse_unknown_fields(kind.decode(unknown), unknown)
+
+
+@pytest.mark.parametrize(
+    "edits",
+    [
+        {"#attribute": "visits: int = 0", "    care:": "    note: str = 'x'\n    care:"},
+        {"Order": "Purchase", "#alias": "Order = Purchase", "cents: int": "cents: float\n    tax: int = 0"},
+    ],
+)
+def test_a_compatible_state_needs_no_version_under_crash_faults(tmp_path, shop, edits, caplog):
+    later = shop(edits, SHOP)
+    del later._comitia_version
+    first = sys.modules["shop_1"].Shop
+
+    async def main():
+        async with deployed(tmp_path / "site", "raft", machine=first) as cluster:
+            await until(lambda: not any("not_upgraded" in one.status() for one in cluster.replicas.values()))
+            for count, name in enumerate(cluster.names * 2, 1):
+                assert await place_orders(cluster, later, 1) == [count]
+                await until(lambda: len({len(prices(one)) for one in cluster.replicas.values()}) == 1)
+                await cluster.stop(name)
+                await cluster.start(name, machine=later)
+            await cluster.stop()
+            with pytest.raises(ServiceError, match="was written for other attributes"):
+                await cluster.start(machine=first)
+            assert "cannot be saved" not in caplog.text
+
+    run(main)
+
+
+def test_byzantine_members_need_a_version_for_a_new_attribute(tmp_path, shop):
+    async def main():
+        async with deployed(tmp_path / "site", "pbft", size=1, machine=shop()) as cluster:
+            await place_orders(cluster, cluster.machine, 1)
+            await cluster.stop()
+            with pytest.raises(ServiceError, match=r"other attributes .changed: the service.*@version"):
+                await cluster.start(machine=shop({"#attribute": "visits: int = 0"}))
+
+    run(main)
+
+
+@pytest.mark.parametrize("gap", ["the last second", "a large state"])
+def test_edited_code_does_not_replay_what_a_crash_has_left_unrecorded(tmp_path, shop, monkeypatch, gap):
+    if gap == "a large state":
+        monkeypatch.setattr(history, "SMALL_STATE_BYTES", 0)
+    first = {"#alias": "RATES = {'a': 110}\ndef rate(): return RATES['a']", "110 * qty": "rate() * qty"}
+
+    async def main():
+        async with deployed(tmp_path / "site", "raft", size=1, machine=shop(first)) as cluster:
+            folder, crashed = cluster.folder / "n1", tmp_path / "crashed"
+            if gap == "the last second":
+                monkeypatch.setattr(cluster.replicas["n1"]._admission.history, "record", lambda **_: None)
+            await place_orders(cluster, cluster.machine, 2)
+            shutil.copy(folder / "results", crashed)
+            await cluster.stop()
+            shutil.copy(crashed, folder / "results")
+            for edit, name in [
+                ({"110": "120"}, "RATES"),
+                ({"return RATES": "return -RATES"}, "rate"),
+                ({"() * qty": "() + qty"}, "price"),
+                ({"= Status.PAID": "= Status.OPEN"}, "Order.status"),
+            ]:
+                with pytest.raises(ServiceError, match=rf"the code has changed \({name}\)"):
+                    await cluster.start(machine=shop(first | edit))
+                with pytest.raises(ServiceError, match="the code has changed"):
+                    await survey(cluster.file, shop(first | edit))
+            unrelated = {
+                "def count": "def size",
+                "1) -> int:": '1) -> int:\n        "Buy."',
+                "#field": "note: str = ''",
+            }
+            for count, edits in enumerate((first | unrelated, unrelated), 3):
+                await cluster.start(machine=shop(edits))
+                assert await place_orders(cluster, cluster.machine, 1) == [count]
+                await cluster.stop()
+
+    run(main)
+
+
+@pytest.mark.slow
+def test_a_founder_may_first_start_with_a_later_version(tmp_path, shop):
+    async def main():
+        second = shop(SECOND, SHOP)
+        first = sys.modules["shop_1"].Shop
+        async with deployed(tmp_path / "site", "raft", machine=first, started=("n1", "n2")) as cluster:
+            await place_orders(cluster, first, 1)
+            await cluster.start("n3", machine=second)
+            await until(lambda: prices(cluster.replicas["n3"]) == [220], PATIENCE_SECONDS)
+
+    run(main)

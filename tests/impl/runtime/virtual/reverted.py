@@ -41,7 +41,7 @@ def _follow_the_wall_clock() -> None:
 def _trust_the_replay() -> None:
     """Do not compare a replay with the recorded results and state."""
     History._compare = lambda _self: None
-    History.has_records = False
+    History.needs_rehearsal = False
 
 
 REVERTS = {
