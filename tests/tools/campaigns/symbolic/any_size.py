@@ -79,13 +79,13 @@ def _configure(module: Path, constants: dict[str, str], rest: str) -> None:
 def generated_outcome(seed: int, python: str | None = None) -> Outcome:
     """Test each proved obligation of a generated module, from all states that satisfy Init or the invariant."""
     text, variables = generated_module(seed)
-    rng, is_false = random.Random(seed), False
+    rng = random.Random(seed)
     with tempfile.TemporaryDirectory() as folder:
         module = Path(folder, "G.tla")
         module.write_text(text + "====", encoding="utf-8")
         module.with_stem("Group").write_text(GROUP, encoding="utf-8")
         bad = "Bad = {}" if "ASSUME Bad = {}" in text else "Bad = {n4}"
-        example = _constants(rng, 4) | {"Bad": bad, "Heavy": "Heavy = {n2}"}
+        constants = example = _constants(rng, 4) | {"Bad": bad, "Heavy": "Heavy = {n2}"}
         _configure(module, example, "INIT Init NEXT Next")
         proof = _proof(module, python)
         if any(one[3] == Answer.VACUOUS for one in proof["obligations"]):
@@ -97,15 +97,16 @@ def generated_outcome(seed: int, python: str | None = None) -> Outcome:
         check = partial(comitia.check, module, engine="interpreted", deadlock=False)
         for size in (n for n in SIZES if prod(VARIABLES[x][1](n) for x in variables) <= MAX_STATES):
             constants = _constants(rng, size) | kept
-            for faulty in (constants["Bad"], "Bad = {n1}", "Bad = {}"):  # the first that the ASSUME allows
+            few = ["Bad = {n1}"] * (size > 2 and bad != "Bad = {}")
+            for faulty in [constants["Bad"]] if "ASSUME TRUE" in text else [*few, "Bad = {}"]:
                 constants["Bad"] = faulty
                 _configure(module, constants, "INIT TypeOK NEXT Steps INVARIANTS Initially Implied")
                 if (result := check()).verdict != "assumption":
                     break
             if not result.passed:
                 return WRONG, f"{text}\n{[*constants.values()]}\n{result.report}"
-            _configure(module, constants, "INIT Init NEXT Next INVARIANT Inv")
-            is_false = is_false or not check().passed
+        _configure(module, constants, "INIT Init NEXT Next INVARIANT Inv")
+        is_false = not check().passed
     is_proved = all(one[3] == Answer.PROVED for one in proof["obligations"] if one[1] not in CLAIMS)
     if is_false and is_proved:
         return WRONG, f"Inv is proved, but violated:\n{text}"
