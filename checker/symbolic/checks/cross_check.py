@@ -33,7 +33,8 @@ AFTER_PROOF, AFTER_FAILURE = 2, 8
 """The number of instances that are examined besides the model."""
 WALK_SECONDS = 10.0
 """The processor time after which the walks in one instance end, as a single evaluation may take very long."""
-CUT, LARGEST = 5, 2**31
+MIN_CUT, MAX_CUT, LARGEST = 5, 32, 2**31
+"""Nat is cut off above the model's numbers, but within these limits. Without a cut, walks stay below LARGEST."""
 MODEL = "the model's constants"
 CONTRADICTED = "the solver had proved this claim: unless an unchecked ASSUME is FALSE, that is a bug in Comitia"
 
@@ -101,7 +102,8 @@ class _Examiner:
         if not self._needs_cut:
             self._needs_cut = not self._walk(problem, claim, changes, LARGEST)
         if self._needs_cut:
-            limit = max([CUT, *(abs(value) + 1 for value in problem.constants.values() if type(value) is int)])
+            numbers = (abs(value) + 1 for value in problem.constants.values() if type(value) is int)
+            limit = min(max([MIN_CUT, *numbers]), MAX_CUT)
             ranges = {"Nat": f"0..{limit}", "Int": f"(0 - {limit})..{limit}"}
             changes += tuple(f"{name} = {text}" for name, text in ranges.items() if name in problem.module.operators)
             self._walk(*self._load(changes), changes, limit)
