@@ -29,13 +29,17 @@ class Table:
 
     def put(self, key: str, value: bytes) -> None:
         """Set `key` to `value`."""
+        values = self.values
+        size = len(values)
+        values[key] = value
+        if len(values) == size:
+            return
         if key in self._deleted:
             self._deleted.remove(key)
-        elif key not in self.values:
+        else:
             self._new_keys.append(key)
             if len(self._new_keys) >= RUN_KEYS:
                 self._index_new_keys()
-        self.values[key] = value
 
     def delete(self, key: str) -> bool:
         """Delete `key`. Return False if it did not exist."""
