@@ -6,8 +6,9 @@ import asyncio
 import math
 import secrets
 import time
-from collections import deque
+from collections import Counter, deque
 from collections.abc import Iterable, Sequence
+from contextlib import suppress
 from dataclasses import dataclass
 from itertools import islice, takewhile
 
@@ -19,6 +20,7 @@ from .members.operations import (
     APPLIED,
     BUNDLE,
     COMMAND,
+    MAX_AGES,
     MAX_BUNDLE_OPERATIONS,
     MAX_OPERATION_BYTES,
     NAME_BYTES,
@@ -28,9 +30,12 @@ from .members.operations import (
     Reading,
     name_in,
 )
+from .timers import decode_ages
 
 READING_SECONDS = 0.1
 """The age at which clock readings are fetched again."""
+EXPIRY_SHARE = 0.5
+"""The share of its timeout for which a call waits while overdue leases are being ended."""
 _ITEM_BYTES = 5
 """The most that MessagePack adds to an operation or to the list of them."""
 
@@ -45,13 +50,15 @@ class Call:
     operation: bytes
     result: asyncio.Future[bytes]
     made_at: float
+    timeout: float
 
 
 class Bundler:
-    """The calls that have not been sent, and the client's knowledge of the members' clocks."""
+    """The calls that have not been sent, and the client's knowledge of the members' clocks. `urgent` ones go first."""
 
     def __init__(self, config: Config) -> None:
         self.queue: deque[Call] = deque()
+        self.urgent: set[Call] = set()
         self._config = config
         # The state machine's need for the time, once f + 1 members have answered.
         self.need: Need | None = None
@@ -118,7 +125,15 @@ class Bundler:
         A call that is too large to share a request with the readings follows them in a request of its own.
         """
         name = self._new_name()
-        count = self._fitting(takewhile(lambda call: not self.lacks_time(call), self.queue)) if self.bundles else 0
+        if self._has_more_ages():
+            # The calls would see expired leases, so those that can wait follow the next readings.
+            now = time.monotonic()
+            late = {call for call in self.queue if now - call.made_at >= EXPIRY_SHARE * call.timeout}
+            ready, self._read_at = self._move_ahead(self.urgent | late), -math.inf
+        else:
+            self._move_ahead(self.urgent)
+            ready = takewhile(lambda call: not self.lacks_time(call), self.queue)
+        count = self._fitting(ready) if self.bundles else 0
         if count <= 1 and not self._readings:
             call = self.queue.popleft()
             return name + call.operation, [call]
@@ -126,6 +141,23 @@ class Bundler:
         operation = name + BUNDLE + _encode(Bundle(self._readings, [call.operation for call in calls]))
         self._offer = operation, self._readings
         return operation, calls
+
+    def _move_ahead(self, wanted: set[Call]) -> list[Call]:
+        """Put the `wanted` calls that can be sent now at the head of the queue, and return them."""
+        if not wanted:
+            return []
+        first = dict.fromkeys(call for call in self.queue if call in wanted and not self.lacks_time(call))
+        self.queue = deque([*first, *[call for call in self.queue if call not in first]])
+        return list(first)
+
+    def _has_more_ages(self) -> bool:
+        """Return True if f + 1 readings that agree on a due timer had no room for further ones."""
+        votes: Counter[int] = Counter()
+        for reading in self._readings:
+            with suppress(ValueError):  # A faulty member may send anything.
+                if reading.ages and len(ages := decode_ages(reading.ages)) >= MAX_AGES:
+                    votes.update(ages.keys())
+        return max(votes.values(), default=0) >= self._config.witness
 
     def _new_name(self) -> bytes:
         """Return a name for a request, or b"" unless the replicas are expected to accept one."""

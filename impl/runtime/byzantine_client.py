@@ -17,7 +17,7 @@ import msgspec  # pyright: ignore[reportMissingImports]
 from ..pbft import ClientCore, ClientEffects, Config
 from ..pbft.messages import Reply, Signed, fault_of
 from .bundler import Bundler, Call
-from .client import TIMEOUT_SECONDS, client_identity, enters_new_loop, keep_inherited, require_size
+from .client import IS_URGENT, TIMEOUT_SECONDS, client_identity, enters_new_loop, keep_inherited, require_size
 from .clock import NOT_UPGRADED, Need
 from .errors import ClusterReplaced, CommandFailed, NotLeader, OutcomeUnknown, ResultTooLarge, ServiceError, reason_of
 from .exports import announce_marker, download
@@ -310,7 +310,9 @@ class ByzantineClient:
         if not self._requesters:
             raise ServiceError("there is no key of a client here")
         assert self._loop is not None
-        call = Call(operation, self._loop.create_future(), time.monotonic())
+        call = Call(operation, self._loop.create_future(), time.monotonic(), timeout)
+        if IS_URGENT.get():
+            self._bundler.urgent.add(call)
         self._enqueue(call)
         self._fail_if_replaced()
         timer = self._loop.call_later(timeout, _time_out, call)
@@ -328,6 +330,7 @@ class ByzantineClient:
             raise OutcomeUnknown(f"no answer in time ({self._answers()})") from None
         finally:
             timer.cancel()
+            self._bundler.urgent.discard(call)
 
     def _enqueue(self, *calls: Call) -> None:
         """Queue these calls, and make sure that the queue is served."""

@@ -8,8 +8,10 @@ import secrets
 import threading
 import time
 import uuid
-from collections.abc import Awaitable, Mapping
-from contextlib import suppress
+from collections import deque
+from collections.abc import Awaitable, Generator, Mapping
+from contextlib import contextmanager, suppress
+from contextvars import ContextVar
 from types import TracebackType
 from typing import Any
 
@@ -35,6 +37,8 @@ FAREWELL_SECONDS = 1.0
 """The longest wait for the end of the session, when a client is closed."""
 MAX_QUERY_BYTES = REQUEST_BYTES - 64
 """A member ends a connection that carries a larger request."""
+IS_URGENT = ContextVar("is_urgent", default=False)
+"""While this is set, a command passes those that wait in its client, so that a backlog costs no lease."""
 
 _PROBE = envelope(2**63 - 1, 0, 0, b"")
 """A command of a session that never exists. Members of every release order it, and then answer EXPIRED."""
@@ -57,21 +61,38 @@ class _Session:
         self._next = self._answered + 1
         # The commands that have ended before an earlier one.
         self._ended: set[int] = set()
-        self.is_full = False
-        """True if too many commands are unanswered for another to begin."""
-        self.has_room = asyncio.Event()
+        self.forget_turns()
+
+    def forget_turns(self) -> None:
+        """Drop the callers of an earlier event loop."""
+        self._turns: deque[asyncio.Future[None]] = deque()
+        self.room = MAX_UNANSWERED - (self._next - self._answered - 1)
+        """The number of commands that may begin, besides those of callers that have been woken."""
 
     async def wait_for_room(self) -> None:
-        """Wait until another command may begin."""
-        while self.is_full:
-            self.has_room.clear()
-            await self.has_room.wait()
+        """Wait until it is the caller's turn in a full session. It must then `begin` at once."""
+        turn = asyncio.get_running_loop().create_future()
+        (self._turns.appendleft if IS_URGENT.get() else self._turns.append)(turn)
+        try:
+            await turn
+        except asyncio.CancelledError:
+            if not turn.cancelled():
+                self.room += 1
+                self._admit()
+            raise
+        self.room += 1
+
+    def _admit(self) -> None:
+        while self._turns and self.room:
+            if not (turn := self._turns.popleft()).done():
+                turn.set_result(None)
+                self.room -= 1
 
     def begin(self, command: bytes) -> tuple[int, bytes]:
         """Return the number and the envelope of a new command."""
         number = self._next
         self._next += 1
-        self.is_full = self._next - self._answered > MAX_UNANSWERED
+        self.room -= 1
         return number, ENVELOPE.pack(self.name, number, self._answered) + command
 
     def end(self, number: int) -> None:
@@ -81,10 +102,22 @@ class _Session:
             return
         while number + 1 in self._ended:
             self._ended.remove(number := number + 1)
-        if self.is_full:
-            self.is_full = False
-            self.has_room.set()
+        self.room += number - self._answered
         self._answered = number
+        if self._turns:
+            self._admit()
+
+
+@contextmanager
+def urgency(is_urgent: bool) -> Generator[None]:
+    """Set IS_URGENT during a block."""
+    before = IS_URGENT.get()
+    IS_URGENT.set(is_urgent)
+    try:
+        yield
+    finally:
+        # `reset` would fail if an abandoned coroutine is collected in another context.
+        IS_URGENT.set(before)
 
 
 def require_size(what: str, body: bytes, limit: Limit) -> None:
@@ -147,7 +180,7 @@ class Client:
         deadline = self._deadline(timeout)
         while True:
             session = self._session or await self._open_session(deadline)
-            if session.is_full:
+            if not session.room:
                 await _before(deadline, session.wait_for_room(), f"{MAX_UNANSWERED} earlier commands are unanswered")
             number, body = session.begin(command)
             try:
@@ -281,7 +314,7 @@ class Client:
             self._routes.forget_connections()
             self._opening = asyncio.Lock()
             if self._session is not None:
-                self._session.has_room = asyncio.Event()
+                self._session.forget_turns()
 
     def _leave_parent(self) -> None:
         """Begin again in a forked process, whose commands would otherwise have the same numbers as its parent's."""

@@ -83,6 +83,11 @@ class ConnectedStore(AsyncConnection, AsyncStore):
         AsyncConnection.__init__(self, file, tls, timeout)
         AsyncStore.__init__(self, self.client, binary=binary)
 
+    async def close(self) -> None:
+        """End all connections. Watches and locks that are waiting raise ServiceError."""
+        self._end_waits()
+        await super().close()
+
 
 class Connection:
     """The blocking form of an `AsyncConnection`, which runs in a thread of its own. Any thread may call it."""

@@ -4,16 +4,18 @@ from __future__ import annotations
 
 import asyncio
 import math
+import os
 import time
 from collections import deque
 from collections.abc import AsyncIterator, Generator, Iterable, Mapping
-from contextlib import AbstractAsyncContextManager, asynccontextmanager
+from contextlib import AbstractAsyncContextManager, asynccontextmanager, suppress
 from dataclasses import dataclass
 from typing import Any
 
 import msgspec  # pyright: ignore[reportMissingImports]
 
 from . import coordination as wire
+from .client import urgency
 from .errors import (
     ClusterReplaced,
     CommandFailed,
@@ -71,15 +73,19 @@ def holder_clock() -> float:
 
 @dataclass(slots=True)
 class Tenure:
-    """The time of `holder_clock` `until` which a lease is known to last. `has_ended` is set once it is over."""
+    """The time of `holder_clock` `until` which a lease is known to last. `has_ended` is set once it is over.
+
+    It counts only in the holder's `process`, because a forked one does not learn of the end.
+    """
 
     until: float = 0.0
     has_ended: bool = False
+    process: int = 0
 
     @property
     def seconds_left(self) -> float:
         """The time for which the lease lasts without a further renewal."""
-        return 0.0 if self.has_ended else self.until - holder_clock()
+        return 0.0 if self.has_ended or self.process != os.getpid() else self.until - holder_clock()
 
 
 class AsyncStore:
@@ -94,6 +100,15 @@ class AsyncStore:
         self._is_binary = binary
         # The tenures of the open blocks, by lease and by token. The two never coincide.
         self._tenures: dict[int, Tenure] = {}
+        self._clearing: set[asyncio.Task[None]] = set()
+        self._closing = asyncio.Event()
+
+    def _end_waits(self) -> None:
+        """End the waits and revocations that are under way, because the connection is being closed."""
+        self._closing.set()
+        self._closing = asyncio.Event()
+        for task in self._clearing:
+            task.cancel()
 
     async def get(self, key: str) -> Any:
         """Return the value of `key`, or None if it does not exist."""
@@ -196,15 +211,19 @@ class AsyncStore:
         self, lock: str | None, ttl: float, timeout: float | None, tenure: Tenure | None
     ) -> AsyncIterator[int]:
         """Hold a lease, and `lock` if there is one. Yield the lease or the token."""
-        tenure, wait, sent_at = tenure or Tenure(), _Wait(timeout), holder_clock()
+        tenure, wait, sent_at = tenure or Tenure(), self.new_wait(timeout), holder_clock()
         number = lease = await self.send(wire.Grant(ttl), int, timeout=wait.answer_seconds)
-        tenure.until, tenure.has_ended = sent_at + ttl, False
+        tenure.until, tenure.has_ended, tenure.process = sent_at + ttl, False, os.getpid()
         self._tenures[lease] = tenure
         renewing = asyncio.create_task(self._keep_alive(lease, ttl, tenure))
+        # This task starts now, because one that starts while the event loop shuts down would never be cancelled.
+        clearing = asyncio.create_task(self._clear_up(lease, ttl, is_left := asyncio.Event()))
+        self._clearing.add(clearing)
+        clearing.add_done_callback(self._clearing.discard)
         release_seconds = HASTY_RELEASE_SECONDS
         try:
             if lock is not None:
-                number = await self._acquire(lock, lease, wait)
+                number = await self._acquire(lock, lease, tenure, wait)
             await self._confirm(lease, ttl, tenure, wait)
             self._tenures[number], release_seconds = tenure, None
             yield number
@@ -216,12 +235,19 @@ class AsyncStore:
             tenure.has_ended = True
             for key in {lease, number}:
                 self._tenures.pop(key, None)
-            loss = await self._release(lease, release_seconds)
+            try:
+                has_lasted = await self.send(wire.Revoke(lease), bool, timeout=release_seconds)
+                loss = "" if has_lasted else "ended before the block did, so its keys and locks were lost"
+                clearing.cancel()
+            except (NotLeader, OutcomeUnknown) as error:
+                loss = f"could not be confirmed and revoked: {error}"
+            finally:
+                is_left.set()
         if loss:
             raise LeaseExpired(f"the lease {lease} {loss}")
 
-    async def _acquire(self, name: str, lease: int, wait: _Wait) -> int:
-        while (token := await self.send(wire.Acquire(name, lease), int | None, timeout=wait.answer_seconds)) == 0:
+    async def _acquire(self, name: str, lease: int, tenure: Tenure, wait: _Wait) -> int:
+        while (token := await self._insist(wire.Acquire(name, lease), int | None, tenure, wait)) == 0:
             wait.require_time(f"the lock {name!r} is held by another")
             if token := await self.news(wire.AwaitTurn(name, lease, wait.next_seconds), int):
                 break
@@ -253,15 +279,27 @@ class AsyncStore:
             tenure.has_ended = True
             LOGGER.warning("a lease has ended while it was in use", extra={"lease": lease})
 
-    async def _release(self, lease: int, timeout: float | None) -> str:
-        """Revoke a lease. Return the reason if it may not have lasted until now."""
-        try:
-            has_lasted = await self.send(wire.Revoke(lease), bool, timeout=timeout)
-        except (NotLeader, OutcomeUnknown) as error:
-            return f"could not be confirmed and revoked: {error}"
-        return "" if has_lasted else "ended before the block did, so its keys and locks were lost"
+    async def _clear_up(self, lease: int, ttl: float, is_left: asyncio.Event) -> None:
+        """Revoke a lease whose block could not, so that it keeps nobody waiting."""
+        await is_left.wait()
+        with suppress(ServiceError):  # The lease then runs out.
+            await self._insist(wire.Revoke(lease), bool, None, self.new_wait(ttl))
+
+    async def _insist(self, request: wire.Request, result: Any, tenure: Tenure | None, wait: _Wait) -> Any:
+        """Repeat an idempotent request through an outage, while `wait` and `tenure` last."""
+        while True:
+            try:
+                return await self.send(request, result, timeout=wait.answer_seconds)
+            except (NotLeader, OutcomeUnknown) as error:
+                if isinstance(error, ClusterReplaced) or not wait.next_seconds or (tenure and tenure.seconds_left <= 0):
+                    raise
+            await wait.pause()
 
     # For watches -----------------------------------------------------------------------------------------------------
+
+    def new_wait(self, timeout: float | None) -> _Wait:
+        """Begin a wait, which also ends when the connection is closed."""
+        return _Wait(timeout, self._closing)
 
     async def news(self, request: wire.AwaitChanges | wire.AwaitTurn, result: Any) -> Any:
         """Wait at a member, and return its news of the type `result`. Return None if the caller must poll."""
@@ -286,7 +324,8 @@ class AsyncStore:
         deadline = time.monotonic() + (timeout or math.inf)
         while True:
             try:
-                return msgspec.msgpack.decode(await call(encoded, timeout), type=result)
+                with urgency(isinstance(request, wire.Renew | wire.Revoke)):
+                    return msgspec.msgpack.decode(await call(encoded, timeout), type=result)
             except CommandFailed as error:
                 # The request is valid, so the store does not know its kind yet, and has changed nothing.
                 if error.kind != "ValidationError" and error.text != NO_STORE_YET:
@@ -323,7 +362,8 @@ class Watch:
     async def start(self) -> Watch:
         """Fix the revision at which the watch begins."""
         if self._reached is None:
-            latest = await self._store.send(wire.Advance(), int, timeout=_Wait(self._timeout).answer_seconds)
+            wait = self._store.new_wait(self._timeout)
+            latest = await self._store.send(wire.Advance(), int, timeout=wait.answer_seconds)
             if self._reached is None:  # Another task may have started it meanwhile.
                 self.revision = self._reached = latest if self.revision is None else self.revision
         return self
@@ -332,7 +372,7 @@ class Watch:
         return self
 
     async def __anext__(self) -> Change:
-        wait = _Wait(self._timeout)
+        wait = self._store.new_wait(self._timeout)
         await self.start()
         async with self._turn:
             while True:
@@ -355,6 +395,7 @@ class Watch:
         assert self._reached is not None
         store = self._store
         page = await store.news(wire.AwaitChanges(self._prefix, self._reached, wait.next_seconds), wire.Page)
+        wait.require_connection()
         if page is None or not page.changes:
             self._reached = reached = self._reached if page is None else page.reached
             query = wire.Changes(self._prefix, reached)
@@ -389,7 +430,8 @@ class Watch:
 class _Wait:
     """The time limits of one wait of up to `timeout` seconds, and the growing intervals between its polls."""
 
-    def __init__(self, timeout: float | None) -> None:
+    def __init__(self, timeout: float | None, closing: asyncio.Event) -> None:
+        self._closing = closing
         self._began_at = self._polled_at = time.monotonic()
         self._deadline = self._began_at + (math.inf if timeout is None else timeout)
         self._interval = FIRST_POLL_SECONDS
@@ -411,10 +453,16 @@ class _Wait:
         if time.monotonic() >= self._deadline:
             raise TimeoutError(reason)
 
+    def require_connection(self) -> None:
+        """Raise ServiceError if the connection has been closed."""
+        if self._closing.is_set():
+            raise ServiceError("the connection was closed during the wait")
+
     async def pause(self) -> None:
         """Sleep until the next poll is due. It is due already if a member has held the request."""
         await asyncio.sleep(max(0, min(self._polled_at + self._interval, self._deadline) - time.monotonic()))
         self._polled_at, self._interval = time.monotonic(), min(2 * self._interval, LAST_POLL_SECONDS)
+        self.require_connection()
 
 
 def _key(key: str) -> str:

@@ -60,10 +60,18 @@ class Method:
 
 
 def methods_of(kind: type) -> dict[str, Method]:
-    """Return the commands and queries of a class, by name."""
-    return {
+    """Return the commands and queries of a class, by name. Raises TypeError if one is not a plain method."""
+    methods = {
         name: Method(name, one) for name, one in inspect.getmembers(kind, inspect.isfunction) if hasattr(one, _MARK)
     }
+    for name, one in inspect.getmembers_static(kind):
+        parts = one, *[getattr(one, part, None) for part in ("__func__", "fget", "func")]
+        if name not in methods and any(_MARK in getattr(part, "__dict__", ()) for part in parts):
+            raise TypeError(
+                f"{kind.__name__}.{name} must be a plain method to be a command or query; remove its other decorator,"
+                " such as @cache"
+            )
+    return methods
 
 
 def is_service(kind: type) -> bool:

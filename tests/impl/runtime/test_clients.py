@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import asyncio
+import functools
 import pickle
 import random
 import sys
@@ -10,7 +11,8 @@ from pathlib import Path
 
 import msgspec
 import pytest
-from comitia.impl.runtime import Context, connect_async, coordination, errors
+from comitia.impl.runtime import Context, command, connect_async, coordination, errors, query, timers
+from comitia.impl.runtime.classes.methods import methods_of
 from comitia.impl.runtime.keyvalue import KeyValueStore
 from comitia.impl.runtime.table import Table
 
@@ -45,6 +47,52 @@ def test_forked_workers_lose_no_write(tmp_path, protocol):
                 assert await store.keys() == ["after", "before", "x", "y"]
 
     run(main)
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("protocol", ["raft", "pbft"])
+def test_a_renewal_passes_a_backlog_and_close_ends_a_watch(tmp_path, protocol):
+    async def main():
+        async with deployed(tmp_path, protocol, size=1, machine=KeyValueStore) as cluster:
+            async with connect_async(cluster.file, timeout=50) as store:
+                lease, changes = await store.grant(600), await store.watch("other")
+                puts = [asyncio.create_task(store.put("k", "")) for _ in range(5000)]
+                waiting = asyncio.create_task(changes.__anext__())
+                await asyncio.create_task(store.renew(lease))
+                assert not puts[-1000].done()
+                for put in puts[:-1]:
+                    put.cancel()
+                await puts[-1]
+            with pytest.raises(errors.ServiceError, match="closed"):
+                await waiting
+
+    run(main)
+
+
+@pytest.mark.slow
+def test_a_signed_read_sees_none_of_many_expired_leases(tmp_path, monkeypatch):
+    async def main():
+        async with (
+            deployed(tmp_path, "pbft", size=1, machine=KeyValueStore) as cluster,
+            connect_async(cluster.file, timeout=100) as store,
+        ):
+            leases = await asyncio.gather(*[store.grant(30) for _ in range(400)])
+            await asyncio.gather(*[store.put(str(lease), "", lease) for lease in leases])
+            monkeypatch.setattr(timers, "_now", lambda: 31)
+            async with connect_async(cluster.file, timeout=100) as reader:
+                assert await reader.keys() == []
+
+    monkeypatch.setattr(timers, "_now", lambda: 0)
+    run(main)
+
+
+@pytest.mark.parametrize(
+    ("outer", "inner"),
+    [(query, functools.cache), (functools.cache, query), (command, staticmethod), (property, query)],
+)
+def test_a_wrapped_method_is_not_ignored(outer, inner):
+    with pytest.raises(TypeError, match=r"Shop\.total must be a plain method"):
+        methods_of(type("Shop", (), {"total": outer(inner(lambda _self: 0))}))
 
 
 def test_errors_cross_process_boundaries():

@@ -198,6 +198,29 @@ class Promises:
         assert await self._seconds_of(block.__aexit__(GeneratorExit, GeneratorExit(), None)) < 1.1
         assert await self._seconds_of(store._service.close()) < 0.5
 
+    async def a_lock_passes_on_after_an_outage(self) -> None:
+        first, second = await self._store(), await self._store(3)
+        async with first.lock(LOCK, 60):
+            hasty = asyncio.ensure_future(second.lock(LOCK, 60, timeout=3).__aenter__())
+            await asyncio.sleep(1)
+            patient = asyncio.ensure_future((block := second.lock(LOCK, 60)).__aenter__())
+            await asyncio.sleep(1)
+            for host in self._hosts:
+                host.kill()
+            await self._seconds_of(hasty, NotLeader, OutcomeUnknown)
+            await asyncio.sleep(2)
+            await self._restart()
+        assert await self._seconds_of(patient) < 10
+        await block.__aexit__(None, None, None)
+
+    async def a_forked_process_holds_nothing(self) -> None:
+        async def holds() -> bool:
+            return store.holds(token)
+
+        store = await self._store()
+        async with store.lock(LOCK, 60) as token:
+            assert await holds() and not await self._loop.spawn(Process("c1"), holds())
+
     # Watches ---------------------------------------------------------------------------------------------------------
 
     async def a_shared_watch_gives_each_change_once(self) -> None:
