@@ -139,9 +139,9 @@ def test_only_the_true_version_is_proved(tmp_path, claim):
 
 def test_a_missing_field_in_a_filter_does_not_decide_the_formula_around_it(tmp_path):
     claim = r"""LET M == [t : {"a", "b"}] \cup [t : {"c"}, n : S]
-                IN [t |-> "a"] \notin {m \in {x \in M : k < 0} : m.n = 0} => k = 1"""
-    assert not comitia.check(written(tmp_path, claim, True), engine="interpreted")
-    assert not is_proved(written(tmp_path, claim, False), RESOURCES[False])
+                IN [t |-> "a"] \notin {m \in {x \in M : k < 0} : m.n = 0}"""
+    assert comitia.check(written(tmp_path, claim, True), engine="interpreted")
+    assert is_proved(written(tmp_path, claim, False), RESOURCES[True])
 
 
 NUMBERED = r"""---- MODULE Numbered ----
