@@ -144,6 +144,15 @@ def test_a_missing_field_in_a_filter_does_not_decide_the_formula_around_it(tmp_p
     assert is_proved(written(tmp_path, claim, False), RESOURCES[True])
 
 
+@pytest.mark.slow
+def test_a_proof_for_the_model_knows_the_type_of_a_recursive_result(tmp_path):
+    module = written(tmp_path, "TRUE", False)
+    text = module.read_text(encoding="utf-8").replace("Seq(Nat)", "Seq(Node)").replace(r"k \in Nat", r"k \in 0..Len(s)")
+    module.write_text(text.replace("s, k>>", r"k>> /\ s' = s \o Listed(A)"), encoding="utf-8")
+    proof = comitia.prove_inductive(module, "TypeOK", constants={"Node": "{a, b}"})
+    assert proof and not proof.bounds, proof.report
+
+
 NUMBERED = r"""---- MODULE Numbered ----
 EXTENDS Integers, FiniteSets
 CONSTANTS N, Faulty

@@ -45,16 +45,24 @@ def prove_for_model(load: Loader, bounds: Bounds, options: SolverOptions) -> Pro
 
 
 def prove_without_bounds(load: Loader, bounds: Bounds, options: SolverOptions) -> ProofResult | None:
-    """Run the prover for any size with all constants kept. Return None if it finds no proof."""
+    """Run the prover for any size for the model's constants. Return None if it finds no proof."""
     problem, claim = load(())
     if claim.assumed or problem.constant_init or options.is_expired:
         return None
+    from ..anysize.constants import model_values
+
+    names = (*problem.constants, *problem.overrides)
+    others = [name.name for name in names if not [*model_values(problem.resolve(name))]]
     try:
-        proof = _unbounded(problem, claim, [name.name for name in (*problem.constants, *problem.overrides)], options)
+        proof = _unbounded(problem, claim, [name.name for name in names], options)
+        if proof.answer is Answer.UNDECIDED and len(others) < len(names):
+            # The model is an instance of this proof, which can use quorums and the types of recursive results.
+            proof = _unbounded(problem, claim, others, options)
     except UnsupportedError:
         return None  # the caller reports the finite prover's obstacle
-    if proof.answer is not Answer.PROVED:
+    if proof.answer is not Answer.PROVED or proof.generality is None:
         return None
+    proof = replace(proof, generality=replace(proof.generality, generalised={}))
     proof = cross_checked(proof, problem, claim, load, bounds, options)
     if proof.generality is None:
         return proof
