@@ -4,7 +4,6 @@ from __future__ import annotations
 
 from collections.abc import Callable
 from dataclasses import dataclass, replace
-from typing import TYPE_CHECKING
 
 from ....model.problem import Problem
 from ....model.semantics import ir
@@ -13,12 +12,10 @@ from ..parts import is_inlinable
 from . import sequences, sets, terms, values
 from .constants import mentioned
 from .context import Argument, Context
+from .interface import Translation
 from .sums import ONE, addend
 from .terms import INT, Term, and_, arithmetic, eq, forall, implies, le, not_
 from .values import Set, Value, contains
-
-if TYPE_CHECKING:
-    from .translate import Translator
 
 EXACT = {
     "Functions": "Range IsInjective FoldFunction SumFunction SumFunctionOnSet",
@@ -45,7 +42,7 @@ def inlinable(problem: Problem, definition: ir.Definition) -> ir.Definition | No
 class Call:
     """A call whose arguments are not yet translated."""
 
-    translator: Translator
+    translator: Translation
     node: ir.Call | ir.Builtin
     context: Context
 

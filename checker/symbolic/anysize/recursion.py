@@ -15,7 +15,6 @@ from __future__ import annotations
 
 from collections.abc import Callable, Iterator, Sequence
 from dataclasses import dataclass, replace
-from typing import TYPE_CHECKING
 
 from ....model.semantics import ir
 from ....model.semantics.names import Name, referent
@@ -23,13 +22,11 @@ from ....model.source import Span
 from . import sequences, sets, terms, values
 from .constants import mentioned
 from .context import Argument, Context, Hook, Requirement
+from .interface import Translation
 from .shapes import Shape, Untranslatable, any_value, joined, shape_of
 from .sums import ONE, ZERO, addend
 from .terms import BOOL, FALSE, INT, TRUE, Term, and_, arithmetic, eq, exists, forall, implies, ite, le, not_, or_
 from .values import Branch, Set, Unknown, Value, contains, equal, for_all, for_some, tuple_of, unknown
-
-if TYPE_CHECKING:
-    from .translate import Translator
 
 MAX_WIDENINGS = 4
 """The most times that the shape of a result may grow."""
@@ -105,7 +102,7 @@ class _Defined:
 class Recursion:
     """Translates the recursive calls of one proof. The methods raise Untranslatable for any other kind of descent."""
 
-    def __init__(self, translator: Translator) -> None:
+    def __init__(self, translator: Translation) -> None:
         self._translator = translator
         self._depth = 0
         self._defined: dict[Name, dict[Term, _Defined]] = {}
@@ -145,7 +142,9 @@ class Recursion:
         translator = self._translator
         if any(bound.is_tuple for bound in function.bounds):
             raise Untranslatable
-        domains = {x: translator.set(bound.set, context) for bound in function.bounds for x in bound.locals}
+        domains = {
+            x: values.as_set(translator.value(bound.set, context)) for bound in function.bounds for x in bound.locals
+        }
 
         def domain(row: Row) -> Term:
             return and_(*map(contains, domains.values(), row))

@@ -1,0 +1,32 @@
+"""The part of the translator that the translations of recursion and of library operators call back."""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from contextlib import AbstractContextManager
+from typing import Protocol
+
+from ....model.problem import Problem
+from ....model.semantics import ir
+from ....model.source import Span
+from .context import Context
+from .counting import Counting
+from .terms import Term
+from .values import Unknown, Value
+
+
+class Translation(Protocol):
+    """See `translate.Translator`."""
+
+    problem: Problem
+    counting: Counting
+    parameters: set[Term]
+    chosen: list[Value]
+    follows: Callable[[Term], bool]
+
+    def value(self, expr: ir.Expr, context: Context, branches: bool = False) -> Value: ...
+    def apply(self, function: Value, argument: Value, span: Span, context: Context) -> Value: ...
+    def abstract(self, construct: str, expr: ir.Expr, context: Context) -> Unknown: ...
+    def add_axiom(self, formula: Term, *symbols: str) -> None: ...
+    def add_definition(self, formula: Term, source: Unknown) -> None: ...
+    def tentatively(self) -> AbstractContextManager[dict[str, Span]]: ...
