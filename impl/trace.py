@@ -123,7 +123,7 @@ def encode(value: Value) -> object:
             return value if abs(value) <= _MAX_EXACT else {"#bigint": str(value)}
         case list() | tuple():
             return [encode(item) for item in value]
-        case frozenset():
+        case frozenset() | set():
             return {"#set": sorted((encode(item) for item in value), key=_dump)}
         case Function():
             return {"#map": [[encode(key), encode(result)] for key, result in value.pairs]}

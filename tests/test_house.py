@@ -44,7 +44,7 @@ LAYERS = (
     ("checker/runs", "checker/conformance"),
     ("checker/symbolic",),
     ("checker/report",),
-    ("checker/histories", "checker/scenarios", "checker/interactive", "checker/mutation"),
+    ("checker/histories", "checker/scenarios", "checker/interactive", "checker/mutation", "checker/verify"),
     ("checker/api",),
     ("checker/commands", "model/comitia"),
     ("checker/start",),
@@ -78,8 +78,12 @@ IMPL_EXCEPTIONS = (
     ("impl/commands/simulation", "model/writing"),
     ("checker/commands/simulate", "impl/commands"),
     ("checker/commands/simulate", "impl/commands/simulation"),
+    ("checker/verify/hosts", "impl/trace"),
 )
-"""The only imports allowed between `impl` and the checker: for writing files, and for `simulate --html`."""
+"""The only imports allowed between `impl` and the checker: for files, `simulate --html` and trace events.
+
+Besides, checker/verify/cores runs the cores.
+"""
 
 ENTRY_POINTS = (
     "model/comitia/__main__",
@@ -93,6 +97,8 @@ ENTRY_POINTS = (
     "checker/commands/trying",
     "checker/compiled/toolchain/wheel",
     "checker/commands/validate",
+    "checker/commands/verify",
+    "checker/verify/api",
     "checker/commands/coverage",
     "checker/conformance/pytest_plugin",
     "checker/commands/check",
@@ -154,6 +160,8 @@ def layer_of(module):
 def may_import(module, imported):
     if imported in SOURCE_FOLDERS or (module, imported) in IMPL_EXCEPTIONS:
         return True
+    if is_in(module, "checker/verify/cores") and is_in(imported, "impl"):
+        return not is_in(imported, "impl/runtime", "impl/commands")
     ours, theirs = layer_of(module), layer_of(imported)
     return is_in(module, "impl") == is_in(imported, "impl") and (theirs[0] < ours[0] or theirs == ours)
 

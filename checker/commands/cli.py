@@ -48,6 +48,7 @@ SUBCOMMANDS = {
     "linearize": ".linearize:linearize",
     "scenarios": ".scenarios:scenarios",
     "validate": ".validate:validate",
+    "verify": ".verify:verify",
 }
 """For each subcommand, its module (relative to this package) and its name in that module."""
 

@@ -101,6 +101,8 @@ def run_data(run: ShownRun, options: DiagramOptions) -> Data:
 def _diagram_data(
     run: ShownRun, frames: Sequence[Frame], options: DiagramOptions, values: ValueTable, problems: list[str]
 ) -> Data | None:
+    if run.diagram is not None:
+        return run.diagram(values)
     description, program = Description(), None
     if run.problem is not None:
         variables = [variable.name for variable in run.problem.module.variables]

@@ -4,11 +4,12 @@ from __future__ import annotations
 
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass, field
-from typing import Literal
+from typing import Any, Literal
 
 from ...model.problem import Problem
 from ...model.source import Span
 from ...model.values import Value
+from .value_table import ValueTable
 
 MAX_FRAMES = 1_000
 """The page shows only this many states of a longer behaviour: the last ones."""
@@ -67,3 +68,5 @@ class ShownRun:
     explanation: str = ""
     marks: Sequence[Mark] = ()
     warnings: Sequence[str] = ()
+    diagram: Callable[[ValueTable], dict[str, Any] | None] | None = None
+    """Returns the data of the diagram, if the caller knows the messages. Otherwise they are inferred."""

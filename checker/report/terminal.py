@@ -49,14 +49,22 @@ INITIAL = "initial state"
 
 
 def print_result(
-    stream: TextIO, result: CheckResult, model: str, *, changes_only: bool = False, bug: str | None = None
+    stream: TextIO,
+    result: CheckResult,
+    model: str,
+    *,
+    changes_only: bool = False,
+    bug: str | None = None,
+    title: str | None = None,
 ) -> None:
     """Print the result of checking `model`. An error in the result is not printed, as it belongs on standard error.
 
-    With `changes_only`, each counterexample step shows the full values of the variables that changed.
+    With `changes_only`, each counterexample step shows the full values of the variables that changed. `title`
+    replaces the usual phrase for the verdict.
     """
     printer = Printer(stream)
-    printer.print(Text(f"{model}: {headline(result)}", style=VERDICT_STYLES.get(result.verdict, VIOLATION_STYLE)))
+    title = title or headline(result)
+    printer.print(Text(f"{model}: {title}", style=VERDICT_STYLES.get(result.verdict, VIOLATION_STYLE)))
     for bound in result.bounds:
         printer.print(f"  bound: {bound}")
     if bug is not None and result.violations:

@@ -25,11 +25,16 @@ if TYPE_CHECKING:
         sweep,
         validate,
     )
+    from .checker.verify.api import Byzantine, Context, Spec, System, verify  # pyright: ignore[reportMissingImports]
     from .model.diagnostics import SpecError  # pyright: ignore[reportMissingImports]
 
 __all__ = [
+    "Byzantine",
+    "Context",
     "Result",
+    "Spec",
     "SpecError",
+    "System",
     "check",
     "linearize",
     "load",
@@ -40,8 +45,11 @@ __all__ = [
     "simulate",
     "sweep",
     "validate",
+    "verify",
 ]
 __version__: str
+_HOMES = dict.fromkeys(("Byzantine", "Context", "Spec", "System", "verify"), ".checker.verify.api")
+_HOMES["SpecError"] = ".model.diagnostics"
 
 
 def __getattr__(name: str) -> object:
@@ -50,7 +58,7 @@ def __getattr__(name: str) -> object:
 
         return version(__name__)
     if name in __all__:
-        return getattr(import_module(".model.diagnostics" if name == "SpecError" else ".checker.api", __name__), name)
+        return getattr(import_module(_HOMES.get(name, ".checker.api"), __name__), name)
     raise AttributeError(f"module {__name__!r} has no attribute {name!r}")
 
 

@@ -15,6 +15,7 @@ from click.testing import CliRunner, Result
 from comitia.checker.commands.cli import main
 from comitia.checker.targets import catalog as catalog_module
 from comitia.checker.targets.catalog import catalog, find_target, proofs
+from comitia.checker.targets.code_models import code_models
 from comitia.checker.targets.loading import load_problem
 from comitia.model.diagnostics import InputError
 
@@ -253,7 +254,7 @@ def test_list() -> None:
     assert result.exit_code == 0
     lines = result.stdout.splitlines()
     assert lines[0].split() == ["MODEL", "VERDICT", "DISTINCT", "MODULE"]
-    assert len(lines) == 1 + len(catalog()) + len(proofs())
+    assert len(lines) == 1 + len(catalog()) + len(proofs()) + len(code_models())
 
 
 def test_list_loads_nothing_heavy() -> None:

@@ -68,7 +68,7 @@ def apply(mutant: Mutant) -> None:
 
     module = compile(ast.fix_missing_locations(Replace().visit(tree)), mutant.path, "exec", dont_inherit=True)
     place = (function.name, min(one.lineno for one in (function, *function.decorator_list)))
-    code = next(one for one in _code_objects(module) if (one.co_name, one.co_firstlineno) == place)
+    code = next(one for one in code_objects(module) if (one.co_name, one.co_firstlineno) == place)
     (target,) = (
         one
         for one in gc.get_objects()
@@ -79,11 +79,11 @@ def apply(mutant: Mutant) -> None:
     target.__code__ = code
 
 
-def _code_objects(code: CodeType) -> Iterator[CodeType]:
+def code_objects(code: CodeType) -> Iterator[CodeType]:
     for constant in code.co_consts:
         if isinstance(constant, CodeType):
             yield constant
-            yield from _code_objects(constant)
+            yield from code_objects(constant)
 
 
 def _sites(scope: ast.Module | ast.ClassDef) -> Iterator[tuple[ast.FunctionDef, ast.AST]]:

@@ -1,0 +1,74 @@
+"""`comitia verify`: model-checks Python nodes."""
+
+from __future__ import annotations
+
+import sys
+from contextlib import redirect_stdout
+from pathlib import Path
+
+import click
+
+from ..engine.interface import Interruption, Limits
+from ..engine.interrupts import STOP_REQUESTS, exit_code_of
+from ..report.progress import ProgressLine
+from .check_options import Amount
+from .output import STANDARD_OUTPUT, require_distinct, require_report, write_json
+from .page_options import html_option, write_page
+
+
+@click.command(short_help="Model-check Python code: search all interleavings of its nodes.")
+@click.argument("target")
+@click.option("--save", metavar="FILE", help="Write the counterexample's steps to FILE, for --replay.")
+@click.option("--replay", type=click.Path(path_type=Path), metavar="FILE", help="Take saved steps, and do not search.")
+@click.option("--json", "json_file", metavar="FILE|-", help="Write the result as JSON. With `-`, print only that.")
+@html_option
+@click.option("--max-states", type=click.IntRange(min=1), metavar="N", help="Stop soon after N distinct states.")
+@click.option("--max-depth", type=click.IntRange(min=1), metavar="N", help="Do not explore states deeper than N.")
+@click.option("--stop-after", type=Amount(min=0, min_open=True), metavar="SECONDS", help="Stop after this time.")
+@click.pass_context
+def verify(
+    ctx: click.Context,
+    target: str,
+    save: str | None,
+    replay: Path | None,
+    json_file: str | None,
+    html_file: str | None,
+    max_states: int | None,
+    max_depth: int | None,
+    stop_after: float | None,
+) -> None:
+    """Search all states of TARGET: MODULE:NAME or FILE.py:NAME of a comitia.System, or a bundled model such as `raft`.
+
+    The exit code is 0 for a pass, 12 for a false invariant, 13 for a step that the spec refuses, 14 for an exception,
+    10 for a "sometimes" property that is never true, 3 at a limit, and 75 for code that cannot be searched.
+    """
+    from ..verify.verification import Verification
+
+    if replay is not None and (save or max_states or max_depth):
+        raise click.UsageError("--replay cannot be used with --save, --max-states or --max-depth")
+    if save == STANDARD_OUTPUT:
+        raise click.UsageError("--save needs the name of a file")
+    require_distinct([save, json_file, html_file])
+    for output in (save, json_file, html_file):
+        require_report(output, [] if replay is None else [replay], None, has_any_name=True)
+    progress, code = ProgressLine(sys.stderr), None
+    with redirect_stdout(sys.stderr if json_file == STANDARD_OUTPUT else sys.stdout):
+        verification = Verification(target)
+        try:
+            with STOP_REQUESTS.stopping(Interruption(), stop_after):
+                verification.run(Limits(max_states, max_depth), replay, progress.progress)
+        except KeyboardInterrupt as interrupt:
+            code = exit_code_of(interrupt)
+        finally:
+            progress.clear()
+    if json_file != STANDARD_OUTPUT:
+        verification.print(sys.stdout)
+    for warning in verification.result.warnings:
+        click.echo(f"warning: {warning}", err=True)
+    if save is not None and verification.steps is not None:
+        write_json(save, verification.steps)
+    if json_file is not None:
+        write_json(json_file, verification.json())
+    if html_file is not None:
+        write_page(html_file, [verification.page()])
+    ctx.exit(code or verification.result.exit_code)

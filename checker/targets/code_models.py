@@ -1,0 +1,65 @@
+"""Lists the bundled models of `comitia verify`, which `specs/PROTOCOL/code.toml` describes."""
+
+from __future__ import annotations
+
+import math
+import tomllib
+from collections.abc import Mapping, Sequence
+from dataclasses import dataclass, field
+from functools import cache
+from typing import Any
+
+from .catalog import specs_folder
+
+
+@dataclass(frozen=True, kw_only=True)
+class CodeModel:
+    """A model of a core. It must pass, with `distinct` states. Each letter in a string of nodes names one."""
+
+    name: str
+    distinct: int
+    default: bool = False
+    nodes: str = "abc"
+    members: str | None = None
+    """Raft's first membership, as `VOTERS/LEARNERS`. By default all nodes vote."""
+    settings: Mapping[str, Any] = field(default_factory=dict)
+    """The core's configuration."""
+    requests: Mapping[str, str] = field(default_factory=dict)
+    """The nodes that may take each request. Its first word names a method `_ask_WORD` of the node."""
+    timers: str | None = None
+    """The nodes whose timers run; by default all."""
+    timeouts: Mapping[str, float] = field(default_factory=dict)
+    """How often each timer may expire after the prefix; by default never."""
+    epochs: float = math.inf
+    """The highest term, view or round."""
+    slots: int = 1
+    """The number of sequence numbers or heights that Tendermint decides, and that a Byzantine member uses."""
+    faulty: str = ""
+    forgeries: float = math.inf
+    forged_kinds: Sequence[str] = ()
+    forged_views: Sequence[int] = (0,)
+    has_spec: bool = True
+    applied: Mapping[str, int] = field(default_factory=dict)
+    """The number of entries that each of some nodes must have applied in some state."""
+    bounds: Mapping[str, Any] = field(default_factory=dict)
+    prefix: Sequence[str] = ()
+    paused: str = ""
+    """These two, and the entries of `bounds`, are fields of `System`."""
+
+    @property
+    def protocol(self) -> str:
+        return self.name.partition("/")[0]
+
+    @property
+    def commands(self) -> list[bytes]:
+        return [text.split()[1].encode() for text in self.requests if text.startswith("write ")]
+
+
+@cache
+def code_models() -> tuple[CodeModel, ...]:
+    """Return all models, ordered by protocol and then as in their file."""
+    return tuple(
+        CodeModel(**entry | {"name": f"{path.parent.name}/{entry['name']}"})
+        for path in sorted(specs_folder().glob("*/code.toml"))
+        for entry in tomllib.loads(path.read_text(encoding="utf-8"))["model"]
+    )

@@ -1,0 +1,67 @@
+"""The eight cores as systems. They use the same interface as anybody's protocol."""
+
+from __future__ import annotations
+
+from dataclasses import replace
+from operator import methodcaller
+from typing import Any
+
+from ...targets.catalog import specs_folder
+from ...targets.code_models import CodeModel
+from ..system import Byzantine, Spec, System
+from .agreement import HotStuffNode, TendermintNode
+from .node import CoreNode, Ledger, agreement, read_is_answered, reads_are_current
+from .pbft import PbftNode
+from .raft import RaftNode
+from .replication import EPaxosNode, MultiPaxosNode, PaxosNode, ZabNode
+
+NODES: dict[str, type[CoreNode]] = {
+    "raft": RaftNode,
+    "paxos": PaxosNode,
+    "multipaxos": MultiPaxosNode,
+    "zab": ZabNode,
+    "epaxos": EPaxosNode,
+    "pbft": PbftNode,
+    "tendermint": TendermintNode,
+    "hotstuff": HotStuffNode,
+}
+CLOCKS = "a timer may expire at any time; clocks, back-offs, rate limits and statistics are reset after each step"
+
+
+def system_of(model: CodeModel) -> System:
+    """Build the system of a bundled model."""
+    base = NODES[model.protocol]
+    kind: Any = type(base.__name__, (base,), {"model": model})
+    header = kind.header()
+
+    def entries_are_applied(nodes: dict[str, CoreNode]) -> bool:
+        return all(len(nodes[name].machine.applied) >= count for name, count in model.applied.items())
+
+    constraints = {}
+    if isinstance(model.epochs, int):
+        constraints[f"no {kind.EPOCH} above {model.epochs}"] = lambda node: node.epoch <= model.epochs
+    notes = [f"timers run at {', '.join(model.timers)}"] if model.timers else []
+    notes += [f"{name} = {value}" for name, value in model.settings.items()]
+    notes += [f"`{text}` at {' or '.join(names)}" for text, names in model.requests.items() if names]
+    system = System(
+        nodes=dict.fromkeys((name for name in model.nodes if name not in model.faulty), kind),
+        invariants=[agreement, reads_are_current, *kind.INVARIANTS],
+        sometimes=[entries_are_applied] * bool(model.applied) + [read_is_answered] * ("read" in model.requests),
+        history=Ledger,
+        requests=[(text, list(names)) for text, names in model.requests.items() if names],
+        timeouts={**dict.fromkeys(kind.TIMERS, 0), **model.timeouts},
+        constraints=constraints,
+        abstractions={CLOCKS: methodcaller("forget_time"), **kind.ABSTRACTIONS},
+        prefix=model.prefix,
+        paused=list(model.paused),
+        spec=Spec(specs_folder() / model.protocol / f"{header.spec}.tla", header.constants) if model.has_spec else None,
+        show=methodcaller("summary"),
+        trusted=True,
+        notes=["; ".join(notes)] if notes else [],
+        **model.bounds,
+    )
+    if not model.forged_kinds:
+        return system
+    forged = f"forged: {', '.join(model.forged_kinds)}, of {kind.EPOCH}s {list(model.forged_views)}"
+    byzantine = Byzantine([model.faulty], kind.FORGER(model, kind.config()), model.forgeries)
+    return replace(system, byzantine=byzantine, notes=[*system.notes, f"{forged}, up to slot {model.slots}"])

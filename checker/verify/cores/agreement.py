@@ -1,0 +1,134 @@
+"""The cores of Tendermint and HotStuff as nodes. A correct replica proposes its own name."""
+
+from __future__ import annotations
+
+from abc import abstractmethod
+from typing import Any, ClassVar
+
+from ....impl import hotstuff, tendermint
+from ....impl.hotstuff import tracing as hotstuff_tracing
+from ....impl.simulator.adapters import AgreementAdapter
+from ....impl.tendermint import tracing as tendermint_tracing
+from ....impl.trace import Header
+from ..hosts import Context
+from .forging import HotStuffForger, TendermintForger, keys_of
+from .node import NEVER, ORDER_OF_VOTES, CoreNode, Machine, Uncounted, sort_keys, trace
+
+
+class _Application(Machine):
+    def __init__(self, name: str, heights: int) -> None:
+        super().__init__()
+        self._name, self._heights = name, heights
+
+    def has_work(self) -> bool:
+        return len(self.applied) < self._heights
+
+    def propose(self, height: int) -> bytes:
+        return self._name.encode()
+
+    def validate(self, height: int, value: bytes) -> bool:
+        return True
+
+    def decide(self, height: int, value: bytes) -> None:
+        self.execute(value)
+        assert height == len(self.applied), "values are decided out of order"
+
+
+class AgreementNode(CoreNode):
+    ADAPTER = AgreementAdapter
+    CORE: ClassVar[Any]
+    TRACING: ClassVar[Any]
+
+    @classmethod
+    @abstractmethod
+    def config(cls) -> Any:
+        """Return the configuration of the model's cluster."""
+
+    def boot(self, ctx: Context, disk: Any) -> None:
+        self.machine = _Application(ctx.name, self.model.slots)
+        self.machine.applied = () if disk is None else tuple(decision.value for decision in disk.decisions)
+        self.core = self.CORE(ctx.name, self.config(), keys_of(ctx.name), self.machine, disk)
+        self.position = self.core.position
+        if disk is None:
+            ctx.save(self.core.durable_state())
+        else:
+            trace(ctx, [self.TRACING.restart_event(ctx.name, self.position)])
+        self.drive(ctx, lambda adapter: adapter.carry_out(self.core.got_work()))
+
+    def observe(self, ctx: Context, effects: Any, message: object) -> None:
+        accused = {evidence.first.sender for evidence in effects.evidence}
+        assert accused <= {self.model.faulty}, "a correct replica is accused"
+        self.position = self.core.position
+        if effects.decided is not None:
+            ctx.record(("applied", (*self.machine.applied, effects.decided.value)))
+
+    def forget_time(self) -> None:
+        self.core._ticks, self.core.refusals = 0, Uncounted()
+        self.core._answered.clear()
+
+    def status(self) -> dict[str, object]:
+        return {"position": self.position}
+
+
+def _sort_votes(node: TendermintNode) -> None:
+    sort_keys(*(table for table in vars(node.core._ballots).values() if isinstance(table, dict)))
+
+
+class TendermintNode(AgreementNode):
+    CORE, TRACING, EPOCH, FORGER = tendermint.TendermintCore, tendermint_tracing, "round", TendermintForger
+    TIMERS = "propose", "prevote", "precommit", "heartbeat"
+    ABSTRACTIONS = {ORDER_OF_VOTES: _sort_votes}  # noqa: RUF012
+
+    @classmethod
+    def config(cls) -> tendermint.Config:
+        return tendermint.Config(tuple(cls.model.nodes), status_ticks=NEVER)
+
+    @classmethod
+    def header(cls) -> Header:
+        return tendermint_tracing.make_header(cls.config(), cls.model.faulty, ())
+
+    @property
+    def epoch(self) -> int:
+        return self.position.round
+
+    def expire(self, ctx: Context, timer: str) -> None:
+        clock = {"propose": "round", "heartbeat": "height"}.get(timer, timer)
+        setattr(self.core, f"_{clock}_ticks", NEVER - 1)
+
+    def observe(self, ctx: Context, effects: Any, message: object) -> None:
+        trace(ctx, tendermint_tracing.derive_events(ctx.name, self.position, effects, self.core.position))
+        super().observe(ctx, effects, message)
+
+    def forget_time(self) -> None:
+        core = self.core
+        core._height_ticks = core._round_ticks = core._prevote_ticks = core._precommit_ticks = 0
+        core._reported.clear()
+        super().forget_time()
+
+
+class HotStuffNode(AgreementNode):
+    CORE, TRACING, EPOCH, FORGER = hotstuff.HotStuffCore, hotstuff_tracing, "view", HotStuffForger
+
+    @classmethod
+    def config(cls) -> hotstuff.Config:
+        return hotstuff.Config(tuple(cls.model.nodes), view_ticks=NEVER)
+
+    @classmethod
+    def header(cls) -> Header:
+        return hotstuff_tracing.make_header(cls.config(), cls.model.faulty)
+
+    @property
+    def epoch(self) -> int:
+        return self.position.view
+
+    def expire(self, ctx: Context, timer: str) -> None:
+        # Shortly before its timeout, a replica fetches missing blocks, and a leader stops waiting for them.
+        self.core._view_ticks = self.core._timeout_ticks - (1 if timer == "timeout" else 2)
+
+    def observe(self, ctx: Context, effects: Any, message: object) -> None:
+        trace(ctx, hotstuff_tracing.derive_events(ctx.name, effects))
+        super().observe(ctx, effects, message)
+
+    def forget_time(self) -> None:
+        self.core._view_ticks = self.core._missing_ticks = self.core._recent_attempts = 0
+        super().forget_time()

@@ -1,0 +1,223 @@
+"""Assembles the messages of a Byzantine member from its own key and the signatures that it has seen.
+
+Each kind of message in a model's `forged_kinds` is a method. Besides valid messages, it yields those that lack a
+signature, have a false one, or combine true ones wrongly.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Iterator, Sequence
+from dataclasses import dataclass, fields, is_dataclass, replace
+from functools import cache
+from itertools import combinations, product
+from typing import Any
+
+from ....impl.agreement.certificates import Certificate, signed_votes
+from ....impl.common.encoding import digest_of
+from ....impl.hotstuff import messages as hotstuff
+from ....impl.pbft import messages as pbft
+from ....impl.pbft.view_change import make_plan, make_pre_prepares
+from ....impl.quorum import byzantine_quorum
+from ....impl.signing import Authentication, Scheme, Signed, SymmetricKeyring, Votes, make_votes
+from ....impl.tendermint import messages as tendermint
+from ...targets.code_models import CodeModel
+
+VALUES = b"p", b"q"
+"""The values that a faulty proposer of Tendermint or HotStuff chooses from."""
+
+
+@dataclass(frozen=True)
+class _Secrets:
+    """Gives each member its name as its secret."""
+
+    def __getitem__(self, member: str) -> bytes:
+        return member.encode()
+
+    get = __getitem__
+
+
+def keys_of(member: str) -> Any:
+    secrets: Any = _Secrets()
+    return Authentication(SymmetricKeyring(member, secrets), Scheme.SIGNATURES, "model")
+
+
+@cache
+def request_of(command: bytes) -> Signed[pbft.Request]:
+    """Return the only request of the PBFT client that is named after its command."""
+    return keys_of(command.decode()).sign(pbft.Request(1, command.decode(), command))
+
+
+class Forger:
+    """The function `forge` of a model. `READS` has the types of statements that go into other messages."""
+
+    READS: tuple[type, ...]
+
+    def __init__(self, model: CodeModel, config: Any) -> None:
+        self.model, self.config, self.keys = model, config, keys_of(model.faulty)
+        self.quorum = byzantine_quorum(len(model.nodes))
+        self.sign = cache(self.keys.sign)
+        self.known: list[Signed[Any]] = []
+        self._signed_in, self._forged = cache(self._find_signed), cache(self._forge)
+        self._interned: dict[object, object] = {}
+
+    def __call__(self, member: str, seen: Sequence[object]) -> list[object]:
+        return self._forged(frozenset().union(*map(self._signed_in, seen)))
+
+    def _find_signed(self, value: Any) -> frozenset[Signed[Any]]:
+        if isinstance(value, Certificate):
+            value = tuple(signed_votes(self.config, value).values())
+        parts = [getattr(value, one.name) for one in fields(value)] if is_dataclass(value) else value
+        is_news = isinstance(value, Signed) and value.sender != self.model.faulty
+        found = frozenset([value] if is_news and isinstance(value.content, self.READS) else [])
+        return found.union(*map(self._signed_in, parts if isinstance(parts, list | tuple) else ()))
+
+    def _forge(self, known: frozenset[Signed[Any]]) -> list[object]:
+        self.known = sorted(known, key=lambda one: (one.sender, repr(one.proof)))
+        kinds = (getattr(self, kind)(view) for kind in self.model.forged_kinds for view in self.model.forged_views)
+        return [self._interned.setdefault(one, one) for messages in kinds for one in messages]
+
+    def said(self, kind: type) -> list[Signed[Any]]:
+        """Return the statements of one type that correct members have signed."""
+        return [one for one in self.known if isinstance(one.content, kind)]
+
+    def signatures(self, statement: object) -> dict[str, bytes]:
+        signed: list[Any] = [*(one for one in self.known if one.content == statement), self.sign(statement)]
+        return {one.sender: one.proof.value for one in signed}
+
+    def claims(self, statement: object) -> list[Signed[Any]]:
+        """Return a statement under the member's own name, and under that of the last correct member."""
+        other = max(set(self.model.nodes) - {self.model.faulty})
+        return [self.sign(statement), replace(self.sign(statement), sender=other)]
+
+    def vote_sets(self, statement: object, needed: int) -> Iterator[Votes]:
+        """Yield every set of `needed` signatures. If there are too few, yield those, and add false ones too."""
+        signatures = self.signatures(statement)
+        for signers in combinations(signatures, min(needed, len(signatures))):
+            yield make_votes(self.config, {signer: signatures[signer] for signer in signers})
+        if len(signatures) < needed:
+            yield make_votes(self.config, dict.fromkeys(self.model.nodes[-needed:], b"false") | signatures)
+
+    def certified(self, statements: Iterable[Any]) -> list[Certificate[Any]]:
+        """Return certificates for the statements that a correct member has signed too."""
+        supported = (one for one in statements if len(self.signatures(one)) > 1)
+        return [Certificate(one, votes) for one in supported for votes in self.vote_sets(one, self.quorum)]
+
+
+class PbftForger(Forger):
+    READS = pbft.PrePrepare, pbft.Prepare, pbft.ViewChange, pbft.Checkpoint
+
+    def _batches(self) -> list[pbft.Batch]:
+        return [(request_of(command),) for command in self.model.commands]
+
+    def _places(self, view: int) -> Iterable[tuple[int, int, bytes]]:
+        return product([view], range(1, self.model.slots + 1), map(digest_of, self._batches()))
+
+    def proposals(self, view: int) -> Iterator[object]:
+        unsigned = tuple(replace(one, content=replace(one.content, timestamp=2)) for one in self._batches()[0])
+        for place, batch in product(self._places(view), self._batches()):
+            yield from (pbft.Proposal(claim, batch) for claim in self.claims(pbft.PrePrepare(*place)))
+        yield pbft.Proposal(self.sign(pbft.PrePrepare(view, 1, digest_of(unsigned))), unsigned)
+
+    def votes(self, view: int) -> Iterator[object]:
+        for place, kind in product(self._places(view), (pbft.Prepare, pbft.Commit)):
+            yield from self.claims(kind(*place))
+
+    def batches(self, _view: int) -> Iterator[object]:
+        return (pbft.BatchBody(slot + 1, batch) for slot in range(self.model.slots) for batch in self._batches())
+
+    def _stable(self, statements: Iterable[pbft.Checkpoint]) -> list[pbft.CheckpointCertificate]:
+        return [
+            pbft.CheckpointCertificate(one.sequence, one.digest, votes)
+            for one in dict.fromkeys(statements)
+            for votes in self.vote_sets(one, self.quorum)
+        ]
+
+    def checkpoints(self, _view: int) -> Iterator[object]:
+        false = pbft.ReplicaState(self.config.checkpoint_interval, b"false\n", ())
+        statements = [one.content for one in self.said(pbft.Checkpoint)]
+        statements.append(pbft.Checkpoint(false.sequence, digest_of(false)))
+        yield from map(self.sign, statements)
+        for certificate in self._stable(statements):
+            yield from (pbft.StableCheckpoint(certificate), pbft.StateBody(certificate, false))
+
+    def view_changes(self, view: int) -> Iterator[Signed[pbft.ViewChange]]:
+        yield from self.claims(pbft.ViewChange(view, pbft.GENESIS, ()))
+        for stable in self._stable(one.content for one in self.said(pbft.Checkpoint)):
+            yield self.sign(pbft.ViewChange(view, stable, ()))
+        for earlier in sorted({one.content.view for one in self.said(pbft.Prepare)}):
+            for place in self._places(earlier):
+                proposed = self.signatures(pbft.PrePrepare(*place)).get(self.config.primary(earlier), b"false")
+                for votes in self.vote_sets(pbft.Prepare(*place), self.quorum - 1):
+                    certificate = pbft.PreparedCertificate(*place, proposed, votes)
+                    yield self.sign(pbft.ViewChange(view, pbft.GENESIS, (certificate,)))
+
+    def new_views(self, view: int) -> Iterator[object]:
+        others = [one for one in self.said(pbft.ViewChange) if one.content.view in self.model.forged_views]
+        own = list(self.view_changes(view))
+        sets = [(*some, one) for some in combinations(others, self.quorum - 1) for one in own]
+        sets += [(*some, *own[:1] * copies) for some in combinations(others, self.quorum - 2) for copies in (1, 2)]
+        for changes in (*sets, *combinations(others, self.quorum)):
+            orders = [make_plan(one.content for one in changes).digests]
+            if all(one.content.view == view for one in changes):
+                orders += [(), *((place[1:],) for place in self._places(view))]
+            for order in dict.fromkeys(orders):
+                yield self.sign(pbft.NewView(view, changes, make_pre_prepares(self.keys, view, order)))
+
+
+class TendermintForger(Forger):
+    READS = tendermint.Prevote, tendermint.Precommit
+
+    def _values(self) -> list[bytes]:
+        proposers = {self.config.proposer(1, round_) for round_ in range(max(self.model.forged_views) + 1)}
+        own = VALUES if self.model.faulty in proposers else VALUES[:1]
+        return [*own, *(name.encode() for name in sorted(proposers - {self.model.faulty}))]
+
+    def votes(self, round_: int) -> Iterator[object]:
+        for kind, digest in product(self.READS, [None, *map(digest_of, self._values())]):
+            yield from self.claims(kind(1, round_, digest))
+
+    def proposals(self, round_: int) -> Iterator[object]:
+        earlier = product(range(round_), map(digest_of, self._values()))
+        polkas = [None, *self.certified(tendermint.Prevote(1, *pair) for pair in earlier)]
+        for value, proof_round, polka in product(self._values(), range(tendermint.NEW, round_), polkas):
+            propose = tendermint.Propose(1, round_, digest_of(value), proof_round)
+            yield tendermint.Proposal(self.sign(propose), value, polka)
+
+    def certificates(self, round_: int) -> Iterator[object]:
+        statements = (kind(1, round_, digest_of(value)) for kind in self.READS for value in self._values())
+        return (tendermint.Certified(*pair) for pair in product(self.certified(statements), self._values()))
+
+
+class HotStuffForger(Forger):
+    READS = hotstuff.Header, hotstuff.Vote, hotstuff.Timeout
+
+    def _headers(self, view: int) -> list[hotstuff.Header]:
+        if self.config.leader(view) == self.model.faulty:
+            return list(dict.fromkeys(one.header.content for one in self.proposals(view)))
+        return [one.content for one in self.said(hotstuff.Header) if one.content.view == view]
+
+    def _parents(self, view: int) -> Iterator[tuple[int, Certificate[Any]]]:
+        """Yield the height and a certificate of each block before `view`."""
+        yield 0, hotstuff.GENESIS_CERTIFICATE
+        for header in (one for earlier in range(1, view) for one in self._headers(earlier)):
+            yield from ((header.height, one) for one in self.certified([_vote_for(header)]))
+
+    def votes(self, view: int) -> Iterator[object]:
+        return (claim for header in self._headers(view) for claim in self.claims(_vote_for(header)))
+
+    def certificates(self, view: int) -> list[Certificate[Any]]:
+        return self.certified([hotstuff.Timeout(view), *map(_vote_for, self._headers(view))]) if view else []
+
+    def proposals(self, view: int) -> Iterator[hotstuff.Proposal]:
+        for (height, justify), value in product(self._parents(view), VALUES):
+            header = self.sign(hotstuff.Header(view, height + 1, justify.vote.block, digest_of(value)))
+            entries = [] if justify.vote.view == view - 1 else self.certificates(view - 1)
+            yield from (hotstuff.Proposal(header, value, justify, entry) for entry in (None, *entries))
+
+    def new_views(self, view: int) -> Iterator[object]:
+        for (_, high), entry in product(self._parents(view), [None, *self.certificates(view - 1)]):
+            yield hotstuff.NewView(self.sign(hotstuff.Timeout(view)), high, None, entry)
+
+
+def _vote_for(header: hotstuff.Header) -> hotstuff.Vote:
+    return hotstuff.Vote(header.view, hotstuff.PREPARE, digest_of(header))

@@ -1,0 +1,191 @@
+"""The part of a node that all cores share: the state machine, the order of effects, and the common properties."""
+
+from __future__ import annotations
+
+from abc import ABC, abstractmethod
+from collections.abc import Callable, Iterable, Mapping
+from dataclasses import dataclass
+from typing import Any, ClassVar
+
+from ....impl.common.transfers import RetryTimer
+from ....impl.simulator.adapters import Adapter
+from ....impl.trace import Event, Header
+from ...targets.code_models import CodeModel
+from ..hosts import Context
+
+NEVER = 1000
+"""The length of every timeout, in ticks. To let a timer expire, a node moves it to its end and gives one tick."""
+ORDER_OF_VOTES = "a replica forgets the order in which votes have arrived"
+
+
+@dataclass(frozen=True)
+class Uncounted:
+    """Replaces a core's statistics."""
+
+    def __getitem__(self, key: object) -> int:
+        return 0
+
+    def __setitem__(self, key: object, count: int) -> None:
+        """Store nothing."""
+
+
+def sort_keys(*tables: dict[Any, Any]) -> None:
+    """Sort dictionaries in place, and those among their values."""
+    for table in tables:
+        for key in sorted(table, key=repr):
+            table[key] = table.pop(key)
+        sort_keys(*(value for value in table.values() if isinstance(value, dict)))
+
+
+def never() -> int:
+    return NEVER
+
+
+def rewound(timer: RetryTimer, now: int) -> RetryTimer:
+    """Return a timer for a clock at 0. If `timer` is running, it expires at the next tick."""
+    new = RetryTimer()
+    new._due_at = int(not timer.is_due(now))
+    return new
+
+
+class Machine:
+    """A state machine that remembers its commands."""
+
+    def __init__(self) -> None:
+        self.applied: tuple[bytes, ...] = ()
+
+    def execute(self, command: bytes) -> bytes:
+        self.applied += (command,)
+        return b"%d" % len(self.applied)
+
+    def save(self) -> bytes:
+        return b"".join(command + b"\n" for command in self.applied)
+
+    def load(self, state: bytes) -> None:
+        self.applied = tuple(state.splitlines())
+
+
+class Ledger:
+    """The history: the longest sequences that nodes have applied, and the length that each open read must see."""
+
+    def __init__(self) -> None:
+        self.applied: set[tuple[bytes, ...]] = {()}
+        self.reads: dict[str, int] = {}
+        self.lags: set[int] = set()
+
+    def on_record(self, node: str, event: tuple[Any, ...]) -> None:
+        match event:
+            case "applied", new:
+                if not any(old[: len(new)] == new for old in self.applied):
+                    self.applied = {new, *(old for old in self.applied if new[: len(old)] != old)}
+            case "asked", read:
+                self.reads[read] = max(map(len, self.applied))
+            case "answered", read, length:
+                self.lags.add(max(0, self.reads.pop(read) - length))
+
+
+def agreement(history: Ledger) -> bool:
+    return len(history.applied) == 1
+
+
+def reads_are_current(history: Ledger) -> bool:
+    return not any(history.lags)
+
+
+def read_is_answered(history: Ledger) -> bool:
+    return bool(history.lags)
+
+
+class CoreNode(ABC):
+    """A core with its state machine. Each model has a subclass that sets `model`."""
+
+    model: ClassVar[CodeModel]
+    ADAPTER: ClassVar[Callable[..., Adapter[Any, Any]]]
+    TIMERS: ClassVar[tuple[str, ...]] = ("timeout", "heartbeat")
+    INVARIANTS: ClassVar[tuple[Callable[..., bool], ...]] = ()
+    ABSTRACTIONS: ClassVar[Mapping[str, Callable[[Any], None]]] = {}
+    core: Any
+    machine: Any
+
+    @classmethod
+    @abstractmethod
+    def header(cls) -> Header:
+        """Return the header of the core's traces, which names the specification and its constants."""
+
+    @abstractmethod
+    def boot(self, ctx: Context, disk: Any) -> None:
+        """Create the core and the state machine. At the first start `disk` is None, and an empty one must be saved."""
+
+    @abstractmethod
+    def expire(self, ctx: Context, timer: str) -> None:
+        """Make a timer expire at the next tick."""
+
+    @abstractmethod
+    def observe(self, ctx: Context, effects: Any, message: object) -> None:
+        """Trace and apply effects that are durable. `message` is the one that the step has received, if any."""
+
+    @abstractmethod
+    def forget_time(self) -> None:
+        """Reset the clocks and counters, which would make every state a new one."""
+
+    @abstractmethod
+    def status(self) -> dict[str, object]:
+        """Return the part of the core's state that reports show."""
+
+    def summary(self) -> dict[str, object]:
+        return {**self.status(), "applied": self.machine.applied} if hasattr(self, "core") else {}
+
+    def on_start(self, ctx: Context) -> None:
+        self.boot(ctx, ctx.saved)
+        for timer in self.TIMERS if ctx.name in (self.model.timers or ctx.name) else ():
+            ctx.set_timer(timer)
+
+    def on_message(self, ctx: Context, sender: str, message: object) -> None:
+        self.drive(ctx, lambda adapter: adapter.receive(message), message)
+
+    def on_timer(self, ctx: Context, timer: str) -> None:
+        ctx.set_timer(timer)
+        self.expire(ctx, timer)
+        self.drive(ctx, lambda adapter: adapter.tick())
+
+    def on_request(self, ctx: Context, request: str) -> None:
+        verb, *words = request.split()
+        getattr(self, f"_ask_{verb}")(ctx, *words)
+
+    def drive(self, ctx: Context, give: Callable[[Any], Any], message: object = None) -> Any:
+        """Call `give` with an adapter, and pass on the effects in the order of the driver's contract."""
+        outbox: list[tuple[str, object]] = []
+
+        def carry_out(effects: Any) -> None:
+            del outbox[: self.before_write(ctx, effects)]
+            if effects.persist is not None:
+                ctx.save(adapter.disk)
+            self.observe(ctx, effects, message)
+            while outbox:
+                self.post(ctx, *outbox.pop(0))
+
+        adapter = type(self).ADAPTER(self.core, ctx.saved, lambda *pair: outbox.append(pair), carry_out, self.machine)
+        effects = give(adapter)
+        del adapter.observe  # Without this cycle, the copy of the node is freed at once.
+        return effects
+
+    def before_write(self, ctx: Context, effects: Any) -> int:
+        """Carry out the effects that need not wait for the disk. Return the number of messages among them."""
+        return 0
+
+    def post(self, ctx: Context, dest: str, message: object) -> None:
+        """Send a message, unless it is for a client or a silent member, which are not part of the system."""
+        if dest in self.model.nodes and (dest != self.model.faulty or self.model.forged_kinds):
+            ctx.send(dest, message)
+
+    def report(self, ctx: Context, has_applied: object, reads: Iterable[object] = ()) -> None:
+        """Tell the history about the state machine, and about the reads that it has answered."""
+        if has_applied:
+            ctx.record(("applied", self.machine.applied))
+        for read in reads:
+            ctx.record(("answered", read, len(self.machine.applied)))
+
+
+def trace(ctx: Context, events: Iterable[Event]) -> None:
+    for event in events:
+        ctx.trace(event.action, event.args, event.observations, event.node)

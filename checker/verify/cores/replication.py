@@ -1,0 +1,120 @@
+"""The cores of Paxos, Multi-Paxos, Zab and EPaxos as nodes. They differ only in their timers."""
+
+from __future__ import annotations
+
+from typing import Any
+
+from ....impl.common.transfers import CatchUp
+from ....impl.epaxos.timers import Timers
+from ....impl.protocols import find_protocol
+from ....impl.replication import Compaction, Effects, Input, Proposal, Read
+from ....impl.simulator.adapters import ReplicationAdapter
+from ....impl.trace import Header
+from ..hosts import Context
+from .node import NEVER, CoreNode, Machine, never, rewound, trace
+
+
+class ReplicationNode(CoreNode):
+    ADAPTER = ReplicationAdapter
+
+    @classmethod
+    def header(cls) -> Header:
+        return find_protocol(cls.model.protocol).make_header(list(cls.model.nodes), cls.model.commands)
+
+    def boot(self, ctx: Context, disk: Any) -> None:
+        protocol = find_protocol(self.model.protocol)
+        self.core = protocol.make_core(ctx.name, ctx.peers, never, disk, **self.model.settings)
+        self.machine = Machine()
+        if disk is None:
+            ctx.save(self.core.durable_state())
+        self._tracer = protocol.make_tracer(self.core, disk is not None) if self.model.has_spec else None
+        trace(ctx, self._tracer.take() if self._tracer else ())
+        self._give(ctx)
+
+    def _give(self, ctx: Context, *inputs: Input) -> None:
+        if self.drive(ctx, lambda adapter: adapter.give(*inputs)).refused:
+            ctx.postpone()
+
+    def _ask_write(self, ctx: Context, command: str) -> None:
+        self._give(ctx, Proposal(command.encode(), command))
+
+    def _ask_read(self, ctx: Context, name: str = "") -> None:
+        ctx.record(("asked", name))
+        self._give(ctx, Read(name))
+
+    def _ask_compact(self, ctx: Context) -> None:
+        self._give(ctx, Compaction(self.machine.save()))
+
+    def observe(self, ctx: Context, effects: Effects, message: object) -> None:
+        trace(ctx, self._tracer.take() if self._tracer else ())
+        self.core.steps = []
+        if effects.restore is not None:
+            self.machine.load(effects.restore)
+        for decided in effects.apply:
+            assert decided.command in self.model.commands, "a command is applied that nobody has proposed"
+            assert decided.command not in self.machine.applied, "a command is applied twice"
+            self.machine.execute(decided.command)
+        self.report(ctx, effects.restore or effects.apply, effects.reads)
+
+    def status(self) -> dict[str, object]:
+        return self.core.status()
+
+
+class PaxosNode(ReplicationNode):
+    def expire(self, ctx: Context, timer: str) -> None:
+        if timer == "heartbeat":
+            self.core._silence = 1
+        elif self.core._cores:
+            ctx.choose(self.core._cores.values())._patience = 1
+
+    def forget_time(self) -> None:
+        core = self.core
+        core._ticks, core._silence, core.read_steps = 0, NEVER, None
+        core._transfers._transfers.clear()
+        for slot in core._cores.values():
+            slot._patience = NEVER
+
+
+class LeaderNode(ReplicationNode):
+    """A core that times out when its patience ends, and sends a heartbeat at every second tick."""
+
+    def expire(self, ctx: Context, timer: str) -> None:
+        setattr(self.core, "_ticks" if timer == "heartbeat" else "_patience", 1)
+
+    def forget_time(self) -> None:
+        self.core._ticks, self.core._patience = 0, NEVER
+        self.core._reads.end_lease()
+
+
+class MultiPaxosNode(LeaderNode):
+    def forget_time(self) -> None:
+        core = self.core
+        core._fetch_at, core._elections, core._leader_heard_at = 0, 0, -NEVER
+        core._transfers._transfers.clear()
+        super().forget_time()
+
+
+class ZabNode(LeaderNode):
+    def forget_time(self) -> None:
+        self.core._heard_at = -NEVER
+        for follower in self.core._followers.values():
+            follower._timer, follower._catch_up = rewound(follower._timer, self.core._ticks), CatchUp()
+        super().forget_time()
+
+
+class EPaxosNode(ReplicationNode):
+    def expire(self, ctx: Context, timer: str) -> None:
+        if timer == "heartbeat":
+            self.core._ask_at = 0
+        elif self.core._timers:
+            self.core._timers.start(ctx.choose(self.core._timers), 1)
+
+    def forget_time(self) -> None:
+        core = self.core
+        running, core._timers = sorted(core._timers), Timers()
+        for command in running:
+            core._timers.start(command, NEVER)
+        for asked in core._reads._rounds.values():
+            asked.due = NEVER
+        core._ask_at, core._fetch_at, core._restarts = NEVER, 0, dict.fromkeys(sorted(core._restarts), 1)
+        core._transfers._transfers.clear()

@@ -1,0 +1,91 @@
+"""Errors and failures in the code under test, located in its source."""
+
+from __future__ import annotations
+
+import inspect
+import linecache
+import os
+import sysconfig
+import traceback
+from functools import cache
+from pathlib import Path
+from typing import Any
+
+from ...model import exit_codes
+from ...model.diagnostics import SpecError
+from ...model.source import Source, Span
+
+FAILURES = (Exception, SystemExit)
+"""The exceptions of user code that are reported."""
+_CHECKER = str(Path(__file__).parents[1]) + os.sep
+_STANDARD = sysconfig.get_path("stdlib") + os.sep
+
+
+class CodeError(SpecError):
+    """Code that cannot be searched, for example because it is not deterministic."""
+
+    kind = "code"
+    exit_code = exit_codes.EVALUATION_ERROR
+
+
+def is_under_test(file: str) -> bool:
+    """Return False for the files of the checker and of the standard library."""
+    is_standard = file.startswith((_STANDARD, "<frozen")) and "-packages" not in file
+    return not (is_standard or file.startswith(_CHECKER))
+
+
+def short_path(file: str) -> str:
+    return file.removeprefix(os.getcwd() + os.sep)
+
+
+@cache
+def _source(file: str, text: str) -> Source:
+    return Source(short_path(file), text, Path(file))
+
+
+def line_span(file: str, number: int) -> Span | None:
+    """Return the span of a line without its indentation, or None if the source is not available."""
+    source = _source(file, "".join(linecache.getlines(file)))
+    line = source.line(number)
+    return Span(source, number, len(line) - len(line.lstrip()) + 1, number, len(line)) if line else None
+
+
+def function_span(function: Any) -> Span | None:
+    code = getattr(inspect.unwrap(function), "__code__", None)
+    return code and line_span(code.co_filename, code.co_firstlineno)
+
+
+def failure_span(failure: BaseException) -> Span | None:
+    """Return the innermost line of the code under test that an exception has passed."""
+    if isinstance(failure, SyntaxError):
+        return line_span(failure.filename or "", failure.lineno or 0)
+    places = [(frame.f_code.co_filename, line) for frame, line in traceback.walk_tb(failure.__traceback__)]
+    return next((span for place in reversed(places) if is_under_test(place[0]) and (span := line_span(*place))), None)
+
+
+def failure_text(failure: BaseException) -> str:
+    return f"{type(failure).__name__}: {failure}".removesuffix(": ")
+
+
+def reportable(failure: BaseException) -> BaseException:
+    """Return an exception that is a bug of the code under test. Raise it again if it must end the search instead."""
+    if isinstance(failure, SpecError):
+        raise failure.located(failure_span(failure))
+    if isinstance(failure, MemoryError) or type(failure).__name__ == "BdbQuit":
+        raise failure
+    return failure
+
+
+def called(title: str, function: Any, *arguments: object) -> Any:
+    """Call a function of the system's description. Raise CodeError if it fails."""
+    try:
+        return function(*arguments)
+    except FAILURES as failure:
+        raise CodeError(f"{title} raised {failure_text(reportable(failure))}", failure_span(failure)) from failure
+
+
+def truth(title: str, function: object, result: object) -> bool:
+    """Return the result of a predicate. Raise CodeError unless it is a Boolean: a generator would always be true."""
+    if type(result) is not bool:
+        raise CodeError(f"{title} must return True or False", function_span(function), got=f"{result!r:.80}")
+    return result

@@ -1,0 +1,273 @@
+"""Runs the handlers of one node, and collects their effects. A host is a node with its disk and its timers."""
+
+from __future__ import annotations
+
+import inspect
+import json
+import math
+import operator
+from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
+from dataclasses import dataclass, field
+from itertools import takewhile
+from typing import Any, NamedTuple, TypeVar
+
+from ...impl.trace import encode
+from ...model.diagnostics import did_you_mean
+from .errors import FAILURES, CodeError, called, function_span, reportable, truth
+from .freezing import Freezer, Frozen
+from .system import System
+
+T = TypeVar("T")
+START, RECEIVE, DUPLICATE, FORGE, LOSE = "starts", "receives", "gets a copy of", "gets forged", "misses"
+TIMER, REQUEST, CRASH = "times out:", "is asked", "crashes and restarts"
+HANDLERS = {START: "on_start", CRASH: "on_start", TIMER: "on_timer", REQUEST: "on_request"}
+HANDLERS |= dict.fromkeys((RECEIVE, DUPLICATE, FORGE), "on_message")
+SEND, SAVE, RECORD, TRACE = "send", "save", "record", "trace"
+MAX_CHOICES = 100
+
+
+class Move(NamedTuple):
+    """An input of a node. `source` is the sender of a message, or the index of a request."""
+
+    kind: str
+    node: str
+    payload: Frozen = None
+    source: Any = None
+
+
+@dataclass(slots=True)
+class Host:
+    name: str
+    node: Any = None
+    disk: Frozen = None
+    timers: frozenset[str] = frozenset()
+
+
+@dataclass(slots=True)
+class Output:
+    """The result of a move: effects as (kind, value), in order, and the kinds before which a crash struck."""
+
+    effects: list[tuple[str, Any]] = field(default_factory=list)
+    cuts: tuple[str, ...] = ()
+    is_possible: bool = True
+    failure: BaseException | None = None
+
+    @property
+    def crashes(self) -> int:
+        return len(self.cuts)
+
+    def of(self, kind: str) -> tuple[Any, ...]:
+        return tuple([value for other, value in self.effects if other is kind])
+
+
+class Choices:
+    """Answers the nondeterministic choices of one step: first as in `script`, then with the first option."""
+
+    def __init__(self, script: Sequence[int] = ()) -> None:
+        self.script = script
+        self.taken: list[int] = []
+        self.widths: list[int] = []
+
+    def pick(self, width: int) -> int:
+        at = len(self.taken)
+        if at == MAX_CHOICES:
+            raise CodeError(f"one step makes more than {MAX_CHOICES} choices", hint="bound the loop that chooses")
+        self.taken.append(min(self.script[at], width - 1) if at < len(self.script) else 0)
+        self.widths.append(width)
+        return self.taken[-1]
+
+
+def all_choices(work: Callable[[Sequence[int]], tuple[Choices, T]]) -> Iterator[tuple[tuple[int, ...], T]]:
+    """Call `work` with one script for each way to make its choices. Yield the complete scripts with the results."""
+    script: list[int] = []
+    while True:
+        choices, result = work(script)
+        yield tuple(choices.taken), result
+        script = choices.taken
+        while script and script[-1] + 1 == choices.widths[len(script) - 1]:
+            script.pop()
+        if not script:
+            return
+        script[-1] += 1
+
+
+class Context:
+    """A handler's access to the network, its disk and its timers. Messages and saved values are copied."""
+
+    __slots__ = ("_driver",)
+
+    def __init__(self, driver: Driver) -> None:
+        self._driver = driver
+
+    @property
+    def name(self) -> str:
+        """The name of this node."""
+        return self._driver.host.name
+
+    @property
+    def peers(self) -> tuple[str, ...]:
+        """The names of all other members, including Byzantine ones."""
+        return tuple(name for name in self._driver.members if name != self.name)
+
+    @property
+    def saved(self) -> Any:
+        """A copy of the value that this node has saved last, or None."""
+        return self._driver.freezer.thaw(self._driver.host.disk)
+
+    def send(self, dest: str, message: object) -> None:
+        """Send a message to a member, which may be this node."""
+        if dest not in self._driver.members:
+            hint = did_you_mean(str(dest), self._driver.members)
+            raise CodeError(f"{self.name} sends to {dest!r}, which is no member", hint=hint)
+        self._emit(SEND, Move(RECEIVE, dest, self._driver.freezer.freeze(message, "a message"), self.name))
+
+    def broadcast(self, message: object) -> None:
+        """Send a message to each of `peers`."""
+        for peer in self.peers:
+            self.send(peer, message)
+
+    def save(self, value: object) -> None:
+        """Replace the content of the disk, atomically and durably."""
+        self._driver.host.disk = self._driver.freezer.freeze(value, "a saved value")
+        self._emit(SAVE, self._driver.host.disk)
+
+    def set_timer(self, name: str) -> None:
+        """Start a timer. It may expire at any later moment, once."""
+        if not isinstance(name, str):
+            raise CodeError("the name of a timer must be a string", got=repr(name))
+        self._driver.timer_names.add(name)
+        self._driver.host.timers |= {name}
+
+    def cancel_timer(self, name: str) -> None:
+        """Stop a timer, if it is running."""
+        self._driver.host.timers -= {name}
+
+    def choose(self, options: Iterable[T]) -> T:
+        """Return one of the options. The search tries each."""
+        listed = sorted(options, key=repr) if isinstance(options, set | frozenset) else list(options)
+        if not listed:
+            raise IndexError("there is nothing to choose from")
+        return listed[self._driver.choices.pick(len(listed))]
+
+    def postpone(self) -> None:
+        """Declare that the node does not take this input now. The step is discarded, and the input stays available."""
+        self._driver.output.is_possible = False
+
+    def record(self, event: object) -> None:
+        """Pass an event to `on_record` of the system's history."""
+        if self._driver.system.history is None:
+            raise CodeError("`record` needs a system with a `history`")
+        self._emit(RECORD, (self.name, self._driver.freezer.freeze(event, "a recorded event")))
+
+    def trace(
+        self,
+        action: str,
+        args: Mapping[str, Any] | None = None,
+        observed: Mapping[str, Any] | None = None,
+        node: str | None = None,
+    ) -> None:
+        """Claim a step of the system's spec, if it has one, as an event of a trace does. `node` defaults to `name`."""
+        if self._driver.system.spec is not None:
+            event = {"node": node or self.name, "action": action, "args": as_json(args), "obs": as_json(observed)}
+            self._emit(TRACE, json.dumps(event))
+
+    def _emit(self, kind: str, value: object) -> None:
+        self._driver.output.effects.append((kind, value))
+
+
+def as_json(values: Mapping[str, Any] | None) -> object:
+    """Encode named values as in a trace."""
+    try:
+        return encode(values or {})
+    except TypeError as error:
+        raise CodeError(str(error), expected="integers, strings, Booleans, lists, sets or dictionaries") from None
+
+
+class Driver:
+    """Gives moves to hosts. `host`, `output` and `choices` belong to the current move."""
+
+    def __init__(self, system: System, reads_messages: bool) -> None:
+        self.system = system
+        self.members = (*system.nodes, *system.faulty)
+        self.freezer = Freezer()
+        self.timer_names: set[str] = set()
+        self.host, self.output, self.choices = Host(""), Output(), Choices()
+        self.backwards = False
+        """True while the sets in inputs are to iterate in the opposite order."""
+        self.watch: Callable[..., Any] = operator.call
+        """Calls a function that runs a handler."""
+        self._context = Context(self)
+        self.freezer.constant(self._context)
+        is_lossy = system.keeps_messages or (system.capacity != math.inf and not system.ordered)
+        self._may_lose_all = system.losses == math.inf or (is_lossy and not reads_messages)
+
+    def give(self, host: Host, move: Move, choices: Choices) -> Output:
+        """Change `host` by one move. `choices` also decides where handlers are cut short by a crash."""
+        output = Output()
+        self.host, self.output, self.choices = host, output, choices
+        while move.kind is not LOSE:
+            disk, first = host.disk, len(output.effects)
+            try:
+                self.watch(self._handle, host, move)
+            except FAILURES as failure:
+                output.failure, output.is_possible = reportable(failure), True
+            if output.failure is not None or not output.is_possible:
+                break
+            may_crash = output.crashes + (move.kind is CRASH) < self.system.crashes
+            points = self._crash_points(move, output.effects[first:]) if may_crash else ()
+            if not points or not (choice := choices.pick(len(points) + 1)):
+                self._finish(host, output)
+                break
+            output.cuts += (output.effects[first + points[choice - 1]][0],)
+            del output.effects[first + points[choice - 1] :]
+            host.disk = (disk, *output.of(SAVE))[-1]
+            move = Move(START, host.name)
+        return output
+
+    def _handle(self, host: Host, move: Move) -> None:
+        name, arguments = HANDLERS[move.kind], [self.freezer.thaw(move.payload, backwards=self.backwards)]
+        if name == "on_start":
+            host.node = called(f"creating node {host.name}", self.system.nodes[host.name])
+            host.timers, arguments = frozenset(), []
+            if not hasattr(host.node, name):
+                return
+        elif name == "on_message":
+            arguments.insert(0, move.source)
+        elif move.kind is TIMER:
+            host.timers -= {move.payload}
+        call_handler(host.node, name, self._context, *arguments)
+
+    def _finish(self, host: Host, output: Output) -> None:
+        for text, abstract in self.system.abstractions.items():
+            if called(f"the abstraction `{text}`", abstract, host.node) is not None:
+                raise CodeError("an abstraction must change the node, and return nothing", function_span(abstract))
+        for text, holds in self.system.constraints.items():
+            title = f"the constraint `{text}`"
+            output.is_possible &= truth(title, holds, called(title, holds, host.node))
+
+    def _crash_points(self, move: Move, effects: list[tuple[str, Any]]) -> list[int]:
+        """Return the numbers of effects after which a crash can strike: before each send and each save.
+
+        If any message may fail to arrive, some are left out, because a crash at another point has the same result.
+        """
+        kinds = [kind for kind, _ in effects]
+        points = [at for at, kind in enumerate(kinds) if kind in (SEND, SAVE)]
+        if not self._may_lose_all:
+            return points
+        return [
+            at
+            for at in points
+            if (move.kind is START or set(kinds[:at]) - {TRACE}) and set(takewhile(SAVE.__ne__, kinds[at:])) != {SEND}
+        ]
+
+
+def call_handler(target: object, name: str, *arguments: object) -> None:
+    """Call a handler. Raise CodeError if it is missing, or if its result suggests that it has not done its work."""
+    handler = getattr(target, name, None)
+    if handler is None:
+        raise CodeError(f"{type(target).__name__} needs a method `{name}`")
+    if (result := handler(*arguments)) is not None:
+        if inspect.iscoroutine(result):
+            result.close()
+        expected = "a plain method that returns nothing; no `async` and no `yield`"
+        raise CodeError(f"`{name}` returns a {type(result).__name__}", function_span(handler), expected=expected)

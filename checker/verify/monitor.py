@@ -1,0 +1,216 @@
+"""Watches handlers while they run: which lines they reach, and whether they use anything outside their node."""
+
+from __future__ import annotations
+
+import inspect
+import operator
+import os
+import random
+import sys
+import time
+from collections import deque
+from collections.abc import Callable, Iterable, Iterator
+from functools import partial
+from types import CellType, CodeType, FrameType, FunctionType, MethodType, ModuleType
+from typing import Any, TypeVar
+
+from .errors import CodeError, is_under_test, line_span, short_path
+from .freezing import BY_IDENTITY, PLAIN, attributes, cell_contents
+
+T = TypeVar("T")
+_CLOCKS = ("time", "monotonic", "perf_counter", "process_time", "thread_time", "clock_gettime")
+_IMPURE = {getattr(time, name + unit) for name in _CLOCKS for unit in ("", "_ns")} | {os.urandom, open, os.open, input}
+_IMPURE |= {random.random, random.getrandbits}
+_DATES = ("datetime.now", "datetime.utcnow", "datetime.today", "date.today")
+_BOOKKEEPING = ("logging", "importlib", "_frozen_importlib", "warnings", "pdb", "bdb")
+"""Modules whose use of clocks and files does not reach the handler."""
+_ABSENT = object()
+
+
+class SharedState:
+    """The mutable data outside the nodes that handlers can reach. None of it may change."""
+
+    def __init__(self) -> None:
+        self._watches: list[tuple[str, Callable[[], list[Any]], list[Any]]] = []
+        self._known: dict[object, object] = {}
+
+    def changed(self) -> str | None:
+        """Return the name of something that has changed, if there is one."""
+        for name, read, before in self._watches:
+            now = read()
+            if len(now) != len(before) or not all(map(operator.is_, now, before)):
+                return name
+        return None
+
+    def add_names(self, variables: dict[str, Any], names: Iterable[str]) -> None:
+        """Watch some global variables of a module, and those with the same names in the modules among them."""
+        pending, visited = [variables], set[int]()
+        while pending:
+            variables = pending.pop()
+            visited.add(id(variables))
+            for name in names:
+                value = variables.get(name)
+                if isinstance(value, ModuleType):
+                    pending += [vars(value)] if id(vars(value)) not in visited and _is_users(value) else []
+                elif (id(variables), name) not in self._known:
+                    self._known[id(variables), name] = variables
+                    self._watch(name, lambda of=variables, name=name: [of.get(name, _ABSENT)])
+
+    def add(self, name: str, value: Any) -> None:
+        """Watch an object and everything in it."""
+        if type(value) in PLAIN or id(value) in self._known:
+            return
+        self._known[id(value)] = value
+        if isinstance(value, type):
+            for base in filter(_is_users, value.__mro__):
+                self._add_class(base)
+        elif isinstance(value, FunctionType):
+            if is_under_test(value.__code__.co_filename):
+                for variable, cell in zip(value.__code__.co_freevars, value.__closure__ or (), strict=True):
+                    self.add(variable, cell)
+                self.add(value.__qualname__, (value.__defaults__, value.__kwdefaults__, vars(value)))
+        elif isinstance(value, tuple | frozenset):
+            for part in value:
+                self.add(name, part)
+        elif isinstance(value, MethodType | staticmethod | classmethod):
+            self.add(name, (value.__func__, getattr(value, "__self__", None)))
+        elif isinstance(value, partial):
+            self.add(name, (value.func, value.args, value.keywords))
+        elif isinstance(value, random.Random) and not isinstance(value, random.SystemRandom):
+            state = value.getstate()
+            self._watch(name, lambda: [value.getstate() == state])
+        elif not isinstance(value, BY_IDENTITY) and not type(value).__module__.startswith(__package__ or ""):
+            self._watch(name, partial(_parts, value))
+
+    def _add_class(self, kind: type) -> None:
+        def public() -> list[Any]:
+            return [part for name, part in vars(kind).items() if not name.endswith("_")]
+
+        for name, part in list(vars(kind).items()):
+            if not name.endswith("_") or isinstance(part, FunctionType):
+                self.add(f"{kind.__name__}.{name}", part)
+        self._watch(kind.__name__, public)
+
+    def _watch(self, name: str, read: Callable[[], list[Any]]) -> None:
+        self._watches.append((name, read, read()))
+        for part in read():
+            self.add(name, part)
+
+
+def _parts(value: Any) -> list[Any]:
+    if isinstance(value, CellType):
+        return cell_contents(value)
+    if isinstance(value, dict):
+        return [*value, *value.values()]
+    return list(value if isinstance(value, list | set | deque | bytearray) else attributes(value).values())
+
+
+def _is_users(owner: type | ModuleType) -> bool:
+    name = owner.__module__ if isinstance(owner, type) else owner.__name__
+    file = getattr(sys.modules.get(name), "__file__", None)
+    return is_under_test(file) if file else name not in sys.stdlib_module_names
+
+
+class Monitor:
+    """Runs work under Python's tracing hooks. With `is_trusted`, it only measures the lines."""
+
+    def __init__(self, is_trusted: bool) -> None:
+        self.shared = SharedState()
+        self.reached: set[tuple[str, int]] = set()
+        self._is_trusted = is_trusted
+        self._unreached: dict[int, tuple[CodeType, set[int]]] = {}
+        self._tracers: dict[int, Any] = {}
+        self._classes: set[type] = set()
+        self._impurity: CodeError | None = None
+
+    def traced(self, work: Callable[..., T], *arguments: object) -> T:
+        """Call `work`, and note the lines and the shared data that it reaches."""
+        before = sys.gettrace()
+        sys.settrace(self._on_call)
+        try:
+            return work(*arguments)
+        finally:
+            sys.settrace(before)
+
+    def audited(self, work: Callable[..., T], *arguments: object) -> T:
+        """Call `work`. Raise CodeError if it reads a clock, random numbers or a file."""
+        before = sys.getprofile()
+        if before is not None and not callable(before):
+            raise CodeError("handlers cannot be audited under a profiler", hint="set `trusted=True` while you profile")
+        sys.setprofile(self._on_builtin)
+        try:
+            return work(*arguments)
+        finally:
+            sys.setprofile(before)
+            if self._impurity is not None:
+                raise self._impurity
+
+    def _on_builtin(self, frame: Any, event: str, function: Any) -> None:
+        if event != "c_call" or not (function in _IMPURE or function.__qualname__ in _DATES):
+            return
+        while not is_under_test(frame.f_code.co_filename):
+            if frame.f_globals.get("__name__", "").startswith((*_BOOKKEEPING, "comitia")):
+                return
+            frame = frame.f_back
+        self._impurity = CodeError(
+            f"a handler is not deterministic: it calls `{function.__qualname__}`",
+            line_span(frame.f_code.co_filename, frame.f_lineno),
+            hint="use the context: `choose` for random values, timers for time, and `save` for files",
+        )
+
+    def _on_call(self, frame: FrameType, _event: str, _argument: object) -> Any:
+        try:
+            return self._tracers[id(frame.f_code)]
+        except KeyError:
+            return self._tracers.setdefault(id(frame.f_code), self._first_call(frame))
+
+    def _first_call(self, frame: FrameType) -> Any:
+        code = frame.f_code
+        lines = self._lines(code)
+        if is_under_test(code.co_filename) and code.co_flags & inspect.CO_OPTIMIZED:
+            if not self._is_trusted:
+                self.shared.add_names(frame.f_globals, code.co_names)
+            if code.co_varnames[:1] == ("self",):
+                self.add_class(type(frame.f_locals.get("self")))
+
+        def on_line(frame: FrameType, event: str, _argument: object) -> Any:
+            if frame.f_lineno in lines and event == "line":
+                lines.remove(frame.f_lineno)
+                self.reached.add((code.co_filename, frame.f_lineno))
+                if not lines:
+                    self._tracers[id(code)] = None
+            return on_line
+
+        return on_line if lines else None
+
+    def add_class(self, kind: type) -> None:
+        """Expect all methods of a class to run, except for the special and the overridden ones."""
+        if kind not in self._classes:
+            self._classes.add(kind)
+            if not self._is_trusted:
+                self.shared.add(kind.__name__, kind)
+            for name, member in inspect.getmembers_static(kind):
+                if isinstance(member, FunctionType | staticmethod | classmethod) and not name.endswith("__"):
+                    code = getattr(inspect.unwrap(getattr(kind, name)), "__code__", None)
+                    if code is not None:
+                        self._lines(code)
+
+    def _lines(self, code: CodeType) -> set[int]:
+        """Return the lines of a function that have not run yet."""
+        if id(code) not in self._unreached:
+            lines = set[int]()
+            if is_under_test(code.co_filename) and not code.co_name.startswith("<") and code.co_filename[0] != "<":
+                lines = {line for *_, line in code.co_lines() if line and line != code.co_firstlineno}
+                for inner in code.co_consts:
+                    if isinstance(inner, CodeType):
+                        self._lines(inner)
+            self._unreached[id(code)] = code, lines
+        return self._unreached[id(code)][1]
+
+    def unreached(self) -> Iterator[tuple[str, list[int]]]:
+        """Yield each file with its lines that never ran."""
+        files: dict[str, set[int]] = {}
+        for code, lines in self._unreached.values():
+            if lines:
+                files.setdefault(short_path(code.co_filename), set()).update(lines)
+        return ((file, sorted(lines)) for file, lines in sorted(files.items()))

@@ -1,0 +1,47 @@
+"""Invariants and "sometimes" properties. The names of a function's parameters say what it reads."""
+
+from __future__ import annotations
+
+import inspect
+from collections.abc import Callable, Mapping
+from typing import Any
+
+from ...model.diagnostics import ConfigError
+from .errors import function_span, truth
+from .system import System
+
+PARAMETERS = ("nodes", "disks", "messages", "history")
+
+
+class Property:
+    def __init__(self, function: Callable[..., bool], is_invariant: bool, system: System) -> None:
+        self.function, self.is_invariant = function, is_invariant
+        named: Any = getattr(function, "func", function)
+        self.name: str = getattr(named, "__name__", type(named).__name__)
+        if self.name == "<lambda>":
+            self.name = f"lambda in line {named.__code__.co_firstlineno}"
+        parameters = inspect.signature(function).parameters
+        self.reads = tuple(name for name, one in parameters.items() if one.default is one.empty or name in PARAMETERS)
+        allowed = [name for name in PARAMETERS if name != "history" or system.history is not None]
+        if not self.reads or not set(self.reads) <= set(allowed):
+            raise ConfigError(
+                f"the parameters of `{self.name}` must name what it reads",
+                function_span(named),
+                expected=f"some of {', '.join(allowed)}",
+                got=", ".join(self.reads) or "none",
+            )
+
+    def holds(self, arguments: Mapping[str, Any]) -> bool:
+        result = self.function(**arguments)
+        return result is True or truth(self.name, self.function, result)
+
+
+def properties_of(system: System) -> list[Property]:
+    """Return the invariants and then the other properties, with distinct names."""
+    found = [Property(one, True, system) for one in system.invariants]
+    found += [Property(one, False, system) for one in system.sometimes]
+    names = [one.name for one in found]
+    for at, one in enumerate(found):
+        if names.count(one.name) > 1:
+            one.name += f" ({names[: at + 1].count(one.name)})"
+    return found

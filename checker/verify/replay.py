@@ -1,0 +1,171 @@
+"""Replays steps on fresh objects, and records them for the reports and for a file."""
+
+from __future__ import annotations
+
+import json
+import re
+from collections import Counter
+from collections.abc import Sequence
+from dataclasses import asdict, replace
+from functools import partial
+from pathlib import Path
+from typing import Any
+
+from ...model.diagnostics import TraceError
+from ...model.files import read_source
+from ...model.values import Value
+from ...model.values.core import function, model_value
+from ...model.values.order import ranked
+from ..page.diagram import Message
+from ..page.value_table import ValueTable
+from ..results import check_result
+from .display import text_of, value_of
+from .errors import called, function_span
+from .hosts import CRASH, DUPLICATE, FORGE, HANDLERS, LOSE, RECEIVE, SEND, Choices, Move, Output
+from .rules import Network
+from .run import Run, Step
+
+FORMAT = "comitia verify 1"
+
+
+class Replay:
+    """Drives a new run. `shown` has its states, and `saved` is the JSON data from which `follow` repeats it."""
+
+    def __init__(self, run: Run) -> None:
+        self.run, self._rules = run, run.rules
+        self.shown: list[check_result.Step] = []
+        self.saved: dict[str, Any] = {"format": FORMAT, "choices": [], "steps": []}
+        self._lines = {name: line for line, name in enumerate(run.rules.driver.members)}
+        self._actors: list[int | None] = []
+        self._restarts: list[int] = []
+        self._arrows: list[Message] = []
+        self._flying: dict[Move, list[Message]] = {}
+        run.observe = self._observe
+
+    def take(self, choices: Sequence[int], steps: Sequence[Step]) -> bool:
+        """Take the steps that a search has found. Return False if one is impossible."""
+        self.saved["choices"] = list(choices)
+        if not self.run.begin(Choices(choices)):
+            return False
+        for move, script, network in steps:
+            title = self._rules.title(move)
+            if move not in (namesakes := self._titled(title)) or not self.run.take(move, script, network.__ne__):
+                return False
+            step = {"step": title, "index": namesakes.index(move), "choices": list(script)}
+            self.saved["steps"].append(step | {"in_flight": self._titles(network)})
+        return True
+
+    def follow(self, saved: dict[str, Any]) -> str | None:
+        """Take saved steps, until something is violated. Return the title of a step that is impossible, if any."""
+        self.saved = saved
+        if not self.run.begin(Choices(saved["choices"])):
+            return "the start"
+        for step in saved["steps"]:
+            if self.run.finding is not None:
+                break
+            moves = self._titled(step["step"])[step["index"] :]
+            if not moves or not self.run.take(moves[0], step["choices"], partial(self._distance, step["in_flight"])):
+                return step["step"]
+        return None
+
+    def _titled(self, title: str) -> list[Move]:
+        moves = (move for move, _ in self.run.moves(FORGE in title) if title.startswith(f"{move.node} {move.kind}"))
+        return list(dict.fromkeys(move for move in moves if self._rules.title(move) == title))
+
+    def _titles(self, network: Network) -> list[str]:
+        titles = [self._rules.title(self._rules.moves.listed[number]) for number in network]
+        return titles if self.run.system.ordered else sorted(titles)
+
+    def _distance(self, wanted: list[str], network: Network) -> int:
+        titles = self._titles(network)
+        return (Counter(wanted) - Counter(titles)).total() + (titles != wanted)
+
+    # --- reports ------------------------------------------------------------------------------------------------------
+
+    def _observe(self, move: Move | None, output: Output) -> None:
+        title, span = "initial state, after a crash within `on_start`" if output.crashes else None, None
+        if move is not None:
+            title = self._rules.title(move)
+            span = function_span(getattr(self.run.hosts[move.node].node, HANDLERS.get(move.kind, ""), None))
+            title += "".join(f", crashes before a {kind} and restarts" for kind in output.cuts)
+        self._draw(len(self.shown), move, output)
+        self.shown.append(check_result.Step(self._state(), title, span))
+
+    def _state(self) -> dict[str, object]:
+        run, show = self.run, self.run.system.show
+        hosts = [host for host in run.hosts.values() if host.node is not None]
+        links: dict[Value, list[str]] = {}
+        for sender, dest, message in self._rules.envelopes(run.network):
+            links.setdefault(f"{sender} -> {dest}", []).append(text_of(message))
+        messages = {
+            f"{link}: {text}" + (f" (copy {copy})" if (copy := texts[:at].count(text)) else "")
+            for link, texts in links.items()
+            for at, text in enumerate(texts)
+        }
+        parts = {
+            "nodes": [host.node if show is None else called("`show`", show, host.node) for host in hosts],
+            "disks": [self._rules.freezer.thaw(host.disk) for host in hosts],
+            "timers": [host.timers for host in hosts],
+        }
+        state: dict[str, object] = {
+            name: function({host.name: value_of(one) for host, one in zip(hosts, values, strict=True)})
+            for name, values in parts.items()
+        }
+        state["messages"] = frozenset(model_value(ranked(text)) for text in sorted(messages))
+        return state if run.history is None else state | {"history": value_of(run.history)}
+
+    def _draw(self, step: int, move: Move | None, output: Output) -> None:
+        self._actors.append(None if move is None or move.kind is LOSE else self._lines[move.node])
+        if move is not None and (move.kind is CRASH or output.crashes):
+            self._restarts.append(step)
+        if move is not None and move.kind is FORGE:
+            self._arrow(step - 1, move).receipts.append(step)
+        elif move is not None and move.kind in (RECEIVE, DUPLICATE):
+            self._flying[move._replace(kind=RECEIVE)][0].receipts.append(step)
+        for sent in output.of(SEND):
+            self._flying.setdefault(sent, []).append(self._arrow(step, sent))
+        for sent, arrows in self._flying.items():
+            while len(arrows) > self.run.network.count(self._rules.moves[sent]):
+                gone = arrows.pop(0)
+                gone.lost = None if gone.receipts or sent.node not in self.run.hosts else step
+
+    def _arrow(self, step: int, move: Move) -> Message:
+        message = self._rules.freezer.thaw(move.payload)
+        word = re.search(r"[A-Za-z][\w-]*", text_of(getattr(message, "content", message)))
+        ends = self._lines[move.source], self._lines[move.node]
+        self._arrows.append(Message(word[0] if word else "message", value_of(message), step, *ends))
+        return self._arrows[-1]
+
+    def diagram(self, values: ValueTable) -> dict[str, Any]:
+        """Return the page's data for the space-time diagram."""
+        return {
+            "lines": [{"name": name, "value": values.index(name)} for name in self._lines],
+            "actors": self._actors,
+            "restarts": self._restarts,
+            "bands": [(self._lines[name], "faulty", 0, len(self.shown) - 1) for name in self.run.system.faulty],
+            "messages": [asdict(replace(one, value=values.index(one.value))) for one in self._arrows],
+        }
+
+
+def read_saved(path: Path) -> dict[str, Any]:
+    """Read the steps that `--save` has written. Raise SpecError if the file has anything else."""
+    try:
+        saved = json.loads(read_source(path).text)
+    except (ValueError, RecursionError) as error:
+        raise TraceError(f"{path} is not JSON: {error}") from None
+    match saved:
+        case {"format": kind, "choices": [*choices], "steps": [*steps]}:
+            if kind == FORMAT and _are_indices(choices) and all(map(_is_step, steps)):
+                return saved
+    raise TraceError(f"{path} is no saved counterexample", expected="a file that `comitia verify --save` has written")
+
+
+def _is_step(step: object) -> bool:
+    match step:
+        case {"step": str(), "index": index, "choices": [*choices], "in_flight": [*titles]}:
+            return _are_indices([index, *choices]) and all(isinstance(title, str) for title in titles)
+    return False
+
+
+def _are_indices(values: Sequence[object]) -> bool:
+    return all(type(value) is int and value >= 0 for value in values)

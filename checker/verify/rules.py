@@ -1,0 +1,143 @@
+"""The moves that the network and the bounds allow. The search and the replay both follow these rules."""
+
+from __future__ import annotations
+
+from collections.abc import Hashable, Iterable, Iterator
+from functools import cache
+from itertools import combinations
+from typing import Generic, TypeVar
+
+from .display import text_of
+from .errors import called
+from .freezing import Frozen
+from .hosts import CRASH, DUPLICATE, FORGE, LOSE, REQUEST, TIMER, Driver, Move
+from .system import Envelope
+
+T = TypeVar("T", bound=Hashable)
+Network = tuple[int, ...]
+"""The messages in flight, as the numbers of the moves that receive them, in a canonical order."""
+Budgets = tuple[float, ...]
+"""The remaining number of moves of each limited kind. Crashes come first."""
+
+
+class Numbering(dict[T, int], Generic[T]):
+    """Gives a number to each key that is looked up. `listed` has the keys in that order."""
+
+    def __init__(self) -> None:
+        self.listed: list[T] = []
+
+    def __missing__(self, key: T) -> int:
+        number = self[key] = len(self.listed)
+        self.listed.append(key)
+        return number
+
+
+class Rules:
+    """The rules of one system. `budgets` are those of its initial states."""
+
+    def __init__(self, driver: Driver) -> None:
+        system = self.system = driver.system
+        self.driver, self.freezer = driver, driver.freezer
+        self.moves = Numbering[Move]()
+        self.payloads = Numbering[Frozen]()
+        limits: dict[object, float] = {CRASH: system.crashes, LOSE: system.losses, DUPLICATE: system.duplicates}
+        limits[FORGE] = 0 if system.byzantine is None else system.byzantine.messages
+        limits |= {(TIMER, name): count for name, count in system.timeouts.items()}
+        limits |= {(REQUEST, index): 1 for index in range(len(system.requests))}
+        self.budgets: Budgets = tuple(limits.values())
+        self.accounts = {key: account for account, key in enumerate(limits)}
+        self._requests = [
+            Move(REQUEST, name, self.freezer.freeze(request, "a request"), index)
+            for index, (request, names) in enumerate(system.requests)
+            for name in names
+        ]
+        self._keeps_messages = system.keeps_messages
+        self._forged: dict[int, tuple[object, Frozen]] = {}
+        self.forgeries = cache(self._forgeries)
+        self.title = cache(self._title)
+
+    def account(self, move: Move) -> int | None:
+        """Return the index of the budget that pays for a move, or None if it is free."""
+        key = (TIMER, move.payload) if move.kind is TIMER else (REQUEST, move.source) if move.kind is REQUEST else None
+        return self.accounts.get(key or move.kind)
+
+    def spend(self, budgets: Budgets, account: int | None, crashes: int = 0) -> Budgets | None:
+        """Return the budgets after a move, or None if they do not suffice."""
+        left = [budgets[0] - crashes, *budgets[1:]]
+        if account is not None:
+            left[account] -= 1
+        return tuple(left) if min(left) >= 0 else None
+
+    def own_moves(self, name: str, timers: Iterable[str], forged: Iterable[tuple[Frozen, str]]) -> Iterator[Move]:
+        """Yield a node's moves that take nothing from the network, whatever the budgets."""
+        yield from (Move(TIMER, name, timer) for timer in sorted(timers))
+        yield from (move for move in self._requests if move.node == name)
+        yield Move(CRASH, name)
+        yield from (Move(FORGE, name, *pair) for pair in forged)
+
+    def deliveries(self, network: Network, may_lose: bool, may_copy: bool) -> Iterator[tuple[int, Network]]:
+        """Yield the number of each move of the network, with the messages that remain."""
+        previous = None
+        for at, number in enumerate(network):
+            queue = self._link(number) if self.system.ordered else number
+            rest = network if self._keeps_messages else network[:at] + network[at + 1 :]
+            if queue != previous:
+                yield number, rest
+                if may_copy and not self._keeps_messages:
+                    yield self.moves[self.moves.listed[number]._replace(kind=DUPLICATE)], network
+            if may_lose:
+                yield self.moves[self.moves.listed[number]._replace(kind=LOSE)], network[:at] + network[at + 1 :]
+            previous = queue
+
+    def posted(self, sent: Iterable[Move], paused: Iterable[str]) -> Network:
+        """Return the messages that can be received: those that go to running nodes."""
+        nodes = self.system.nodes
+        return self.joined((), tuple([self.moves[one] for one in sent if one.node in nodes and one.node not in paused]))
+
+    def joined(self, network: Network, sent: Network) -> Network:
+        if self.system.ordered:
+            return tuple(sorted(network + sent, key=self._link))
+        return tuple(sorted({*network, *sent} if self._keeps_messages else network + sent))
+
+    def trimmed(self, network: Network) -> Iterable[Network]:
+        """Return every way to lose the messages that exceed the capacity."""
+        capacity = self.system.capacity
+        return (network,) if len(network) <= capacity else combinations(network, int(capacity))
+
+    def _link(self, number: int) -> tuple[str, str]:
+        move = self.moves.listed[number]
+        return move.source, move.node
+
+    def envelopes(self, network: Network) -> list[Envelope]:
+        moves = (self.moves.listed[number] for number in network)
+        return [Envelope(move.source, move.node, self.freezer.thaw(move.payload)) for move in moves]
+
+    def overheard(self, sent: Iterable[Move]) -> frozenset[int]:
+        """Return the numbers of the messages that Byzantine members learn."""
+        return frozenset(self.payloads[move.payload] for move in (sent if self.system.byzantine else ()))
+
+    def _forgeries(self, seen: frozenset[int]) -> tuple[tuple[Frozen, str], ...]:
+        """Return the messages that Byzantine members can send, each with its sender."""
+        found: dict[tuple[Frozen, str], None] = {}
+
+        def forge(member: str) -> None:
+            assert self.system.byzantine is not None
+            messages = [self.freezer.thaw(self.payloads.listed[number]) for number in sorted(seen)]
+            for message in self.system.byzantine.forge(member, messages):
+                known = self._forged.get(id(message))
+                if known is None:
+                    known = message, self.freezer.freeze(message, "a forged message")
+                    if not self.freezer.visited:  # It is immutable, so `forge` may have cached it.
+                        self._forged[id(message)] = known
+                found[known[1], member] = None
+
+        for member in self.system.faulty:
+            called("`forge`", forge, member)
+        return tuple(found)
+
+    def _title(self, move: Move) -> str:
+        """Describe a move, as in `a receives Vote(term=1) from b`."""
+        if move.source is None:
+            return f"{move.node} {move.kind} {move.payload or ''}".rstrip()
+        sender = "" if move.kind is REQUEST else f" from {move.source}"
+        return f"{move.node} {move.kind} {text_of(self.freezer.thaw(move.payload))}{sender}"

@@ -1,0 +1,195 @@
+"""One run of a system on live objects, which are never copied. It takes the prefix, and replays counterexamples."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Callable, Iterator, Sequence
+from typing import Any, NamedTuple
+
+from ...model.diagnostics import ConfigError
+from ...model.source import Span
+from ..results.check_result import Verdict
+from .errors import FAILURES, called, failure_span, failure_text, function_span, reportable
+from .hosts import (
+    DUPLICATE,
+    FORGE,
+    LOSE,
+    RECORD,
+    REQUEST,
+    SEND,
+    START,
+    TRACE,
+    Choices,
+    Host,
+    Move,
+    Output,
+    call_handler,
+)
+from .properties import Property
+from .rules import Network, Rules
+from .specification import REFUSED, Specification
+
+REPEAT = "all: "
+"""Starts a pattern of the prefix that takes every matching move."""
+MAX_PREFIX_STEPS = 1_000
+
+
+class Step(NamedTuple):
+    """A move, the choices within it, and the messages in flight after it."""
+
+    move: Move
+    choices: tuple[int, ...]
+    network: Network
+
+
+class Finding(NamedTuple):
+    verdict: Verdict
+    violated: str
+    span: Span | None = None
+
+
+class Run:
+    """`finding` is set once something is violated. `observe` is called after the start and after each step."""
+
+    def __init__(self, rules: Rules, properties: Sequence[Property], spec: Specification | None) -> None:
+        self.rules, self.system, self._properties, self._spec = rules, rules.system, properties, spec
+        self.hosts = {name: Host(name) for name in self.system.nodes}
+        self.history = self.system.history and called("creating the history", self.system.history)
+        self.network: Network = ()
+        self.budgets = rules.budgets
+        self.seen = frozenset[int]()
+        self.position = None if spec is None else spec.start
+        self.events: list[str] = []
+        self.finding: Finding | None = None
+        self.observe: Callable[[Move | None, Output], None] = lambda move, output: None
+        self._is_in_prefix = True
+
+    def begin(self, choices: Choices) -> bool:
+        """Start all nodes and take the prefix. Return False if the bounds exclude these choices."""
+        whole = Output()
+        for name in self.hosts:
+            output = self._give(Move(START, name), self.network, choices)
+            if output is None:
+                return False
+            whole.effects += output.effects
+            whole.cuts += output.cuts
+            if self.finding is not None:
+                break
+        self._arrive(None, whole)
+        if whole.crashes and self.system.prefix:
+            return False
+        for pattern in self.system.prefix:
+            self._follow(pattern)
+        self._is_in_prefix = False
+        self.network = self.rules.posted((self.rules.moves.listed[one] for one in self.network), self.system.paused)
+        self._check()
+        return True
+
+    def moves(self, with_forged: bool) -> Iterator[tuple[Move, Network]]:
+        """Yield the moves that the bounds allow, each with the messages that it leaves in flight."""
+        rules = self.rules
+        found = [(rules.moves.listed[number], rest) for number, rest in rules.deliveries(self.network, True, True)]
+        yield from (pair for pair in found if self._allows(pair[0]))
+        for name, host in self.hosts.items():
+            yield from ((move, self.network) for move in rules.own_moves(name, host.timers, ()) if self._allows(move))
+        for name in self.hosts:
+            if with_forged and self._allows(Move(FORGE, name)):
+                yield from ((Move(FORGE, name, *pair), self.network) for pair in rules.forgeries(self.seen))
+
+    def _allows(self, move: Move) -> bool:
+        is_running = self._is_in_prefix or move.node not in self.system.paused
+        return is_running and self.rules.spend(self.budgets, self._account(move)) is not None
+
+    def _account(self, move: Move) -> int | None:
+        return None if self._is_in_prefix and move.kind is not REQUEST else self.rules.account(move)
+
+    def take(self, move: Move, choices: Sequence[int], distance: Callable[[Network], int]) -> bool:
+        """Take a move that `moves` offers. Of the possible networks after it, keep the one with the least `distance`.
+
+        Return False if the move turns out to be impossible. The run cannot go on then.
+        """
+        rests = [rest for other, rest in self.moves(move.kind is FORGE) if other == move]
+        output = self._give(move, (), Choices(choices)) if rests else None
+        if output is not None:
+            options = (one for rest in rests for one in self.rules.trimmed(self.rules.joined(rest, self.network)))
+            self.network = min(options, key=distance)
+            self._arrive(move, output)
+        return output is not None
+
+    def _follow(self, pattern: str) -> None:
+        """Take the first move whose title starts with a match of the pattern, or each such move once."""
+        try:
+            matches = re.compile(pattern.removeprefix(REPEAT)).match
+        except re.error as error:
+            raise ConfigError(f"`{pattern}` in the prefix is no regular expression: {error}") from None
+        title, taken = self.rules.title, set[Move]()
+        while self.finding is None and (pattern.startswith(REPEAT) or not taken):
+            moves = list(self.moves(FORGE in pattern))
+            found = [pair for pair in moves if pair[0] not in taken and matches(title(pair[0]))]
+            if not found and taken:
+                return
+            if not found:
+                offered = sorted({title(move)[:60] for move, _ in moves if move.kind not in (LOSE, DUPLICATE)})
+                raise PrefixError(f"no step matches `{pattern}` in the prefix", expected="; ".join(offered[:20]))
+            move, rest = min(found, key=lambda pair: title(pair[0]))
+            output = self._give(move, rest, Choices())
+            if output is None or len(taken) == MAX_PREFIX_STEPS:
+                raise PrefixError(f"`{pattern}` in the prefix leaves the bounds", got=title(move))
+            taken.add(move)
+            self._arrive(move, output)
+
+    def _give(self, move: Move, rest: Network, choices: Choices) -> Output | None:
+        rules = self.rules
+        output = rules.driver.give(self.hosts[move.node], move, choices)
+        budgets = rules.spend(self.budgets, self._account(move), output.crashes)
+        if budgets is None or not output.is_possible:
+            return None
+        sent = output.of(SEND)
+        self.budgets, self.seen = budgets, self.seen | rules.overheard(sent)
+        self.network = rules.joined(rest, rules.posted(sent, () if self._is_in_prefix else self.system.paused))
+        failure = output.failure or tell(self.history, output.of(RECORD), rules)
+        if failure is not None:
+            self._fail(failure)
+        elif self._spec is not None and self.position is not None:
+            self.events += output.of(TRACE)
+            self.position = self._spec.after(self.position, output.of(TRACE))
+            if self.position == REFUSED:
+                self.finding = Finding(Verdict.ACTION, self._spec.name)
+        return output
+
+    def _fail(self, failure: BaseException) -> None:
+        self.finding = Finding(Verdict.ASSERT, failure_text(failure), failure_span(failure))
+
+    def _arrive(self, move: Move | None, output: Output) -> None:
+        self.observe(move, output)
+        self._check()
+
+    def _check(self) -> None:
+        state = {
+            "nodes": {name: host.node for name, host in self.hosts.items()},
+            "disks": {name: self.rules.freezer.thaw(host.disk) for name, host in self.hosts.items()},
+            "messages": self.rules.envelopes(self.network),
+            "history": self.history,
+        }
+        for one in self._properties:
+            if self.finding is not None:
+                return
+            try:
+                if not one.holds({name: state[name] for name in one.reads}) and one.is_invariant:
+                    self.finding = Finding(Verdict.INVARIANT, one.name, function_span(one.function))
+            except FAILURES as failure:
+                self._fail(reportable(failure))
+
+
+class PrefixError(ConfigError):
+    """The code does not take the steps of the prefix."""
+
+
+def tell(history: Any, records: Sequence[tuple[str, Any]], rules: Rules) -> BaseException | None:
+    """Pass recorded events to the history. Return the exception that it raises, if any."""
+    try:
+        for name, event in records:
+            rules.driver.watch(call_handler, history, "on_record", name, rules.freezer.thaw(event))
+    except FAILURES as failure:
+        return reportable(failure)
+    return None

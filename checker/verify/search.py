@@ -1,0 +1,209 @@
+"""The breadth-first search. It expands thousands of states at a time, by joining arrays with memoised transitions.
+
+An array of states has one column for each, with the numbers that `transitions` describes.
+"""
+
+from __future__ import annotations
+
+import time
+from collections.abc import Callable, Iterator
+from functools import cache
+from types import MappingProxyType
+from typing import Any, NamedTuple
+
+import numpy as np
+
+from ...model.diagnostics import ConfigError
+from ..results.check_result import Fingerprints, Stats
+from .errors import FAILURES, CodeError, reportable
+from .freezing import Frozen
+from .properties import Property
+from .run import Step
+from .tables import Array, Codes, KeySet, Relation
+from .transitions import FAILED, Row, Transitions
+
+BATCH = 8192
+WORLD, NETWORK = -2, -1
+
+
+class Successors(NamedTuple):
+    """The first three arrays have an entry for each successor. `step` is its index in the others."""
+
+    fingerprint: Array
+    network: Array
+    step: Array
+    parent: Array
+    column: Array
+    host: Array
+    world: Array
+    label: Array
+
+
+class Path(NamedTuple):
+    """The choices at the start, the steps after the prefix, and the state in which they end."""
+
+    choices: tuple[int, ...]
+    steps: list[Step]
+    end: Row
+
+
+class Search:
+    """`unmet` has the "sometimes" properties that no state has satisfied so far."""
+
+    def __init__(self, transitions: Transitions, max_depth: int | None, goes_on: Callable[[Stats], bool]) -> None:
+        self._transitions, self._max_depth, self._goes_on = transitions, max_depth, goes_on
+        self._offers, self._deliveries = Relation(transitions.offers, 2), Relation(transitions.deliveries, 3)
+        self._receipts, self._own = Relation(transitions.receipts, 4), Relation(transitions.own_steps, 4)
+        self._worlds, self._networks = Relation(transitions.next_worlds, 1), Relation(transitions.next_networks, 1)
+        self._histories = Relation(transitions.history_of, 1)
+        self._host_codes, self._world_codes, self._network_codes = map(Codes, range(3))
+        self._seen = KeySet()
+        self._levels: list[list[Array]] = []
+        """The states of each depth, in parts. Each has a further row with the index of its parent in its level."""
+        self._beginnings: dict[Row, tuple[int, ...]] = {}
+        self._checked = {one.reads: KeySet() for one in transitions.properties}
+        self._lent: dict[Frozen, Any] = {}
+        self._node = cache(lambda host: self._lend(transitions.hosts.listed[host].node))
+        self._disk = cache(lambda host: self._lend(transitions.hosts.listed[host].disk))
+        self._started = time.perf_counter()
+        self._generated = self._expanded = 0
+        self.unmet = [one for one in transitions.properties if not one.is_invariant]
+        self.is_violated = False
+
+    def stats(self) -> Stats:
+        distinct, seconds = self._seen.count, time.perf_counter() - self._started
+        table = Fingerprints(64, self._seen.keys.nbytes, distinct**2 / 2**65, None)
+        depth = sum(map(bool, self._levels))
+        return Stats(self._generated, distinct, depth, distinct - self._expanded, seconds, fingerprints=table)
+
+    def run(self) -> Path:
+        """Search until a violation, a limit or the end. Return a shortest path to the violation or the last state."""
+        for states in self._discover():
+            self._levels[-1].append(states.astype(np.int32))
+            if (bad := self._first_violation(states[:-1])) is not None:
+                self._levels[-1][-1], self.is_violated = states[:, [bad]], True
+                break
+        for frozen, value in self._lent.items():
+            if frozen not in (self._transitions.freezer.freeze(value, "", is_local=local) for local in (True, False)):
+                hint = "a look-up in a `defaultdict` and a `cached_property` also change their object"
+                raise CodeError(f"a property changes the {type(value).__name__} that it reads", hint=hint)
+        return self._path()
+
+    def _discover(self) -> Iterator[Array]:
+        """Yield batches of new states, with their parents."""
+        self._beginnings = self._transitions.beginnings()
+        if not self._beginnings:
+            raise ConfigError("no initial state is within the bounds")
+        states = np.array([(*row, 0) for row in self._beginnings], np.int64).T
+        self._generated = len(self._seen.add(self._fingerprints(states[:-1])))
+        self._levels.append([])
+        yield states
+        while self._levels[-1] and len(self._levels) != self._max_depth:
+            level = np.concatenate(self._levels[-1], axis=1)
+            self._levels[-1:] = [level], []
+            for first in range(0, level.shape[1], BATCH):
+                if not self._goes_on(self.stats()):
+                    return
+                parents = level[:-1, first : first + BATCH].astype(np.int64)
+                found = self._expand(parents)
+                self._generated += len(found.step)
+                new = self._seen.add(found.fingerprint)
+                self._expanded += parents.shape[1]
+                if len(new):
+                    step = found.step[new]
+                    states = level.take(first + found.parent[step], axis=1).astype(np.int64)
+                    states[found.column[step], np.arange(len(new))] = found.host[step]
+                    states[-3:] = found.world[step], found.network[new], first + found.parent[step]
+                    yield states
+
+    def _of_hosts(self, states: Array) -> Array:
+        return np.bitwise_xor.reduce(self._host_codes.of(states[:WORLD]))
+
+    def _fingerprints(self, states: Array) -> Array:
+        return self._of_hosts(states) ^ self._world_codes.of(states[WORLD]) ^ self._network_codes.of(states[NETWORK])
+
+    def _expand(self, states: Array) -> Successors:
+        count, hosts = states.shape[1], states[:WORLD].ravel()
+        _, menu, faults = self._offers.join(states[WORLD])
+        parent, column, move, rest = self._deliveries.join(states[NETWORK], faults)
+        at, *results = self._receipts.join(hosts.take(column * count + parent), move)
+        received = parent[at], column[at], rest[at], *results
+        at, *results = self._own.join(hosts, np.tile(menu, len(states) + WORLD))
+        column = at // count
+        parent = at - column * count
+        own = parent, column, states[NETWORK].take(parent), *results
+        parent, column, rest, host, change, sent, label = map(np.concatenate, zip(received, own, strict=True))
+        at, world = self._worlds.join(states[WORLD].take(parent), change)
+        if len(at) < len(parent):
+            parent, column, rest, host, sent, label = (one[at] for one in (parent, column, rest, host, sent, label))
+        codes = self._of_hosts(states).take(parent) ^ self._world_codes.of(world)
+        codes ^= self._host_codes.of(hosts).take(column * count + parent) ^ self._host_codes.of(host)
+        step, network = self._networks.join(rest, sent)
+        fingerprint = codes.take(step) ^ self._network_codes.of(network)
+        return Successors(fingerprint, network, step, parent, column, host, world, label)
+
+    def _path(self) -> Path:
+        *levels, last = (parts[-1] for parts in self._levels if parts)
+        end = state = last[:, -1:].astype(np.int64)
+        steps: list[Step] = []
+        for level in reversed(levels):
+            parent = level[:, state[-1]].astype(np.int64)
+            found = self._expand(parent[:-1])
+            at = np.flatnonzero(found.fingerprint == self._fingerprints(state[:-1]))[0]
+            label = self._transitions.labels.listed[found.label[found.step[at]]]
+            steps.append(Step(*label, self._transitions.networks.listed[found.network[at]]))
+            state = parent
+        return Path(self._beginnings[tuple(state[:-1, 0].tolist())], steps[::-1], tuple(end[:-1, 0].tolist()))
+
+    # --- properties ---------------------------------------------------------------------------------------------------
+
+    def _first_violation(self, states: Array) -> int | None:
+        """Evaluate each property on the new values of the parts that it reads. Return the index of a bad state."""
+        if len(failed := np.flatnonzero(states[WORLD] == FAILED)):
+            return int(failed[0])
+        hosts, (_, histories) = self._of_hosts(states), self._histories.join(states[WORLD])
+        for reads, checked in self._checked.items():
+            group = [one for one in self._transitions.properties if one.reads == reads and self._is_open(one)]
+            if not group:
+                continue
+            keys = hosts * ("nodes" in reads or "disks" in reads)
+            if "history" in reads:
+                keys ^= self._world_codes.of(histories)
+            if "messages" in reads:
+                keys ^= self._network_codes.of(states[NETWORK])
+            new = checked.add(keys)
+            for at, row in zip(new.tolist(), states[:, new].T.tolist(), strict=True):
+                if not self._admits(group, {name: self._argument(name, row) for name in reads}):
+                    return at
+        return None
+
+    def _is_open(self, one: Property) -> bool:
+        return one.is_invariant or one in self.unmet
+
+    def _admits(self, group: list[Property], arguments: dict[str, Any]) -> bool:
+        try:
+            for one in group:
+                if one.is_invariant:
+                    if not one.holds(arguments):
+                        return False
+                elif one in self.unmet and one.holds(arguments):
+                    self.unmet.remove(one)
+        except FAILURES as failure:
+            reportable(failure)  # The replay raises it again, and reports it.
+            return False
+        return True
+
+    def _argument(self, name: str, row: list[int]) -> Any:
+        transitions = self._transitions
+        if name == "history":
+            return self._lend(transitions.worlds.listed[row[WORLD]].history)
+        if name == "messages":
+            return transitions.rules.envelopes(transitions.networks.listed[row[NETWORK]])
+        values = map(self._node if name == "nodes" else self._disk, row)
+        return MappingProxyType(dict(zip(transitions.system.nodes, values, strict=False)))
+
+    def _lend(self, frozen: Frozen) -> Any:
+        """Return the copy that all properties share. `run` checks in the end that they have not changed it."""
+        if frozen not in self._lent:
+            self._lent[frozen] = self._transitions.freezer.thaw(frozen)
+        return self._lent[frozen]

@@ -1,0 +1,117 @@
+"""Follows the events of the nodes in a TLA+ specification, as trace validation does for a single run."""
+
+from __future__ import annotations
+
+import json
+from collections.abc import Iterable, Iterator, Sequence
+from functools import cache
+from pathlib import Path
+
+from ...model.diagnostics import ConfigError
+from ...model.semantics import ir
+from ...model.source import Source
+from ..analysis.actions import events_of
+from ..conformance.binding.events import Binder
+from ..conformance.replay.search import BudgetsLeft, Candidate, Search, StepLimitReached, steps_of
+from ..conformance.reports.text import text_report
+from ..conformance.trace import Trace, parse_trace
+from ..conformance.validation import load_validator
+from ..interpreted.program import State
+from .errors import CodeError
+from .hosts import as_json
+from .rules import Numbering
+from .system import Spec
+
+REFUSED = 0
+"""The position after an event that the specification does not allow."""
+
+
+class Specification:
+    """A position is the number of a set of states: all that the specification may be in after the events so far."""
+
+    def __init__(self, spec: Spec) -> None:
+        self._validator = load_validator(Path(spec.module), None if spec.mapping is None else Path(spec.mapping))
+        if self._validator.mapping.begins_anywhere:
+            raise ConfigError('a search begins in the initial state, so its mapping cannot have `init = "observed"`')
+        self.name = self._validator.module.name
+        self._header = {"kind": "header", "format": 1, "spec": self.name, "constants": as_json(spec.constants)}
+        self._positions = Numbering[frozenset[tuple[State, BudgetsLeft]]]()
+        self._taken: set[str] = set()
+        self._search_for, self._step = cache(self._new_search), cache(self._new_step)
+        self._position(())
+        trace = self._trace(["{}"])
+        self.subject = self._validator.subject_for(trace)
+        with self.subject.active():
+            self._binder = Binder(self.subject, trace)
+            search = self._new_search(None)
+            self.start = self._position(search.beginnings())
+        if self.start == REFUSED:
+            raise search.findings.error or ConfigError(f"no initial state of {self.name} satisfies its invariants")
+
+    def after(self, position: int, events: Iterable[str]) -> int:
+        """Return the position after some events. Call this while `subject` is active."""
+        for event in events:
+            position = self._step(position, event)
+        return position
+
+    def _trace(self, events: Sequence[str]) -> Trace:
+        lines = [self._header, *({"seq": seq, **json.loads(event)} for seq, event in enumerate(events, 1))]
+        return parse_trace(Source("events", "".join(json.dumps(line) + "\n" for line in lines)))
+
+    def _new_search(self, event: str | None) -> Search:
+        validator, events = self._validator, []
+        if event is not None:
+            self._binder.trace = validator.prepared(self._trace([event]), is_beginning=False)
+            events = self._binder.events()
+        invariants = validator.invariants_of(self.subject)
+        return Search(self.subject, events, self._binder.silent(), validator.max_steps, invariants=invariants)
+
+    def _new_step(self, position: int, event: str) -> int:
+        search = self._search_for(event)
+        search.findings.evaluated, search.findings.error = 0, None
+        try:
+            after = self._position(search.outcomes(self._positions.listed[position]))
+        except StepLimitReached:
+            raise CodeError(f"too many steps of {self.name} may match an event", got=event) from None
+        if after == REFUSED and search.findings.error is not None:
+            raise search.findings.error
+        return after
+
+    def _position(self, candidates: Iterable[Candidate]) -> int:
+        states = []
+        for one in candidates:
+            states.append((one.state, one.left))
+            self._taken.update(taken.step.action.name for taken in steps_of(one.taken) if taken.step.action)
+        return self._positions[frozenset(states)]
+
+    def untaken(self) -> list[str]:
+        """Return the actions that no event has matched."""
+        branches = events_of(self.subject.problem, self._taken)
+        actions = (one.action for one in branches if one.action and self._taken.isdisjoint(one.names))
+        return list(dict.fromkeys(name for action in actions for name in self._untaken_in(action)))
+
+    def _untaken_in(self, action: ir.Definition) -> list[str]:
+        r"""Look inside a definition such as `Next /\ UNCHANGED x`, if events name some of its actions."""
+        if action.name in self._taken:
+            return []
+        parts = [] if action.is_recursive else list(self._called_actions(action.body))
+        inner = [name for part in parts for name in self._untaken_in(part)]
+        return [action.name] if inner == [part.name for part in parts] else inner
+
+    def _called_actions(self, node: ir.Node) -> Iterator[ir.Definition]:
+        problem = self.subject.problem
+        target = problem.resolve(node.target) if isinstance(node, ir.Call) else None
+        if isinstance(target, ir.Definition) and problem.levels.definition_level(target) == ir.Level.ACTION:
+            yield target
+        for child in ir.children(node):
+            yield from self._called_actions(child)
+
+    def gaps(self) -> list[str]:
+        """Describe what the events leave unchecked. Raise SpecError if they check nothing."""
+        if not self._search_for.cache_info().currsize:
+            raise CodeError(f"no handler calls `trace`, so nothing is compared with {self.name}")
+        return [text for text, is_gap in self._binder.finish() if is_gap]
+
+    def refusal(self, events: Sequence[str]) -> str:
+        """Explain why the specification refuses the events of a run."""
+        return text_report(self._validator.validate(self._trace(events), hinted=False))

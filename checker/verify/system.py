@@ -1,0 +1,146 @@
+"""The description of a system of Python nodes: its members, properties and bounds."""
+
+from __future__ import annotations
+
+import math
+import os
+from collections.abc import Callable, Collection, Iterable, Iterator, Mapping, Sequence
+from dataclasses import dataclass, field
+from typing import Any, NamedTuple
+
+from ...model.diagnostics import ConfigError, did_you_mean
+
+
+class Envelope(NamedTuple):
+    """A message in the network."""
+
+    sender: str
+    dest: str
+    message: Any
+
+
+@dataclass(frozen=True)
+class Byzantine:
+    """Members that run no code, and send up to `messages` messages in all, to any nodes.
+
+    `forge(member, seen)` returns every message that a member can assemble, given all that the nodes have sent.
+    """
+
+    members: Collection[str]
+    forge: Callable[[str, Sequence[Any]], Iterable[Any]]
+    messages: float = math.inf
+
+
+@dataclass(frozen=True)
+class Spec:
+    """A TLA+ module that must allow the events of `Context.trace`. The mapping is found as for `comitia validate`."""
+
+    module: str | os.PathLike[str]
+    constants: Mapping[str, Any] = field(default_factory=dict)
+    mapping: str | os.PathLike[str] | None = None
+
+
+@dataclass(frozen=True, kw_only=True)
+class System:
+    """Nodes, with their properties and the bounds of a search. docs/verify.md describes the fields.
+
+    Raises SpecError if a field is invalid.
+    """
+
+    nodes: Mapping[str, Callable[[], object]]
+    invariants: Sequence[Callable[..., bool]] = ()
+    sometimes: Sequence[Callable[..., bool]] = ()
+    history: Callable[[], object] | None = None
+    requests: Sequence[tuple[Any, Collection[str]]] = ()
+    ordered: bool = False
+    losses: float = 0
+    duplicates: float = 0
+    capacity: float = math.inf
+    crashes: int = 0
+    timeouts: Mapping[str, float] = field(default_factory=dict)
+    constraints: Mapping[str, Callable[[Any], bool]] = field(default_factory=dict)
+    abstractions: Mapping[str, Callable[[Any], None]] = field(default_factory=dict)
+    prefix: Sequence[str] = ()
+    paused: Collection[str] = ()
+    byzantine: Byzantine | None = None
+    spec: Spec | None = None
+    show: Callable[[Any], object] | None = None
+    trusted: bool = False
+    notes: Sequence[str] = ()
+
+    def __post_init__(self) -> None:
+        for name, kind in _TYPES.items():
+            _require(isinstance(getattr(self, name), kind[0]), name, kind[1], getattr(self, name))
+        _require(bool(self.nodes), "nodes", "at least one node", self.nodes)
+        for name in ("nodes", "constraints", "abstractions"):
+            for key, value in getattr(self, name).items():
+                _require(isinstance(key, str), name, "strings as keys", key)
+                _require(callable(value), f"{name}[{key!r}]", "a class or a function, not its result", value)
+        for name in ("invariants", "sometimes"):
+            _require(all(map(callable, getattr(self, name))), name, "a list of functions", getattr(self, name))
+        _require(all(isinstance(one, str) for one in self.prefix), "prefix", "a list of strings", self.prefix)
+        counts = {name: getattr(self, name) for name in ("losses", "duplicates", "capacity", "crashes")}
+        counts |= {f"timeouts[{name!r}]": count for name, count in self.timeouts.items()}
+        if self.byzantine is not None:
+            members, counts["byzantine.messages"] = self.byzantine.members, self.byzantine.messages
+            is_valid = isinstance(members, _NAMES) and bool(members) and self.nodes.keys().isdisjoint(members)
+            _require(is_valid, "byzantine.members", "a list of names that are not in `nodes`", members)
+        for name, count in counts.items():
+            _require(count == math.inf or (type(count) is int and count >= 0), name, "a count, or math.inf", count)
+        for pair in self.requests:
+            is_pair = isinstance(pair, tuple | list) and len(pair) == 2 and isinstance(pair[1], _NAMES)
+            _require(is_pair and bool(pair[1]), "requests", "pairs of a request and a list of nodes", pair)
+        for name in (*self.paused, *(name for _, names in self.requests for name in names)):
+            if name not in self.nodes:
+                raise ConfigError(f"the system has no node {name!r}", hint=did_you_mean(str(name), self.nodes))
+
+    @property
+    def faulty(self) -> list[str]:
+        return [] if self.byzantine is None else sorted(self.byzantine.members)
+
+    @property
+    def keeps_messages(self) -> bool:
+        """True if the network is a set from which a delivery removes nothing."""
+        return self.duplicates == math.inf and not self.ordered
+
+    def bounds(self) -> Iterator[str]:
+        """Yield a phrase for each limit of the search."""
+        yield f"nodes {', '.join(self.nodes)}; crashes: {self.crashes}; requests: {len(self.requests)}"
+        order = "in order on each link" if self.ordered else "in any order"
+        yield f"delivery {order}; losses: {_count(self.losses)}; duplicates: {_count(self.duplicates)}"
+        if self.capacity != math.inf:
+            yield f"messages in flight: {self.capacity}; any others are lost"
+        if self.timeouts:
+            yield "timeouts: " + ", ".join(f"{name} {_count(count)}" for name, count in self.timeouts.items())
+        if self.byzantine is not None:
+            yield f"messages from Byzantine {', '.join(self.faulty)}: {_count(self.byzantine.messages)}"
+        if self.prefix:
+            yield "every run begins with: " + "; ".join(self.prefix)
+        if self.paused:
+            yield f"paused: {', '.join(sorted(self.paused))}"
+        yield from (*self.notes, *self.constraints)
+        yield from (f"abstraction: {text}" for text in self.abstractions)
+        if self.trusted:
+            yield "the handlers are trusted to be deterministic"
+
+
+_NAMES = list | tuple | set | frozenset
+_TYPES: dict[str, tuple[Any, str]] = {
+    **dict.fromkeys(("nodes", "timeouts", "constraints", "abstractions"), (Mapping, "a dictionary")),
+    **dict.fromkeys(("invariants", "sometimes", "requests", "prefix", "notes"), (list | tuple, "a list")),
+    **dict.fromkeys(("history", "show"), (Callable | None, "a class or a function")),
+    **dict.fromkeys(("ordered", "trusted"), (bool, "True or False")),
+    "crashes": (int, "a count"),
+    "paused": (_NAMES, "a list of nodes"),
+    "byzantine": (Byzantine | None, "a comitia.Byzantine"),
+    "spec": (Spec | None, "a comitia.Spec"),
+}
+
+
+def _require(holds: bool, name: str, expected: str, got: object) -> None:
+    if not holds:
+        raise ConfigError(f"`{name}` of the system is invalid", expected=expected, got=f"{got!r:.80}")
+
+
+def _count(count: float) -> str:
+    return "unbounded" if count == math.inf else str(count)

@@ -1,0 +1,130 @@
+"""Hash tables that look up whole arrays of keys at once."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Sequence
+from itertools import chain
+from typing import Any
+
+import numpy as np
+from numpy.typing import NDArray
+
+Array = NDArray[Any]
+SPARSE_SLOTS = 1 << 24
+"""A smaller table is kept nearly empty, because each further probe is another pass over arrays."""
+_SPREAD = np.uint64(0x9E3779B97F4A7C15)
+
+
+class KeySet:
+    """A set of non-zero 64-bit keys, with linear probing. With `is_numbered`, it numbers them in order of insertion."""
+
+    def __init__(self, *, is_numbered: bool = False) -> None:
+        self.count = 0
+        self.keys: Array = np.zeros(1024, np.int64)
+        self._numbers: Array | None = np.zeros(1024, np.int32) if is_numbered else None
+
+    def add(self, keys: Array) -> Array:
+        """Insert keys. Return the ascending indices of those that are new, one for each distinct key."""
+        self._reserve(len(keys))
+        return self._insert(keys)[1]
+
+    def number(self, keys: Array) -> tuple[Array, Array]:
+        """Insert keys. Return the number of each, and the indices of the new ones."""
+        self._reserve(len(keys))
+        assert self._numbers is not None
+        slots, new = self._insert(keys)
+        self._numbers[slots[new]] = np.arange(self.count - len(new), self.count)
+        return self._numbers.take(slots).astype(np.int64), new
+
+    def _reserve(self, more: int) -> None:
+        size = len(self.keys)
+        while (8 if size < SPARSE_SLOTS else 2) * self.count > size or 1.25 * (self.count + more) > size:
+            size *= 4 if size < SPARSE_SLOTS else 2
+        if size > len(self.keys):
+            used = np.flatnonzero(self.keys != 0)
+            keys, self.keys, self.count = self.keys[used], np.zeros(size, np.int64), 0
+            slots, _ = self._insert(keys)
+            if self._numbers is not None:
+                numbers, self._numbers = self._numbers[used], np.zeros(size, np.int32)
+                self._numbers[slots] = numbers
+
+    def _insert(self, keys: Array) -> tuple[Array, Array]:
+        table = self.keys
+        slots = keys.view(np.uint64) * _SPREAD
+        slots >>= np.uint64(65 - len(table).bit_length())
+        slots = slots.view(np.int64)
+        pending = np.flatnonzero(table.take(slots) != keys)
+        at, keys, new = slots[pending], keys[pending], [pending[:0]]
+        while len(pending):
+            free = np.flatnonzero(table.take(at) == 0)
+            if len(free):
+                # Several keys may want one slot. All write their index into it, and the one that stays wins.
+                wanted = at[free]
+                table[wanted] = free
+                won = free.compress(table.take(wanted) == free)
+                table[at[won]] = keys[won]
+                new.append(pending[won])
+            left = np.flatnonzero(table.take(at) != keys)
+            pending, keys, at = pending[left], keys[left], (at[left] + 1) & (len(table) - 1)
+            slots[pending] = at
+        found = np.sort(np.concatenate(new))
+        self.count += len(found)
+        return slots, found
+
+
+class Relation:
+    """Memoises a function from two numbers to a list of rows, each of `width` numbers."""
+
+    def __init__(self, function: Callable[[int, int], Sequence[Sequence[int]]], width: int) -> None:
+        self._function = function
+        self._keys = KeySet(is_numbered=True)
+        self._ranges: Array = np.zeros((2, 0), np.int64)
+        self._columns: Array = np.zeros((width, 0), np.int64)
+        self._size = 0
+
+    def join(self, first: Array, second: Array | int = 0) -> tuple[Array, ...]:
+        """Look up pairs of arguments. Return the index of the pair for each row found, and then the columns."""
+        keys = ~(first << 32 | second)
+        numbers, new = self._keys.number(keys)
+        if len(new):
+            pairs = ~keys[new]
+            self._store(list(map(self._function, (pairs >> 32).tolist(), (pairs & 0xFFFFFFFF).tolist())))
+        counts = self._ranges[1].take(numbers)
+        if (counts == 1).all():
+            return np.arange(len(keys)), *self._columns.take(self._ranges[0].take(numbers) - 1, axis=1)
+        ends = counts.cumsum()
+        # This is `repeat(arange(len(counts)), counts)`, which is slow for small counts.
+        origins = np.bincount(ends, minlength=1)[:-1].cumsum()
+        rows = (self._ranges[0].take(numbers) - ends).take(origins)
+        rows += np.arange(len(rows))
+        return origins, *(column.take(rows) for column in self._columns)
+
+    def _store(self, results: list[Sequence[Sequence[int]]]) -> None:
+        counts = np.fromiter(map(len, results), np.int64)
+        rows = np.fromiter(chain.from_iterable(chain.from_iterable(results)), np.int64).reshape(-1, len(self._columns))
+        ranges = np.stack([self._size + counts.cumsum(), counts])
+        self._ranges = _appended(self._ranges, self._keys.count - len(results), ranges)
+        self._columns = _appended(self._columns, self._size, rows.T)
+        self._size += len(rows)
+
+
+def _appended(columns: Array, used: int, more: Array) -> Array:
+    end = used + more.shape[1]
+    if end > columns.shape[1]:
+        old, columns = columns, np.empty((len(columns), 2 * end), np.int64)
+        columns[:, :used] = old[:, :used]
+    columns[:, used:end] = more
+    return columns
+
+
+class Codes:
+    """A random 64-bit code for each number. The XOR of the codes of a state's parts is its fingerprint."""
+
+    def __init__(self, seed: int) -> None:
+        self._generator = np.random.PCG64(seed)
+        self._codes: Array = np.zeros(0, np.int64)
+
+    def of(self, numbers: Array) -> Array:
+        if (most := int(numbers.max(initial=0))) >= len(self._codes):
+            self._codes = np.concatenate([self._codes, self._generator.random_raw(most + 1024).view(np.int64)])
+        return self._codes.take(numbers)

@@ -1,0 +1,105 @@
+"""Safety bugs of the cores, each as a file below `impl`, a right text and a wrong one."""
+
+import gc
+from collections.abc import Iterator
+from contextlib import contextmanager
+from pathlib import Path
+from types import FunctionType
+
+from comitia import impl
+
+from ...conformance.mutants import code_objects
+
+BUGS = {
+    "raft-snapshot-latest-membership": (
+        "raft/core.py",
+        "self.log.membership_at(index), data)",
+        "self.log.membership, data)",
+    ),
+    "raft-counts-old-acks": ("raft/core.py", "if response.term < self.current_term or self.role", "if self.role"),
+    "raft-learners-confirm-reads": (
+        "raft/core.py",
+        "self.node_id, self.membership.index_held)",
+        "self.node_id, Membership(self.membership.members).index_held)",
+    ),
+    "raft-install-keeps-conflict": (
+        "raft/log.py",
+        "if index <= self.last_index and self.holds(index, term):",
+        "if index <= self.last_index:",
+    ),
+    "pbft-certificate-not-saved": (
+        "pbft/agreement.py",
+        "        self.log.has_changed(slot)\n        slot.commits[",
+        "        slot.commits[",
+    ),
+    "pbft-new-view-drops-certificate": (
+        "pbft/log.py",
+        "        self.pre_prepare = None\n",
+        "        self.pre_prepare = self.certificate = None\n",
+    ),
+    "pbft-old-view-changes-count": (
+        "pbft/core.py",
+        "view_change.content.view != content.view or",
+        "view_change.content.view > content.view or",
+    ),
+    "pbft-primary-twice-in-certificate": (
+        "pbft/certificates.py",
+        "        and primary not in signers_of(config, votes)\n",
+        "",
+    ),
+    "multipaxos-acknowledges-a-gap": (
+        "multipaxos/core.py",
+        "if request.first <= self._held + 1:",
+        "if request.first <= self._held + 2:",
+    ),
+    "zab-keeps-electors": ("zab/core.py", "        self._electors.clear()\n", ""),
+    "tendermint-relock-keeps-round": (
+        "tendermint/core.py",
+        "locked=choice,",
+        "locked=old if (old := self.position.locked) and old.digest == choice.digest else choice,",
+    ),
+    "hotstuff-lock-goes-back": (
+        "hotstuff/core.py",
+        "if locked.vote.view > before.locked.vote.view:",
+        "if locked.vote.view != before.locked.vote.view:",
+    ),
+    "raft-sends-before-term-is-saved": (
+        "raft/core.py",
+        "if is_same_ballot and self.role is Role.LEADER:",
+        "if self.role is Role.LEADER:",
+    ),
+    "raft-answers-old-rounds": (
+        "raft/core.py",
+        "            return\n        self._follow(request.source)\n        self._outbox.append(Heart",
+        "            pass\n        else:\n            self._follow(request.source)\n        self._outbox.append(Heart",
+    ),
+    "raft-figure-8": ("raft/core.py", "return self.log.term_at(index) == self.current_term", "return True"),
+    "raft-forgets-vote": (
+        "raft/core.py",
+        'responds."""\n        return self.voted_for',
+        'responds."""\n        return None',
+    ),
+}
+
+
+@contextmanager
+def seeded(name: str) -> Iterator[None]:
+    """Within a `with` block, replace the code of the function that has the bug. Its module must be imported."""
+    file, right, wrong = BUGS[name]
+    path = Path(impl.__path__[0], file)
+    text = path.read_text(encoding="utf-8")
+    assert text.count(right) == 1, f"{file} has changed"
+    line = text[: text.index(right) + len(right.rstrip())].count("\n") + 1
+    function = next(
+        one
+        for one in gc.get_objects()
+        if type(one) is FunctionType
+        and one.__code__.co_filename == str(path)
+        and any(line == number for *_, number in one.__code__.co_lines())
+    )
+    module, before = compile(text.replace(right, wrong), path, "exec"), function.__code__
+    function.__code__ = next(code for code in code_objects(module) if code.co_qualname == before.co_qualname)
+    try:
+        yield
+    finally:
+        function.__code__ = before
