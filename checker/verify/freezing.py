@@ -241,7 +241,7 @@ def _form_of(kind: Any) -> Form | None:
         return None
     if kind.__module__ == "typing" or kind in (type(list[int]), type(int | str), type(str.join)):
         return Form(lambda value: (value, ()), lambda value, _: value)
-    if issubclass(kind, tuple) and hasattr(kind, "_fields") and not kind.__dictoffset__:
+    if tuple in kind.__mro__ and hasattr(kind, "_fields") and not kind.__dictoffset__:
         return Form(lambda value: (None, value), lambda _, parts: tuple.__new__(kind, parts))
     if not is_plain_class(kind):
         return _REDUCED

@@ -231,7 +231,8 @@ class Transitions:
         return [(networks[one],) for one in self.rules.trimmed(joined)]
 
     def next_worlds(self, world: int, number: int) -> list[Row]:
-        (budgets, history, seen, position), (account, change) = self.worlds.listed[world], self._changes.listed[number]
+        budgets, history, seen, position = self.worlds.listed[world]
+        account, change = self._changes.listed[number]
         budgets = self.rules.spend(budgets, account, change.crashes)
         if budgets is None:
             return []

@@ -44,7 +44,7 @@ def system_of(model: CodeModel) -> System:
     notes += [f"{name} = {value}" for name, value in model.settings.items()]
     notes += [f"`{text}` at {' or '.join(names)}" for text, names in model.requests.items() if names]
     system = System(
-        nodes=dict.fromkeys((name for name in model.nodes if name not in model.faulty), kind),
+        nodes={name: kind for name in model.nodes if name not in model.faulty},
         invariants=[agreement, reads_are_current, *kind.INVARIANTS],
         sometimes=[entries_are_applied] * bool(model.applied) + [read_is_answered] * ("read" in model.requests),
         history=Ledger,

@@ -7,7 +7,7 @@ signature, have a false one, or combine true ones wrongly.
 from __future__ import annotations
 
 from collections.abc import Iterable, Iterator, Sequence
-from dataclasses import dataclass, fields, is_dataclass, replace
+from dataclasses import dataclass, replace
 from functools import cache
 from itertools import combinations, product
 from typing import Any
@@ -21,6 +21,7 @@ from ....impl.quorum import byzantine_quorum
 from ....impl.signing import Authentication, Scheme, Signed, SymmetricKeyring, Votes, make_votes
 from ....impl.tendermint import messages as tendermint
 from ...targets.code_models import CodeModel
+from ..freezing import attributes
 
 VALUES = b"p", b"q"
 """The values that a faulty proposer of Tendermint or HotStuff chooses from."""
@@ -65,11 +66,12 @@ class Forger:
 
     def _find_signed(self, value: Any) -> frozenset[Signed[Any]]:
         if isinstance(value, Certificate):
-            value = tuple(signed_votes(self.config, value).values())
-        parts = [getattr(value, one.name) for one in fields(value)] if is_dataclass(value) else value
-        is_news = isinstance(value, Signed) and value.sender != self.model.faulty
-        found = frozenset([value] if is_news and isinstance(value.content, self.READS) else [])
-        return found.union(*map(self._signed_in, parts if isinstance(parts, list | tuple) else ()))
+            return self._signed_in(tuple(signed_votes(self.config, value).values()))
+        parts = value if isinstance(value, tuple) else attributes(value).values()
+        found = frozenset[Signed[Any]]().union(*map(self._signed_in, parts))
+        if isinstance(value, Signed) and value.sender != self.model.faulty and isinstance(value.content, self.READS):
+            return found | {value}
+        return found
 
     def _forge(self, known: frozenset[Signed[Any]]) -> list[object]:
         self.known = sorted(known, key=lambda one: (one.sender, repr(one.proof)))

@@ -62,7 +62,13 @@ def test_the_page_has_an_arrow_for_each_receipt(verify):
     [
         ("", "", ["--max-depth", "2"], 3, "stopped before the end"),
         ("", "", ["--max-states", "20"], 3, "stopped before the end"),
-        ("ctx.save(message)", "while True: pass", ["--stop-after", "0.2"], 3, "stopped before"),
+        (
+            "ctx.save(message)",
+            "import signal; signal.raise_signal(signal.SIGALRM)",
+            ["--stop-after", "999"],
+            3,
+            "stopped before",
+        ),
         ("crashes=1", 'timeouts={"give up": 0}', [], 0, "lines that never ran:\n  commit.py: 18\n"),
         ("crashes=1", 'timeouts={"giveup": 0}', [], 0, "no node sets the timer `giveup`"),
         ('"ready", "abort"', '"abort"', [], 10, "all_commit is not possible"),
