@@ -120,6 +120,8 @@ class Problem(Struct, frozen=False):
     """The folder of the data files, if it is not that of the root module."""
     data_files: dict[str, str | None] = field(default_factory=dict)
     """The hash of each file that the specification has read and not written, by name. None marks a missing file."""
+    programs: set[str] = field(default_factory=set)
+    """The names of the programs that the specification has run."""
     seed: int | None = None
     """The user's seed for the random values of an exhaustive search."""
     properties: dict[str, str] = field(default_factory=dict)

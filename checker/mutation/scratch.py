@@ -25,9 +25,6 @@ class ScratchFiles(Files):
         copy = self._copies.get(os.path.realpath(path))
         return super().resolve(path) if copy is None else copy[1]
 
-    def csv_records(self, path: Value) -> Value:
-        return super().csv_records(str(self.resolve(path).absolute()) if type(path) is str else path)
-
     def write_all(self, operator: str, name: str, texts: Sequence[str], mode: str, encoding: str = "utf-8") -> Value:
         key = os.path.realpath(name)
         owner, current = self._copies.get(key, (0, Path(name)))

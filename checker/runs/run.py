@@ -206,8 +206,8 @@ class Run(OpenModel):
         split, schedule = self.program.split_next(), self.program.registers.schedule
         if split is None or not split.actions:
             return simulation
-        schedule.split, schedule.generates = split, simulation.generates and has_effects
-        return replace(simulation, actions=len(split.actions), generates=schedule.generates)
+        schedule.split, schedule.generates = split, simulation.generates
+        return replace(simulation, actions=len(split.actions))
 
     def _choose_sampled_properties(self, is_compiled: bool) -> None:
         """Decide which temporal properties a simulation checks, and record the others as unchecked."""

@@ -149,6 +149,16 @@ Post == PrintT(<<TLCGet(1), Cardinality(TLCGet(2))>>)""",
         "tlc2.TLC -generate num=5 -seed 1",
         "<<500, 9>>",
     ),
+    "generate-from-large-sets": Case(
+        r"""Init == x = <<0>>
+Next == /\ x[1] >= 0
+        /\ \E n \in 1..900000, f \in [1..70 -> 0..1], s \in SUBSET (1..70), t \in [a : 1..2000] \X (1..2000) :
+             t[2] % 3 = 0 /\ x' = <<n, f, s, t>>
+Inv == TLCGet("level") < 9""",
+        "INVARIANT Inv",
+        12,
+        "tlc2.TLC -generate num=1 -seed 1",
+    ),
     "actions": Case(
         r"""ASSUME PrintT(<<{a.context.n : a \in TLCGet("spec").actions}>>)
 Go(n) == x = n /\ x' = n + 1
@@ -272,8 +282,9 @@ def test_the_exit_code_and_output_are_those_of_tlc(run, name, chosen):
 
 
 @pytest.mark.slow
-def test_both_engines_generate_the_same_behaviours(run):
-    case = CASES["generate"]
+@pytest.mark.parametrize("name", ["generate", "generate-from-large-sets"])
+def test_both_engines_generate_the_same_behaviours(run, name):
+    case = CASES[name]
     case = case._replace(body=f"{case.body}\nShow == PrintT(<<x>>)", config="INVARIANT Show")
     assert tuples(run(case)[1]) == tuples(run(case, "compiled")[1]) != ""
 
@@ -335,6 +346,21 @@ def test_a_checkpoint_is_not_resumed_with_other_properties(run):
     api.run_check(find_target("M.tla"), request)
     code, output = run(case._replace(command=f"{case.command} -recover {folder}"))
     assert code == 255 and "a change in -Dlossy" in output
+
+
+def test_a_checkpoint_records_counted_files_and_warns_of_programs(run, monkeypatch):
+    monkeypatch.setenv("COMITIA_IOEXEC", "1")
+    body = 'INSTANCE CSV\nINSTANCE IOUtils\nNext == x\' = 1 + CSVRecords("rows") + IOExec(<<"true">>).exitValue'
+    case = Case(body, "", 0, "tlc2.TLC -recover saved")
+    case.write(Path())
+    options = Options(checkpointing=Checkpointing(Path("saved")))
+    api.run_check(find_target("M.tla"), api.Request("interpreted", limits=Limits(max_states=2), options=options))
+    Path("rows").write_text("a\n")
+    code, output = run(case)
+    assert code == 255 and "a change in rows" in output
+    Path("rows").unlink()
+    code, output = run(case)
+    assert code == 0 and "does not record the output of true" in output
 
 
 def test_data_files_are_beside_the_root_module(tmp_path):

@@ -62,15 +62,20 @@ def _reading(operator: Callable[..., Value]) -> Callable[..., Value]:
 class Files:
     """The file operators of one run.
 
-    `folder` is the directory of the root module. The operators record their input files in `hashes`, for checkpoints.
+    `folder` is the directory of the root module. For checkpoints, the operators fill `hashes` and `programs`.
     """
 
     def __init__(
-        self, folder: Path | None = None, hashes: dict[str, str | None] | None = None, journal: Journal | None = None
+        self,
+        folder: Path | None = None,
+        hashes: dict[str, str | None] | None = None,
+        journal: Journal | None = None,
+        programs: set[str] | None = None,
     ) -> None:
         self._journal = journal or Journal()
         self.folder = folder
         self.hashes = {} if hashes is None else hashes
+        self._programs = set() if programs is None else programs
         self._written: set[str] = set()
 
     def input(self, name: str) -> Path:
@@ -206,10 +211,7 @@ class Files:
 
     @_reading
     def csv_records(self, path: Value) -> Value:
-        """Count the lines of a file. Checkpoints ignore it, because specifications use this on their own output."""
-        if not self.resolve(_text("CSVRecords", path)).exists():
-            return 0
-        return len(Files(self.folder).lines("CSVRecords", path))
+        return len(self.lines("CSVRecords", path)) if self.input(_text("CSVRecords", path)).exists() else 0
 
     # --- IOUtils ------------------------------------------------------------------------------------------------------
 
@@ -267,6 +269,7 @@ class Files:
         return record({ranked(name): ranked(text) for name, text in os.environ.items()})
 
     def _execute(self, operator: str, command: list[str], variables: dict[str, str] | None = None) -> Value:
+        self._programs.update(command[:1])
         key = (*command, *(variables or {}).items())
         return self._journal.execute(key, lambda: _execute(operator, command, variables))
 

@@ -168,7 +168,7 @@ class Registers:
 
         if self.problem is None:
             return Files(journal=self.journal)
-        return Files(root_folder(self.problem), self.problem.data_files, self.journal)
+        return Files(root_folder(self.problem), self.problem.data_files, self.journal, self.problem.programs)
 
     def begin_attempt(self) -> None:
         """Mark the start of a search or evaluation. If another engine has begun it before, undo that one's changes.

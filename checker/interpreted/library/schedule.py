@@ -2,16 +2,20 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Iterator, Sequence
+from math import gcd
 from typing import TYPE_CHECKING, TypeVar
 
-from ....model.values.core import Value
+from ....model.values.core import Value, function, sequence
 from ....model.values.order import ordered
+from ....model.values.sets import SET_LIMIT, FunctionSet, Interval, Product, RecordSet, Subset, is_larger
 
 if TYPE_CHECKING:
     from ...analysis.instances import SplitNext
 
 T = TypeVar("T")
+MOST_DRAWS = 100_000
+"""The number of elements that `-generate` tries from a set that is too large to expand."""
 WORD = (1 << 64) - 1
 INCREMENT, FIRST_FACTOR, SECOND_FACTOR = 0x9E3779B97F4A7C15, 0xBF58476D1CE4E5B9, 0x94D049BB133111EB
 
@@ -66,9 +70,37 @@ class Schedule:
         self.deferred: Deferred | None = None
         """The latest TLCDefer. It belongs to the next successor, or to the one being checked."""
 
-    def shuffled(self, values: Value) -> list[Value]:
-        items = list(ordered(values))
-        return [self.numbers.draw(items, index) for index in range(len(items))]
+    def shuffled(self, values: Value) -> Iterator[Value]:
+        """Yield the elements of a set from a random start, with a random stride, as TLC does."""
+        if _is_huge(values):  # if no draw is accepted, the attempt to expand the set reports its size
+            yield from (self._drawn(values) for _ in range(MOST_DRAWS))
+        if size := len(items := _indexed(values)):
+            start, stride = self.numbers.below(size), self.numbers.below(size)
+            while gcd(stride, size) != 1:
+                stride = self.numbers.below(size)
+            yield from (items[(start + step * stride) % size] for step in range(size))
+
+    def _drawn(self, values: Value) -> Value:
+        match values if _is_huge(values) else None:
+            case Subset():
+                return frozenset(item for item in ordered(values.base) if self.numbers.below(2))
+            case FunctionSet():
+                return function({key: self._drawn(values.range) for key in ordered(values.domain)})
+            case RecordSet():
+                return (values.domain, *map(self._drawn, values.sets))
+            case Product():
+                return sequence(map(self._drawn, values.sets))
+            case _:
+                return self.numbers.choice(_indexed(values))
 
     def add_lengths(self, lengths: Sequence[int]) -> None:
         self.lengths = [old + new for old, new in zip(self.lengths, lengths, strict=True)]
+
+
+def _is_huge(values: Value) -> bool:
+    """Test whether a set is drawn from part by part. A smaller one may be expanded in one engine only."""
+    return isinstance(values, Subset | FunctionSet | RecordSet | Product) and is_larger(values, SET_LIMIT)
+
+
+def _indexed(values: Value) -> Sequence[Value]:
+    return range(values.low, values.high + 1) if isinstance(values, Interval) else ordered(values)

@@ -57,9 +57,10 @@ def check_inputs(header: Mapping[str, Any], folder: Path, problem: Problem) -> N
 
 
 def unrecorded_file_warnings(header: Mapping[str, Any], problem: Problem) -> Iterator[str]:
-    """Yield a warning for each file that a resumed search has read and that its checkpoint does not record."""
-    for name in sorted(problem.data_files.keys() - header.get("files", {}).keys()):
-        yield f"the checkpoint does not record the content of {name}: the result holds only if that has not changed"
+    """Yield a warning for each input that a resumed search has read and that its checkpoint does not record."""
+    files = [f"content of {name}" for name in problem.data_files.keys() - header.get("files", {}).keys()]
+    for what in sorted([*files, *(f"output of {name}" for name in problem.programs)]):
+        yield f"the checkpoint does not record the {what}: the result holds only if that has not changed"
 
 
 def _settings(problem: Problem) -> dict[str, str]:

@@ -67,3 +67,8 @@ struct Registers {
 
 Registers fetch_registers();
 void restore_registers(const std::vector<char>& kept);  // Restore the TLCSet registers. Do nothing if none were saved.
+
+// Build an element of a set of functions, records or tuples, with `draw` choosing each component.
+V drawn_by_parts(const Object* set, V (*draw)(V));
+// Count a set up to a size that no sample reaches. The exact number may overflow.
+i64 capped_cardinality(V set);

@@ -40,21 +40,24 @@ static double random_fraction() {
     return double(high << 26 | random_bits(26)) / double(u64(1) << 53);
 }
 
+V drawn_by_parts(const Object* set, V (*draw)(V)) {
+    const V* parts = set->items();
+    if (set->kind == PRODUCT) {
+        Collector made;
+        for (u32 i = 0; i < set->size; i++) made.add(draw(parts[i]));
+        return made.sequence();
+    }
+    FunctionBuilder made(parts[0]);
+    for (u32 i = 0; i < made.size; i++) made.object->items()[i] = draw(parts[set->kind == RECORD_SET ? i + 1 : 1]);
+    return value_of(made.object);
+}
+
 static V drawn_element(V set) {
     if (!is_set(set)) not_a_set();
     const Object* object = object_of(set);
     const V* parts = object->items();
-    if (object->kind == FUNCTION_SET || object->kind == RECORD_SET) {
-        FunctionBuilder made(parts[0]);
-        for (u32 i = 0; i < made.size; i++)
-            made.object->items()[i] = drawn_element(parts[object->kind == RECORD_SET ? i + 1 : 1]);
-        return value_of(made.object);
-    }
-    if (object->kind == PRODUCT) {
-        Collector made;
-        for (u32 i = 0; i < object->size; i++) made.add(drawn_element(parts[i]));
-        return made.sequence();
-    }
+    if (object->kind == FUNCTION_SET || object->kind == RECORD_SET || object->kind == PRODUCT)
+        return drawn_by_parts(object, drawn_element);
     if (object->kind == INTERVAL) return integer(int_of(parts[0]) + i64(random_below(cardinality(set))));
     const Object* elements = ordered_set(set);
     return elements->items()[random_below(elements->size)];
@@ -80,8 +83,8 @@ static V sample_of(const Object* set, u64 size) {
     return found.set();
 }
 
-// Count a set of functions, records or tuples up to a size that no sample reaches. The exact number may overflow.
-static i64 capped_cardinality(V set) {
+i64 capped_cardinality(V set) {
+    if (is_kind(set, SUBSET)) return i64(1) << std::min(capped_cardinality(object_of(set)->items()[0]), i64(60));
     if (!is_kind(set, FUNCTION_SET) && !is_kind(set, RECORD_SET) && !is_kind(set, PRODUCT)) return cardinality(set);
     const Object* object = object_of(set);
     const V* parts = object->items();

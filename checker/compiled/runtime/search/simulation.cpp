@@ -135,15 +135,61 @@ static __thread Choosing* choosing;
 
 V selected_action() { return integer(current_action + 1); }
 
+// The order in which `-generate` tries the elements of a set. It must match `Schedule.shuffled` in Python.
+struct Shuffled : Generator {
+    static constexpr u64 MOST_DRAWS = 100000;
+    V set, current;
+    u64 draws_left, size, index, stride, steps;
+
+    static u64 below(u64 bound) { return choosing->generator.below(bound); }
+
+    static bool is_huge(V of) {
+        bool has_parts =
+            is_kind(of, SUBSET) || is_kind(of, FUNCTION_SET) || is_kind(of, RECORD_SET) || is_kind(of, PRODUCT);
+        return has_parts && is_finite(of) && u64(capped_cardinality(of)) > SET_LIMIT;
+    }
+
+    static u64 count(V of) { return is_kind(of, INTERVAL) ? u64(cardinality(of)) : ordered_set(of)->size; }
+
+    static V at(V of, u64 place) {
+        if (is_kind(of, INTERVAL)) return integer(int_of(object_of(of)->items()[0]) + i64(place));
+        return ordered_set(of)->items()[place];
+    }
+
+    static V drawn(V of) {
+        if (!is_huge(of)) return at(of, below(count(of)));
+        if (!is_kind(of, SUBSET)) return drawn_by_parts(object_of(of), drawn);
+        Collector found;
+        for (Each each(value_of(ordered_set(object_of(of)->items()[0]))); each.next();)
+            if (below(2)) found.add(each.value);
+        return found.set();
+    }
+
+    bool advance() {
+        if (draws_left > 0) {
+            draws_left--;
+            current = drawn(set);
+            return true;
+        }
+        if (steps == 0 && (size = count(set)) > 0) {
+            index = below(size);
+            do stride = below(size);
+            while (std::gcd(stride, size) != 1);
+        }
+        if (steps == size) return false;
+        steps++;
+        current = at(set, std::exchange(index, (index + stride) % size));
+        return true;
+    }
+
+    V element() const { return current; }
+};
+
 Each shuffled(V set) {
-    Object* elements = explicit_set(set);
-    V *items = static_cast<V*>(allocate((elements->size + 1) * sizeof(V))), *end = items;
-    Each each(value_of(elements));
-    while (each.next()) *end++ = each.value;
-    for (V* item = items; item != end; item++) std::swap(*item, item[choosing->generator.below(u64(end - item))]);
-    each.at = items;
-    each.end = end;
-    return each;
+    Shuffled* order = new_generator<Shuffled>();
+    order->set = set;
+    order->draws_left = Shuffled::is_huge(set) ? Shuffled::MOST_DRAWS : 0;
+    return Each(order);
 }
 
 bool defer(Thunk* effect) {
