@@ -205,7 +205,7 @@ class Transitions:
         allowed = (move for move in moves if (account := self.rules.account(move)) is None or budgets[account])
         return [row for move in allowed for row in self._rows(host, move)]
 
-    def offers(self, world: int, _: int) -> list[Row]:
+    def offers(self, world: int, _unused: int) -> list[Row]:
         """Return the number of the moves that a world allows the nodes, and two bits for those of the network."""
         budgets, _, seen, _ = self.worlds.listed[world]
         may_lose, may_copy, may_forge = (budgets[self.rules.accounts[kind]] > 0 for kind in (LOSE, DUPLICATE, FORGE))
