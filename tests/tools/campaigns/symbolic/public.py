@@ -66,7 +66,8 @@ CLAIMS = [
     Claim(
         "tetrabft-tla/TetraBFT",
         "ConsistencyInvariant",
-        "V = {v, w} P = {a, b, c} Quorum = {{a, b}, {b, c}} Blocking = {{b}} FailProneSets = {{a}, {c}} Round = {0, 1}",
+        "V = {v, w} P = {a, b, c} Quorum = {{a, b}, {b, c}} Blocking = {{b}} FailProneSets = {{a}, {c}} "
+        "Round = {0, 1, 2}",  # with two rounds, the blocking sets play no part
     ),
 ]
 
