@@ -157,7 +157,7 @@ class Behaviours:
 
     def _truths(self, expr: ir.Expr, values: Values, items: Numbers, *, on_steps: bool) -> BoolArray:
         """Evaluate a predicate on each state whose number is in `items`. With `on_steps`, `items` are edge numbers."""
-        if isinstance(expr, ir.Junction):
+        if isinstance(expr, ir.Junction) and not self.program.analysis.facts(expr).impure:
             return self._junction(expr, values, items, on_steps)
         body = entered(self.program, expr)
         if body is not expr:
@@ -241,6 +241,7 @@ class Behaviours:
             for parent in self.graph.parents.tolist():
                 self._levels.append(1 if parent < 0 else self._levels[parent] + 1)
         found = int(np.searchsorted(self.graph.parents, state, side="right"))
+        self.program.registers.set_late.clear()
         self.program.registers.found_then = *self.counts.get(state, (found, found - state - 1)), self._levels[state]
 
     def _explained(

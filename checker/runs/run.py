@@ -230,12 +230,12 @@ class Run(OpenModel):
                 self._unchecked.append(warning)
                 self.warnings.append(warning)
 
-    def skip_unrepeatable(self) -> bool:
+    def skip_unrepeatable(self, reason: str = "which needs a complete search") -> bool:
         """Skip the temporal properties that depend on more than the states. Return whether any others remain."""
         remaining: list[Obligation] = []
         for one in self.obligations():
             if use := next(unrepeatable_uses(self.program, (atom.expr for atom in atoms([one]))), None):
-                self.skip([one.name], f"it or a fair action uses {use}, which needs a complete search")
+                self.skip([one.name], f"it or a fair action uses {use}, {reason}")
             else:
                 remaining.append(one)
         self._obligations = remaining

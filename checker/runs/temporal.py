@@ -8,6 +8,10 @@ from contextlib import nullcontext
 
 from ...model import exit_codes
 from ...model.diagnostics import EvaluationError, SpecError
+from ...model.semantics import ir
+from ...model.values.core import Value
+from ...model.values.text import show
+from ..analysis.reachable import nodes_of, searched
 from ..analysis.repeatable import unrepeatable_uses
 from ..engine.interface import SearchFailed
 from ..interpreted.search import SearchRecord
@@ -73,7 +77,7 @@ class TemporalCheck:
         if not is_complete and not run.skip_unrepeatable():
             return ()
         with nullcontext() if is_complete else run.program.registers.muted():
-            found = self._violations(graph.behaviours_for)
+            found = self._reliable_violations(graph.behaviours_for)
         names = ", ".join(dict.fromkeys(obligation.name for obligation in run.obligations()))
         if not is_complete and not found:
             run.warnings.append(f"{names}: checked only on the states found before the search was stopped")
@@ -84,6 +88,21 @@ class TemporalCheck:
         if is_passed and (use := next((one for one in uses if "Random" in one.partition(" ")[0]), None)):
             run.warnings.append(f"{names}: a violation may be missed, because the check draws again from {use}")
         return found
+
+    def _reliable_violations(self, behaviours_for: BehavioursFor) -> tuple[Violation, ...]:
+        """Check the properties, but skip those that may have been decided by a value from the end of the search."""
+        run = self._run
+        checked, warnings = len(run.obligations()), len(run.warnings)
+        found = self._violations(behaviours_for)
+        key = next((key for key in run.program.registers.read_late if _may_change(run, key)), None)
+        if key is None:
+            return found
+        about_found = slice(warnings, len(run.warnings))
+        run.skip_unrepeatable(f"and TLCGet({show(key)}) changes during the search; use a variable instead")
+        if len(run.obligations()) == checked:
+            return found
+        del run.warnings[about_found]
+        return self._violations(behaviours_for)
 
     def _violations(self, behaviours_for: BehavioursFor) -> tuple[Violation, ...]:
         """Return the first violated property, or with `--continue` all of them."""
@@ -105,3 +124,20 @@ class TemporalCheck:
                 if one.counterexample.is_stuttering
             )
         return found
+
+
+def _may_change(run: Run, key: Value) -> bool:
+    """Test whether TLCGet may now have another answer than when the search expanded a state."""
+    program = run.program
+    if key == "stats":
+        nodes = nodes_of(program, *(atom.expr for atom in atoms(run.obligations())))
+        literals = [node.value for node in nodes if isinstance(node, ir.Literal)]
+        return "stats" not in literals or any(field in literals for field in ("diameter", "duration", "generated"))
+    if key in program.registers.queries.answers:
+        return key not in ("level", "distinct", "queue", "config", "revision", "spec")
+    evaluated = (expr for expr in searched(program.problem) if expr is not program.problem.init)
+    return any(
+        program.constant_value(node.args[0]) in (key, None)
+        for node in nodes_of(program, *evaluated)
+        if isinstance(node, ir.Builtin) and node.operator.name in ("TLCSet", "TLCGetAndSet")
+    )

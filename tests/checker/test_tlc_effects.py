@@ -289,6 +289,29 @@ def test_both_engines_generate_the_same_behaviours(run, name):
     assert tuples(run(case)[1]) == tuples(run(case, "compiled")[1]) != ""
 
 
+@pytest.mark.parametrize("engine", ENGINES)
+@pytest.mark.parametrize(
+    ("effect", "fair", "live", "code"),
+    [
+        ("TLCSet(1, x)", "TRUE", r"<>(x >= 0 /\ TLCGet(1) = 2)", 77),
+        ("TRUE", "TRUE", r'<>(x >= 0 /\ TLCGet("generated") > 3)', 77),
+        ("TLCSet(1, x)", r"WF_x(TLCGetOrDefault(1, 0) < 2 /\ Next)", "<>(x = 1)", 77),
+        ("TRUE", "TRUE", r'<>(x >= 0 /\ TLCGet("stats").diameter > 3)', 77),
+        ("TRUE", "TRUE", r'<>(x >= 0 /\ TLCGet("stats").distinct > 3)', 13),
+        ("TLCSet(2, x)", r"WF_x(TLCGet(1) = 0 /\ Next)", "<>(x = 3)", 0),
+        ("TLCSet(1, TLCGet(1) + 1)", "WF_x(Next)", "<>(x = 3)", 0),
+        ("TLCSet(1, x)", "TRUE", r"<>(TLCSet(1, x) /\ TLCGet(1) = 3)", 13),
+    ],
+)
+def test_no_temporal_property_is_decided_by_the_last_value_of_a_register(run, engine, effect, fair, live, code):
+    body = rf"""ASSUME TLCSet(1, 0)
+Next == x < 3 /\ x' = x + 1 /\ {effect}
+Spec == Init /\ [][Next]_x /\ {fair}
+Live == {live}"""
+    found, output = run(Case(body, "SPECIFICATION Spec PROPERTY Live", code), engine)
+    assert (found, "changes during the search" in output) == (code, code == 77), output
+
+
 def test_a_search_that_the_specification_stops_says_so(run):
     warning = 'TLCSet("exit", TRUE) stopped the search with 1 of its states unexplored'
     assert warning in run(CASES["budgeted"])[1]

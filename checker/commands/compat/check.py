@@ -129,7 +129,7 @@ class Check:
                 code = exit_codes.TEMPORAL_ERROR
             if self._trace is not None and not code:
                 self.output.message(Code.GENERAL, f"Nothing is violated along the trace in {self._trace.path}.")
-            elif not (self._flags.simulates or result.has_exited):
+            elif not (self._flags.simulates or result.has_exited or (result.unchecked and not result.stats.queue)):
                 self.output.warning("the search was stopped before its end")
         try:
             self._write_dump(self._problem, shown.graph)

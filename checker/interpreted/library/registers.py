@@ -114,6 +114,10 @@ class Registers:
         The property is evaluated on a state only after the search has moved on. These are the counts from the moment
         when the search had just expanded that state.
         """
+        self.read_late: dict[Value, None] = {}
+        """The keys that temporal properties have read, other than those that the same evaluation had set."""
+        self.set_late: set[Value] = set()
+        """The keys that the current evaluation of a temporal property has set."""
         self.composed = 0
         r"""The number of intermediate states that action composition, `A \cdot B`, has generated.
 
@@ -241,6 +245,8 @@ class Registers:
     # --- TLCGet and TLCSet --------------------------------------------------------------------------------------------
 
     def get(self, key: Value) -> Value:
+        if self.found_then is not None and key not in self.set_late:
+            self.read_late[key] = None
         if type(key) is str and not key.startswith((NAMED_PREFIX, PROPERTY_PREFIX)):
             return self.queries.answer(key)
         if type(key) is str and key.startswith(PROPERTY_PREFIX):
@@ -259,9 +265,11 @@ class Registers:
         return self.level() + 1 if key == "level" else self.get(key)
 
     def get_or_default(self, key: Value, default: Value) -> Value:
-        return self.values.get(key, default)
+        return self.get(key) if key in self.values else default
 
     def set(self, key: Value, value: Value) -> Value:
+        if self.found_then is not None:
+            self.set_late.add(key)
         if type(key) is str and key.startswith(PROPERTY_PREFIX):
             self.properties[key.removeprefix(PROPERTY_PREFIX)] = show(value)  # a string keeps its quotes, as in TLC
         elif key == "exit":
