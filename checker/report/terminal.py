@@ -110,6 +110,8 @@ def headline(result: CheckResult) -> str:
         return f"{', '.join(missing)} {were} never TRUE"
     if result.is_postcondition:
         return f"the postcondition {result.violated} is false"
+    if result.verdict is Verdict.INCOMPLETE and result.unchecked and result.stats.distinct and not result.stats.queue:
+        return "nothing violated, but not every property was checked"
     if result.verdict is Verdict.INCOMPLETE and result.stats.behaviours is not None:
         skipped = ", but not every property was checked" if result.unchecked else ""
         return f"nothing violated in {result.stats.behaviours:,} random behaviours{skipped}"
