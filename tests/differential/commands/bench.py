@@ -48,6 +48,8 @@ def _result(case: Case, output: str, code: int) -> Result:
     if violation := VIOLATION.search(output):
         code = EXIT_CODES[violation[1]] if "Failed to recover" in output else code
         output = output[: violation.start()]
+    elif "Failed to recover" in output.partition("Checking temporal properties")[2]:
+        code = 13
     printed = ["".join(one.split()) for one in PRINTED.findall(output) if "seen" in one or code in (0, INCOMPLETE)]
     return {"exit code": 13 if code == 12 and "liveness" in case.features else code, "printed": printed}
 
@@ -159,7 +161,8 @@ class Bench:
         limits = ["--checkpoint", str(saved), "--max-states", str(case.stop_at)]
         first = self._check(case, "--engine", case.engines[0], *limits)
         if first.get("verdict") != "incomplete" or not any(saved.glob("[!.]*")):
-            return {} if case.is_edited else {"exit code": first["exit code"]}
+            is_too_early = any("before all initial states" in one for one in first.get("warnings", ()))
+            return {} if case.is_edited or is_too_early else {"exit code": first["exit code"]}
         if not is_stale:
             self._edit(EARLIER, CURRENT)
         result = self._check(case, "--engine", case.engines[1], "--resume", str(saved), *["--retranslate"] * is_stale)

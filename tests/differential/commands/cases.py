@@ -235,8 +235,9 @@ class _Generator:
         names, steps = self.readable(), []
         for index in range(self.random.randint(1, 2)):
             statements = [" || ".join(f"{name} := {value}" for name, value in self.updates(names, index).items())]
-            statements += [r"with (n \in 0..2) { noise := n }"] * ("noise" in variables)
-            body = "; ".join([f"await {one}" for one in self.effects(names, in_action=True)] + statements)
+            # A TLCDefer before the choice would belong to the first successor alone, and so run by chance.
+            choice = [r"with (n \in 0..2) { noise := n }"] * ("noise" in variables)
+            body = "; ".join(choice + [f"await {one}" for one in self.effects(names, in_action=True)] + statements)
             if not self.simulates and self.chance(0.5):
                 body = f"either {{ await {self.guard(names, index, 1)}; {body} }} or {{ y := (y + 1) % 4 }}"
             steps.append(f"{f'L{index}: ' * bool(index)}{body};")
