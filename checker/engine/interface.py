@@ -95,6 +95,7 @@ class Options(Struct, eq=True):
     spill: the folder for the states that do not fit in memory.
     all_warnings: give every vacuity warning, even if they fill more than a screen.
     search: the order in which states are expanded; one of SEARCHES.
+    keeps_effects: with `keep_going`, evaluate predicates with effects exactly as TLC does. Only the interpreter can.
     """
 
     keep_going: bool = False
@@ -111,6 +112,7 @@ class Options(Struct, eq=True):
     spill: Path | None = None
     all_warnings: bool = False
     search: str = BREADTH_FIRST
+    keeps_effects: bool = False
 
 
 class Simulation(Struct, eq=True):

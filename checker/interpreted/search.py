@@ -225,6 +225,8 @@ class Search(SearchRecord, frozen=False):
     _reported: float = 0.0
     most_findings: int = 1
     """With `keep_going`: the number of different violations of a predicate after which it is dropped."""
+    keeps_violated: bool = False
+    """With `keep_going`: as in TLC, drop nothing, and test a successor only up to the first predicate that is FALSE."""
     check_memory: Callable[[], None] = lambda: None
     """Called regularly. It raises SpecError if the search has used up its memory."""
     _violating: dict[int, set[tuple[int, State]]] = field(default_factory=dict)
@@ -347,11 +349,11 @@ class Search(SearchRecord, frozen=False):
 
         `broken` is the index of the first predicate that is FALSE, or -1 if all hold.
         """
-        violated: list[NamedExpr] = []
         while broken >= 0:
-            violated.append(predicates[broken])
-            self._note(Finding(verdict, violated[-1].name, state, parent, label), violated[-1])
-            rest = self._predicates_without([*self.dropped, *violated])
+            self._note(Finding(verdict, predicates[broken].name, state, parent, label), predicates[broken])
+            if self.keeps_violated and parent >= 0:
+                return
+            rest = self._predicates_without([*self.dropped, *predicates[: broken + 1]])
             if verdict is Verdict.ACTION:
                 broken = rest.steps(self.states[parent], state)
             else:
@@ -361,6 +363,10 @@ class Search(SearchRecord, frozen=False):
         """Record a violation, and drop a predicate that has enough of them. Without `keep_going`, raise Stop."""
         if not self.keep_going:
             raise Stop(finding)
+        if self.keeps_violated:
+            if all((one.verdict, one.violated) != (finding.verdict, finding.violated) for one in self.findings):
+                self.findings.append(finding)
+            return
         known = self._violating.setdefault(id(predicate), set())
         place = (finding.parent if finding.verdict is Verdict.ACTION else -1, finding.state)
         if place in known or any(predicate is one for one in self.dropped):

@@ -97,6 +97,8 @@ class Compilation:
         run = self._run
         if run.options.search == DEPTH_FIRST and run.records_graph:
             raise NotCompilable("a compiled depth-first search has no graph for temporal properties, --why or --dump")
+        if run.keeps_violated():
+            raise NotCompilable("a compiled search that continues would skip the effects of violated invariants")
         dependence = dependence_of_search(run.program)
         if dependence is Dependence.ORDER:
             self._evaluate_constants_in_order()

@@ -104,6 +104,7 @@ class InterpretedSearch(EngineSearch):
             observer=run.observer,
             graph=recording,
             keep_going=run.options.keep_going,
+            keeps_violated=run.keeps_violated(),
             checkpoints=checkpoints,
             handover=self._handover,
             most_findings=run.options.counterexamples,

@@ -24,7 +24,7 @@ from ...model.problem import Possible, Problem
 from ...model.semantics import ir
 from ...model.structs import replace
 from ..analysis.apalache import stand_in_warnings
-from ..analysis.repeatable import unrepeatable_uses
+from ..analysis.repeatable import changing_uses, unrepeatable_uses
 from ..codegen.coverage import Coverage
 from ..engine.interface import Interrupted, Limits, Observer, Options, Simulation
 from ..interpreted.failures import false_assumption
@@ -240,6 +240,13 @@ class Run(OpenModel):
                 remaining.append(one)
         self._obligations = remaining
         return bool(remaining)
+
+    def keeps_violated(self) -> bool:
+        """Return whether violated predicates are still evaluated, for the sake of their effects."""
+        if not (self.options.keep_going and self.options.keeps_effects):
+            return False
+        predicates = (*self.problem.invariants, *self.problem.initial_properties, *self.problem.action_properties)
+        return any(changing_uses(self.program, (one.expr for one in predicates)))
 
     def checks_early(self) -> bool:
         """Return whether temporal properties are also checked while a search runs."""
@@ -489,7 +496,7 @@ class Run(OpenModel):
         warnings = (*self.warnings, *self._warnings_about_no_states(verdict, stats))
         if verdict is Verdict.INCOMPLETE:
             warnings += self._growth.warnings(stats)
-        if self.options.keep_going:
+        if self.options.keep_going and not self.keeps_violated():
             warnings += tuple(dropped_effects(self.program, violations))
         if is_cut_short:
             warnings += ("the search stopped before the end, so more properties may be violated",)

@@ -399,10 +399,10 @@ Live == <>[](x # 0) \/ <>[](x # 1)"""
     assert tlc("C -simulate num=20 -depth 5 -seed 1")[0] == 0
 
 
-def test_continue_names_a_dropped_invariant_with_effects(tlc: Run) -> None:
+def test_continue_reports_each_invariant_that_an_initial_state_violates(tlc: Run) -> None:
     write_counter("Init == x = 0 Next == x' = 1 Inv == ~PrintT(x) Pure == x < 0", "INVARIANT Pure Inv")
     code, text = tlc("C -continue")
-    assert (code, re.findall(r"(\w+) was not evaluated", text)) == (12, ["Inv"])
+    assert (code, re.findall(r"(\w+) is violated", text)) == (12, ["Pure", "Inv"])
 
 
 @pytest.mark.usefixtures("tlc")

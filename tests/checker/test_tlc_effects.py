@@ -359,6 +359,65 @@ def test_an_error_that_an_effect_causes_is_located(tmp_path, start, bad, code):
     assert result.exit_code == code and "M.tla:5:" in str(result.error)
 
 
+CONTINUED = Case(
+    r"""ASSUME TLCSet(1, 0) /\ TLCSet(2, 0)
+Next == x' = (x + 1) % 6
+Before == TLCSet(1, TLCGet(1) + 1)
+Odd == x % 2 = 1 \/ ~PrintT(<<x>>)
+After == TLCSet(2, TLCGet(2) + 1)
+Post == PrintT(<<TLCGet(1), TLCGet(2)>>)""",
+    "INVARIANT Before Odd After POSTCONDITION Post",
+    12,
+    "tlc2.TLC -continue",
+    "<<0>> <<2>> <<4>> <<6, 4>>",
+)
+
+
+def test_continue_keeps_the_effects_of_a_violated_invariant(run):
+    code, output = run(CONTINUED, "auto")
+    assert (code, tuples(output), output.count("Odd is violated")) == (12, CONTINUED.printed, 1)
+    assert "would skip the effects" in run(CONTINUED, "compiled")[1]
+
+
+@pytest.mark.parametrize("engine", ENGINES)
+@pytest.mark.parametrize("search", ["breadth-first", "depth-first"])
+def test_a_check_that_continues_repeats_no_effect(tmp_path, capfd, engine, search):
+    CONTINUED.write(tmp_path)
+    request = api.Request(engine, options=Options(keep_going=True, search=search))
+    result = api.run_check(find_target(str(tmp_path / "M.tla")), request)
+    assert tuples(capfd.readouterr().err) == "<<0>> <<6, 6>>"
+    assert any("Odd was not evaluated after" in one for one in result.warnings)
+
+
+@pytest.mark.parametrize(
+    ("read", "effect", "code"),
+    [
+        ('Len(TLCGet("-Dn"))', "TLCSet(1, x)", 13),
+        ('Len(TLCGet("-Dn"))', 'TLCSet("-Dn", "b")', 77),
+        ('TLCGet("config").depth', "TRUE", 13),
+        ('Files!CSVRecords("M.cfg")', "TLCSet(1, x)", 13),
+        ('Files!CSVRecords("rows")', 'Files!CSVWrite("a", <<>>, "rows")', 77),
+    ],
+)
+def test_a_simulation_checks_a_property_that_reads_an_unchanging_input(run, read, effect, code):
+    body = f"Files == INSTANCE CSV\nNext == x' = 1 - x /\\ {effect}\nLive == <>(x > 5 + {read})"
+    found, output = run(Case(body, "PROPERTY Live", code, "-Dn=a tlc2.TLC -simulate num=1"))
+    assert found == code, output
+
+
+def test_a_warning_during_the_search_is_not_repeated_at_its_end(run, monkeypatch):
+    original = api.run_check
+
+    def with_warning(target, request, observer, *more):
+        result = original(target, request, observer, *more)
+        observer.progress(replace(result.stats, hint="it is slow"))
+        observer.progress(result.stats)
+        return replace(result, warnings=("it is slow",))
+
+    monkeypatch.setattr(api, "run_check", with_warning)
+    assert run(Case("Next == x' = x", "", 0))[1].count("it is slow") == 1
+
+
 def test_a_checkpoint_is_not_resumed_with_other_properties(run):
     case = CASES["java-property"]._replace(config="")
     case.write(Path())

@@ -113,7 +113,7 @@ class Check:
         for warning in result.warnings:
             if warning in result.unchecked and result.verdict is Verdict.INCOMPLETE:
                 self.output.error(Code.GENERAL, warning)
-            elif warning not in self._early_warnings and not (self._report and warning == self._report.last.hint):
+            elif warning not in self._early_warnings and not (self._report and warning in self._report.hints):
                 self.output.warning(warning)
         if self._report is None or self._problem is None:
             return self._not_loaded(result.error)
@@ -218,6 +218,7 @@ class Check:
             self.output.message(Code.SEARCH_MODE, f"Running breadth-first search Model-Checking {workers} ({tool}).")
         options = Options(
             keep_going=flags.keeps_going,
+            keeps_effects=True,
             vacuity=not flags.hides_warnings,
             # Editors show only the counts of actions, which cost nothing. Counting expressions slows the search.
             coverage=flags.coverage_minutes is not None and not flags.is_tool,

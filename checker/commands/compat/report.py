@@ -71,6 +71,8 @@ class Report:
     """Prints the messages of one check. It is the Observer of the search."""
 
     def __init__(self, output: Output, flags: Flags, problem: Problem) -> None:
+        self.hints: set[str] = set()
+        """The warnings that were printed during the search."""
         self.last = Stats()
         self._output = output
         self._flags = flags
@@ -85,7 +87,8 @@ class Report:
             self._output.message(Code.COMPUTED_INITIAL, f"Finished computing initial states: {states} at {now()}.")
 
     def progress(self, stats: Stats) -> None:
-        if stats.hint is not None and self.last.hint is None:
+        if stats.hint is not None and self.last.hint is None and stats.hint not in self.hints:
+            self.hints.add(stats.hint)
             self._output.warning(stats.hint)
         self.last = stats
         if time.monotonic() >= self._due:

@@ -20,6 +20,7 @@ from ....model.diagnostics import EvaluationError, SpecError
 from ....model.problem import POSSIBLE_REGISTER
 from ....model.values.core import Value, sequence
 from ....model.values.order import NewString, frozen_strings, rank_of, string_count, string_order, strings_since
+from ...analysis.repeatable import CONSTANT_REGISTERS
 from ...interpreted.library import function_of
 from ...interpreted.library.registers import PROPERTY_PREFIX, is_register
 from ...interpreted.library.tlc import evaluated
@@ -30,7 +31,7 @@ from ...operators import ROWS, Effect, Trait
 from ...results.check_result import Counterexample, Stats
 from ..generate.unit_base import CallbackSite
 from ..notation import NotEncodable, Reader, encode
-from ..optimise.effects import CONSTANT_REGISTERS, GET
+from ..optimise.effects import GET
 from .process import UnorderedString
 
 if TYPE_CHECKING:

@@ -16,6 +16,7 @@ from ....model.semantics.operators import Operator
 from ....model.source import Span
 from ....model.structs import Struct
 from ...analysis.reachable import searched
+from ...analysis.repeatable import CONSTANT_REGISTERS
 from ...interpreted.program import Program
 from ...operators import Effect, Key, builtin_of, effect_of, row_of
 
@@ -23,8 +24,6 @@ Args = Sequence[ir.Argument]
 
 GET: Final = ("TLC", "TLCGet")
 LEVEL: Final = "level"
-CONSTANT_REGISTERS: Final = frozenset({"config", "revision", "spec"})
-"""The arguments of TLCGet whose answers do not change during a run."""
 
 
 class Dependence(IntEnum):

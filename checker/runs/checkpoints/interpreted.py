@@ -349,7 +349,8 @@ def _restore_findings(search: Search, contents: dict[str, Any]) -> None:
     for verdict, violated, state, parent, label in contents["findings"]:
         known = tuple(search.program.interned[value] for value in state)
         search.findings.append(Finding(Verdict(verdict), violated, known, parent, label))
-    search.dropped.extend(_violated(search.problem, contents))
+    if not search.keeps_violated:
+        search.dropped.extend(_violated(search.problem, contents))
     if search.dropped:
         search.predicates = compile_predicates(search.program, search.dropped)
 

@@ -73,13 +73,16 @@ static bool store() {
 
 // Test the predicates of one kind on the newest state, and return true if the search goes on.
 static bool require(PredicateKind kind) {
-    for (int broken; (broken = first_false(kind, parent(), newest(), dropped[kind].data())) >= 0;) {
+    static std::vector<u8> skipped;
+    skipped = dropped[kind];
+    for (int broken; (broken = first_false(kind, parent(), newest(), skipped.data())) >= 0;) {
         if (!keeps_going) {
             last.what = violation_of(kind);
             last.index = broken;
             return false;
         }
         dropped[kind][u64(broken)] = 1;
+        std::memset(skipped.data(), 1, u64(broken) + 1);  // the earlier predicates must not repeat their effects
         reported.add(",{\"index\":");
         reported.add(u64(broken));
         add_string_field(reported, "found", name_of_finding(violation_of(kind)));

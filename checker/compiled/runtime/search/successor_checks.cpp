@@ -161,7 +161,7 @@ static int broken_predicate(PredicateKind kind, const Candidate& candidate, F te
     int broken = test(skipped);
     while (keeps_going && broken >= 0) {
         note_violation(kind, u32(broken), candidate.rank, candidate.label, candidate.state);
-        skipped[broken] = 1;
+        std::fill_n(skipped, broken + 1, 1);  // the earlier predicates must not repeat their effects
         broken = test(skipped);
     }
     return broken;
