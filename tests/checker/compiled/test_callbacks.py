@@ -307,7 +307,7 @@ def test_an_assumption_may_end_the_run(tmp_path: Path, both: Both, more: str, fo
     posed = problem(tmp_path, BASE.replace("Next", following) + more, module)
     result, _ = both.check(posed, workers=(1, 3))
     violated = {"INVARIANT First": Verdict.INVARIANT, "PROPERTY Back": Verdict.PROPERTY}
-    assert result.verdict is violated.get(more, Verdict.INCOMPLETE)
+    assert result.verdict is violated.get(more, Verdict.PASS)
     assert (result.stats.depth, result.stats.distinct) == (1, 2 if "First" in more else 3)
     result, _ = both.simulate(posed, Simulation(20, 10, 3))
     assert result.stats.behaviours == 0
