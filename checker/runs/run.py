@@ -414,7 +414,7 @@ class Run(OpenModel):
             warnings = (*result.warnings, f"{cause} stopped the {left}")
             result = replace(result, warnings=warnings, has_exited=result.verdict is Verdict.PASS)
         # A trace specification exits at the end of its log, and its postcondition says whether that is a success.
-        is_undecided = is_cut and (registers.is_simulation or not self.problem.postconditions)
+        is_undecided = is_cut and (registers.is_simulation or registers.is_overdue or not self.problem.postconditions)
         is_unfinished = result.verdict is Verdict.PASS and (result.unchecked or is_undecided)
         return replace(result, verdict=Verdict.INCOMPLETE) if is_unfinished else result
 

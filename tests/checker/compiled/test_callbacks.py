@@ -220,7 +220,7 @@ def test_temporal_properties_are_left_to_the_interpreter(tmp_path: Path, both: B
 def test_a_specification_may_end_the_run(tmp_path: Path, both: Both) -> None:
     posed = problem(tmp_path, BASE + "INVARIANT Order Exit", REGISTERS)
     result, _ = both.check(posed)
-    assert result.verdict is Verdict.INCOMPLETE
+    assert result.verdict is Verdict.PASS
     assert result.stats.queue > 0
 
 
