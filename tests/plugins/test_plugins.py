@@ -49,6 +49,19 @@ def test_hang():
 
 def test_next(): pass
 """
+LATE_HANGS = """
+import sys, threading
+sys.modules["tests.plugins.time_limit"].GRACE_SECONDS = 1
+
+@pytest.fixture
+def stuck():
+    yield
+    signal.pthread_sigmask(signal.SIG_BLOCK, signal.valid_signals())
+    threading.Event().wait()
+
+def test_teardown(stuck): assert False
+def test_thread(): threading.Thread(target=threading.Event().wait).start()
+"""
 
 
 class Project:
@@ -103,3 +116,11 @@ def test_a_test_that_hangs_fails_and_its_processes_are_killed(tmp_path):
     project = Project(tmp_path, HANG)
     assert project.run("--test-seconds=3", code=1) == {"next"}
     assert "the test took more than 3 s" in project.output
+
+
+@pytest.mark.full
+@pytest.mark.parametrize("name", ["teardown", "thread"])
+def test_a_hang_after_a_test_ends_the_run(tmp_path, name):
+    project = Project(tmp_path, LATE_HANGS)
+    project.run("--test-seconds=3", "-k", f"test_{name}", code=1)
+    assert "Timeout (" in project.output

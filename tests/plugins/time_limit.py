@@ -58,23 +58,24 @@ class Watchdog:
         if self._has_expired:
             pytest.fail(f"the test took more than {self._seconds:g} s (--test-seconds)")
 
-    @pytest.hookimpl(wrapper=True)
-    def pytest_runtest_protocol(self, item):
-        is_long = item.get_closest_marker("long") and item.config.getoption("--all-cases")
-        self._seconds = item.config.getoption("--test-seconds") * (LONG_FACTOR if is_long else 1)
-        faulthandler.dump_traceback_later(self._seconds + GRACE_SECONDS, exit=True, file=self._stderr)
-        try:
-            return (yield)
-        finally:
-            faulthandler.cancel_dump_traceback_later()
+    def _exit_after(self, seconds):
+        faulthandler.dump_traceback_later(seconds + GRACE_SECONDS, exit=True, file=self._stderr)
+
+    def pytest_unconfigure(self):
+        if any(not one.daemon for one in threading.enumerate() if one is not threading.main_thread()):
+            self._exit_after(0)  # Python would wait for ever for a thread that a test has left behind
 
     @pytest.hookimpl(wrapper=True, trylast=True)
-    def pytest_runtest_call(self):
+    def pytest_runtest_call(self, item):
+        is_long = item.get_closest_marker("long") and item.config.getoption("--all-cases")
+        self._seconds = item.config.getoption("--test-seconds") * (LONG_FACTOR if is_long else 1)
+        self._exit_after(self._seconds)  # for each phase, because pytest cancels the timer after a failure
         self._deadline, self._has_expired = monotonic() + self._seconds, False
         try:
             yield
             self._fail_if_expired()  # the test may have caught the exception
         finally:
             self._deadline, self._has_expired = math.inf, False
+            faulthandler.cancel_dump_traceback_later()
 
     pytest_runtest_setup = pytest_runtest_teardown = pytest_runtest_call
