@@ -21,7 +21,8 @@ from ..model.problem import Problem
 from ..model.structs import Struct, replace
 from ..model.values.order import ORDER_LOCK, isolated
 from .engine.combinations import conflict
-from .engine.interface import BREADTH_FIRST, SEARCHES, SYMBOLIC, Limits, Observer, Options, Simulation
+from .engine.interface import BREADTH_FIRST, SEARCHES, SYMBOLIC, Interrupted, Limits, Observer, Options, Simulation
+from .engine.interrupts import keeping_interrupts
 from .engine.workers import AUTO, processors
 from .results.api_result import InferredProof, Proof, Result, Sweep, Validation, plain_result, plain_step
 from .results.check_result import CheckResult
@@ -188,7 +189,7 @@ def prove_inductive(
     folder = None if smtlib is None else Path(smtlib)
     request = replace(request, lemmas=tuple(lemmas), workers=count, recheck=recheck, smtlib=folder)
     found, text = _target(target, config, constants, (), (), library, cinit), io.StringIO()
-    with isolated():
+    with isolated(), keeping_interrupts():
         problems: list[Problem] = []
         proof = run_proof(found, request, problems.append)
         print_proof(text, proof, found.name)
@@ -238,7 +239,7 @@ def prove_infer(
         raise ValueError("quantifiers have no effect without atoms")
     given = _proof_limits(stop_after, max_length=max_length, max_size=max_size, max_integer=max_integer, seed=seed)
     found, text = _target(target, config, constants, (), (), library), io.StringIO()
-    with isolated():
+    with isolated(), keeping_interrupts():
         problems: list[Problem] = []
         result = run_inference(found, ProofRequest((invariant,), **given), quantifiers, atoms, problems.append)
         print_inference(text, result, found.name)
@@ -322,7 +323,7 @@ def mutate(
     selection = Selection(module, _require_integer("sample", sample), _require_integer("seed", seed, 0), tuple(only))
     states = None if budget is None else _require_integer("budget", budget)
     resources = Resources(engine, _request(engine, workers, True, ()).workers, states)
-    with isolated():
+    with isolated(), keeping_interrupts():
         return run_campaign([os.fspath(one) for one in targets], _folders(library), selection, resources)
 
 
@@ -341,7 +342,7 @@ def validate(
 
     limit = MAX_STEPS if max_steps is None else _require_integer("max_steps", max_steps)
     judge = Judge(os.fspath(spec), None if mapping is None else Path(mapping), _folders(library), limit, strict)
-    with isolated():
+    with isolated(), keeping_interrupts():
         found = judge(Path(trace))
     return Validation(str(found.verdict), found.text, found.warnings, found.data, found.exit_code)
 
@@ -365,7 +366,7 @@ def linearize(
 
     limit = MAX_STEPS if max_steps is None else _require_integer("max_steps", max_steps)
     file, folders = None if mapping is None else Path(mapping), _folders(library)
-    with isolated():
+    with isolated(), keeping_interrupts():
         checker = HistoryChecker(os.fspath(spec), file, folders, dict(constants or {}), independent, strict, limit)
         return checker.check(Path(history))
 
@@ -398,7 +399,7 @@ def run_check(
     The TLA+ values in the result are valid only until the next check starts. If the target is a model bundled with
     Comitia whose entry asks for simulation, it is simulated even without `request.simulation`.
     """
-    with ORDER_LOCK:
+    with ORDER_LOCK, keeping_interrupts():
         problem = _load(target, request)
         if loaded is not None:
             loaded(problem)
@@ -406,6 +407,13 @@ def run_check(
 
 
 def _run(problem: Problem, target: Target, request: Request, observer: Observer | None) -> CheckResult:
+    result = _run_engine(problem, target, request, observer)
+    if result.is_interrupted:
+        raise Interrupted(result)
+    return result
+
+
+def _run_engine(problem: Problem, target: Target, request: Request, observer: Observer | None) -> CheckResult:
     if request.engine == SYMBOLIC:
         from .symbolic.checks.bounded import check_bounded
 
@@ -486,7 +494,7 @@ def _run_plain(target: Target, request: Request) -> Result:
     from .report.explanation_json import explanation_object
     from .report.terminal import print_result
 
-    with isolated():
+    with isolated(), keeping_interrupts():
         problem = _load(target, request)
         result, text = _run(problem, target, request, None), io.StringIO()
         print_result(text, result, target.name)

@@ -12,7 +12,7 @@ from collections.abc import Callable
 
 from ..model.gc_pause import gc_paused
 from .commands.streams import finish_streams, prepare_streams
-from .engine.interrupts import STOP_REQUESTS, exit_code_of, raise_lost_interrupt
+from .engine.interrupts import STOP_REQUESTS, exit_code_of, keeping_interrupts
 
 CHECK_ALLOCATIONS = 500_000
 """The garbage collector's threshold during a check, in allocations. It is high because few objects become garbage."""
@@ -44,15 +44,15 @@ def tlc() -> None:
 
 def _start(module: str, *, is_check: bool) -> None:
     try:
-        sys.unraisablehook = raise_lost_interrupt
-        STOP_REQUESTS.listen()
-        prepare_streams()
-        with gc_paused():
+        with keeping_interrupts(), gc_paused():
+            STOP_REQUESTS.listen()
+            prepare_streams()
             command = importlib.import_module(module, __package__).main
             gc.freeze()
         if is_check:
             gc.set_threshold(CHECK_ALLOCATIONS)
-        _with_large_stack(command)
+        with keeping_interrupts():
+            _with_large_stack(command)
     except KeyboardInterrupt as interrupt:
         sys.exit(exit_code_of(interrupt))
     except SystemExit as end:

@@ -146,7 +146,9 @@ def _run(name: str, find: Callable[[], Target], request: Request, page: _Page | 
     except SpecError as error:
         result = CheckResult(Verdict.ERROR, progress.last or Stats(), request.engine, error=error)
     except Interrupted as interrupt:
-        result = replace(interrupt.result, seed=request.simulation.seed if request.simulation else None)
+        result = replace(
+            interrupt.result, seed=request.simulation.seed if request.simulation else interrupt.result.seed
+        )
     except KeyboardInterrupt:
         result = CheckResult(Verdict.INCOMPLETE, Stats(), request.engine)
     except (MemoryError, OSError, click.ClickException):

@@ -13,7 +13,7 @@ import os
 import click
 
 from ...model.diagnostics import InputError, InternalError, MemoryExhausted, SpecError
-from ..engine.interrupts import exit_code_of
+from ..engine.interrupts import exit_code_of, keeping_interrupts
 from .tlc_flags import refuse_tlc_flags
 
 SUBCOMMANDS = {
@@ -78,7 +78,8 @@ class Commands(click.Group):
 
     def invoke(self, ctx: click.Context) -> object:
         try:
-            return super().invoke(ctx)
+            with keeping_interrupts():
+                return super().invoke(ctx)
         except SpecError as error:
             click.echo(str(error), err=True)
             ctx.exit(error.exit_code)

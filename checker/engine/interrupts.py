@@ -13,6 +13,7 @@ import sys
 import time
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager, suppress
+from threading import Lock, Thread, current_thread, main_thread
 from typing import TYPE_CHECKING, TypeVar
 
 from ...model import exit_codes
@@ -50,8 +51,6 @@ def interruptible(work: Callable[[], T], cancel: Callable[[], None], waiting: Ca
     No interrupt can then strike `work` halfway, for example between starting a process and noting its id. Each wait has
     a timeout: only the main thread runs signal handlers, and it does not wake if another thread receives the signal.
     """
-    from threading import Lock, Thread
-
     results: list[T] = []
     failures: list[BaseException] = []
     claim, running = Lock(), Lock()  # an interrupt could leave the inner lock of a Future or an Event held
@@ -155,18 +154,43 @@ class StopRequests:
         raise Stopped(self.exit_code)
 
 
-def raise_lost_interrupt(unraisable: sys.UnraisableHookArgs) -> None:
-    """Serve as `sys.unraisablehook`: if Python has discarded an interrupt in a finaliser, raise it again soon."""
-    lost = unraisable.exc_value
-    if not isinstance(lost, KeyboardInterrupt):
-        sys.__unraisablehook__(unraisable)
-        return
+@contextmanager
+def keeping_interrupts() -> Iterator[None]:
+    """Raise an interrupt again if Python discards it in a finaliser, or turns it into another exception."""
+    previous = sys.unraisablehook
 
-    def raise_again(_number: int, _frame: object) -> None:
-        raise lost
+    def discarded(unraisable: sys.UnraisableHookArgs) -> None:
+        if (lost := _interrupt_behind(unraisable.exc_value)) is None:
+            previous(unraisable)
+            return
 
-    signal.signal(signal.SIGALRM, raise_again)
-    signal.setitimer(signal.ITIMER_REAL, POLL_SECONDS)
+        def raise_at_call(_frame: object, event: str, callee: object) -> None:
+            if event == "call" or (event == "c_call" and getattr(callee, "__name__", None) != "__exit__"):
+                raise lost
+
+        sys.setprofile(raise_at_call)  # Python removes a profile function that raises
+
+    is_main = current_thread() is main_thread()
+    try:
+        if is_main:
+            sys.unraisablehook = discarded
+        yield
+    except Exception as error:
+        if (interrupt := _interrupt_behind(error)) is None:
+            raise
+        raise interrupt from None
+    finally:
+        if is_main:
+            sys.unraisablehook = previous
+
+
+def _interrupt_behind(error: BaseException | None) -> KeyboardInterrupt | None:
+    """Return the interrupt that `error` stands for. Creating a class wraps one, and ctypes keeps only its name."""
+    if error is None or isinstance(error, KeyboardInterrupt):
+        return error
+    if type(error).__module__ == "ctypes" and {"KeyboardInterrupt", Stopped.__name__} & {*str(error).split(": ")}:
+        return Stopped(STOP_REQUESTS.exit_code) if STOP_REQUESTS.exit_code else KeyboardInterrupt()
+    return error.__cause__ if isinstance(error.__cause__, KeyboardInterrupt) else None
 
 
 STOP_REQUESTS = StopRequests()

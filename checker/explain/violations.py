@@ -70,6 +70,7 @@ def with_explanations(program: Program, result: CheckResult) -> CheckResult:
             violations[index] = replace(violation, explanation=explain_violation(program, violation))
     except KeyboardInterrupt:
         warnings += ("interrupted while explaining the violation",)
+        result = replace(result, is_interrupted=True)
     except Exception as error:
         if is_verifying():
             raise

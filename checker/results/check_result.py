@@ -269,6 +269,8 @@ class CheckResult(Struct, eq=True):
     """Those of `warnings` that the entry of a bundled model expects."""
     has_exited: bool = False
     """True if TLCSet("exit", TRUE) left states unexplored, and the postconditions hold."""
+    is_interrupted: bool = False
+    """True if an interrupt came after the verdict. The verdict stands, but no further check may start."""
 
     @property
     def unexpected_warnings(self) -> tuple[str, ...]:

@@ -20,8 +20,6 @@ class GrowthWatch:
 
     def __init__(self, program: Program, observer: Observer | None) -> None:
         self._program, self._observer = program, observer
-        self.notice: str | None = None
-        """A warning that must not wait for the end of the search."""
 
     @cached_property
     def _warning(self) -> str | None:
@@ -34,8 +32,7 @@ class GrowthWatch:
 
     def progress(self, stats: Stats) -> None:
         if self._observer is not None:
-            hint = stats.hint or self.notice or (self._warning if self._is_long(stats) else None)
-            self.notice = None if hint == self.notice else self.notice
+            hint = stats.hint or (self._warning if self._is_long(stats) else None)
             self._observer.progress(replace(stats, hint=hint) if hint else stats)
 
     def compiling(self, files: int) -> None:

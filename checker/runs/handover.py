@@ -169,7 +169,7 @@ class CompilerHandover:
         except (NotCompilable, build.CompilerMissing) as reason:
             span = reason.span if isinstance(reason, NotCompilable) else None
             place = "" if span is None else f" ({span.place})"
-            self._warn(f"interpreted, which is slower: {reason}{place}")
+            self._run.warn_at_once(f"interpreted, which is slower: {reason}{place}")
             return
         self._translated, self._compiler = (unit, translation), compiler
         if build.has_runtime(compiler):
@@ -183,11 +183,6 @@ class CompilerHandover:
 
         self._builder = Thread(target=compile_text, daemon=True)
         self._builder.start()
-
-    def _warn(self, text: str) -> None:
-        self._run.warnings.append(text)
-        if self._run.observer is not None:
-            self._run.observer.notice = text
 
     def _finish(self) -> None:
         """Handle the end of the C++ compilation: raise HandedOver if it succeeded, or add a warning if it failed."""
@@ -203,5 +198,4 @@ class CompilerHandover:
             raise HandedOver(search.stats.distinct if search is not None and is_repeatable else 0)
         if not isinstance(self._failure, build.CompilationFailed | OSError):
             raise self._failure
-        cause = "" if isinstance(self._failure, OSError) else "the C++ compiler failed: "
-        self._warn(f"interpreted, since {cause}{build.first_error_line(self._failure)}")
+        self._run.warn_at_once(build.fallback_warning(self._failure))

@@ -322,6 +322,12 @@ class Run(OpenModel):
             self.checkpointing = replace(self.checkpointing, resume=plan.resume)
         self.reset_hits()
 
+    def warn_at_once(self, text: str) -> None:
+        """Add a warning, and show it without waiting for the end of the search."""
+        if text not in self.warnings:
+            self.warnings.append(text)
+            self._growth.progress(replace(self._stats(), hint=text))
+
     def search_starts(self) -> None:
         """Save the coverage counts of the assumptions and constants, which later attempts do not evaluate again."""
         if self._initial_hits is None and self.program.coverage is not None:

@@ -95,7 +95,7 @@ def decide(statement: Statement) -> Decision:
 
     sizes = Sizes(statement.sets)
     solver = z3.Solver()
-    solver.set("timeout", TIMEOUT_MS)
+    solver.set(timeout=TIMEOUT_MS, ctrl_c=False)  # z3's own handler would swallow the signal
     solver.add(*sizes.natural(), *statement.assumed(sizes))
     if (assumptions := solver.check()) != z3.sat:
         return Decision(Answer.VACUOUS if assumptions == z3.unsat else Answer.UNDECIDED)

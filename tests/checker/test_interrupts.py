@@ -2,14 +2,22 @@
 
 from __future__ import annotations
 
+import ctypes
 import signal
 import subprocess
 import sys
 import threading
 
+import comitia
 import pytest
+import z3
+from click.testing import CliRunner
+from comitia.checker.commands.cli import main
 from comitia.checker.compiled.toolchain import build
 from comitia.checker.compiled.toolchain.translation import Translation
+from comitia.checker.engine.interrupts import keeping_interrupts
+from comitia.checker.explain import violations
+from comitia.checker.symbolic import cardinality
 from comitia.model.caching import CACHE_VARIABLE
 
 
@@ -55,3 +63,59 @@ start._start("__main__", is_check=False)
 def test_an_interrupt_within_a_finaliser_stops_the_command():
     done = subprocess.run([sys.executable, "-c", FINALISER], capture_output=True, text=True, check=False)
     assert (done.returncode, done.stderr) == (143, "")
+
+
+@pytest.fixture
+def spec(tmp_path):
+    text = "CONSTANT N\nVARIABLE x\nInit == x = 0\nNext == x' = N\nInv == x = 0"
+    (tmp_path / "M.tla").write_text(f"---- MODULE M ----\n{text}\n====")
+    (tmp_path / "M.cfg").write_text("INIT Init NEXT Next INVARIANT Inv CONSTANT N = 1")
+    return str(tmp_path / "M.tla")
+
+
+def interrupt(*_):
+    raise KeyboardInterrupt
+
+
+def in_finaliser(*_):
+    type("Finalised", (), {"__del__": interrupt})()
+
+
+def in_foreign_call(*_):
+    ctypes.CFUNCTYPE(None, type("Argument", (), {"from_param": interrupt}))(("abs", ctypes.CDLL(None)))(0)
+
+
+def in_class_creation(*_):
+    type("Owner", (), {"field": type("Field", (), {"__set_name__": interrupt})()})
+
+
+@pytest.mark.parametrize("place", [in_finaliser, in_foreign_call, in_class_creation])
+def test_an_interrupt_that_python_hides_stops_commands_and_functions(spec, monkeypatch, place):
+    monkeypatch.setattr(z3.Solver, "set", lambda *_, **__: place())
+    with pytest.raises(KeyboardInterrupt):
+        comitia.prove_inductive(spec, invariant="Inv")
+    assert CliRunner().invoke(main, ["prove", "inductive", spec, "--invariant", "Inv"]).exit_code == 130
+
+
+def test_other_errors_of_foreign_calls_are_no_interrupts():
+    hook = sys.unraisablehook
+    with pytest.raises(ctypes.ArgumentError), keeping_interrupts():
+        ctypes.CDLL(None).abs(object())
+    assert sys.unraisablehook is hook
+
+
+def test_an_interrupted_explanation_keeps_the_verdict_and_ends_a_sweep(spec, monkeypatch):
+    monkeypatch.setattr(violations, "explain_violation", interrupt)
+    assert CliRunner().invoke(main, ["check", spec]).exit_code == 12
+    assert CliRunner().invoke(main, ["sweep", spec, "--constant", "N=1..3"]).exit_code == 130
+    with pytest.raises(KeyboardInterrupt):
+        comitia.check(spec)
+
+
+def test_proofs_about_quorums_leave_the_signal_to_python(monkeypatch):
+    settings = {}
+    monkeypatch.setattr(z3.Solver, "set", lambda *_, **given: settings.update(given))
+    monkeypatch.setattr(z3.Solver, "check", interrupt)
+    cardinality.decide.cache_clear()
+    assert CliRunner().invoke(main, ["prove", "quorums"]).exit_code == 130
+    assert settings["ctrl_c"] is False

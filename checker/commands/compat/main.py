@@ -11,6 +11,7 @@ from pathlib import PurePath
 from typing import NoReturn
 
 from ....model.diagnostics import InputError, InternalError, SpecError
+from ...engine.interrupts import keeping_interrupts
 from .flags import NAMES, REFUSED, VALUES_WITHOUT_EFFECT, WITHOUT_EFFECT, unsupported
 from .jvm import split_jvm_options, version_line
 from .sany import description
@@ -30,7 +31,8 @@ OUTLINE = "tla2sany.xml.XMLExporter"
 def main() -> NoReturn:
     """Run the tool that `sys.argv` names, and exit with its exit code."""
     try:
-        sys.exit(_run(sys.argv[1:]))
+        with keeping_interrupts():
+            sys.exit(_run(sys.argv[1:]))
     except SpecError as error:
         failure = error
     except Exception as error:

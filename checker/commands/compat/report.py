@@ -87,7 +87,7 @@ class Report:
             self._output.message(Code.COMPUTED_INITIAL, f"Finished computing initial states: {states} at {now()}.")
 
     def progress(self, stats: Stats) -> None:
-        if stats.hint is not None and self.last.hint is None and stats.hint not in self.hints:
+        if stats.hint is not None and stats.hint not in self.hints:
             self.hints.add(stats.hint)
             self._output.warning(stats.hint)
         self.last = stats

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Collection
+from collections.abc import Callable, Collection
 
 from ....model.diagnostics import SpecError
 from ....model.semantics import ir
@@ -17,7 +17,12 @@ from .callbacks import HostCallbacks
 
 
 def compiled_value(
-    program: Program, expr: ir.Expr, *, may_create_strings: bool, needed_later: Collection[object] = ()
+    program: Program,
+    expr: ir.Expr,
+    warn: Callable[[str], None],
+    *,
+    may_create_strings: bool,
+    needed_later: Collection[object] = (),
 ) -> Value | None:
     """Return the value of `expr`, or None after any failure, which the interpreter must then explain or overcome."""
     unit = ConstantUnit(program, expr, needed_later, may_create_strings=may_create_strings)
@@ -26,7 +31,10 @@ def compiled_value(
         callbacks = HostCallbacks(program, unit, ())
         program.registers.begin_attempt()
         answer = process.run(executable, 1, Limits(), False, lambda *_: None, answering=callbacks.answer)
-    except (NotCompilable, build.CompilerMissing, build.CompilationFailed, SpecError, OSError):
+    except (build.CompilationFailed, OSError) as failure:
+        warn(build.fallback_warning(failure))
+        return None
+    except (NotCompilable, build.CompilerMissing, SpecError):
         return None
     if answer.verdict != "pass":
         return None

@@ -22,6 +22,7 @@ from pathlib import Path
 from threading import Lock
 
 from ....model.caching import cache_folders, is_writable, write_whole
+from ....model.diagnostics import InputError
 from ....model.structs import Struct, field, replace
 from ...engine.interrupts import interruptible
 from ...engine.workers import processors
@@ -102,6 +103,12 @@ def first_error_line(failure: Exception) -> str:
     return next((line for line in lines if "error:" in line), lines[0])
 
 
+def fallback_warning(failure: CompilationFailed | OSError) -> str:
+    """Return the warning for a check that goes on in the interpreter after a failed build."""
+    cause = "" if isinstance(failure, OSError) else "the C++ compiler failed: "
+    return f"interpreted, since {cause}{first_error_line(failure)}"
+
+
 class Jobs:
     """A group of running compilers that can be stopped together.
 
@@ -129,7 +136,7 @@ class Jobs:
             if self._is_stopped:
                 raise CompilationFailed("the compiler was stopped")
             process = subprocess.Popen(
-                command, stdout=subprocess.DEVNULL, stderr=subprocess.PIPE, text=True, start_new_session=True
+                command, stdout=subprocess.DEVNULL, stderr=subprocess.PIPE, errors="replace", start_new_session=True
             )
             self._running.append(process)
         return process
@@ -174,12 +181,20 @@ class Compiler(Struct, eq=True):
 
     def flags(self, optimisation: str) -> tuple[str, ...]:
         """Return the compiler flags. $COMITIA_CXXFLAGS, if set, replaces `optimisation`."""
-        return (*FLAGS, *shlex.split(os.environ.get(FLAGS_VARIABLE, optimisation)))
+        return (*FLAGS, *_words(FLAGS_VARIABLE, optimisation))
 
     @property
     def quick_build_flags(self) -> tuple[str, ...]:
         """Extra g++ flags that shorten the compilation of generated code, unless the user has set their own flags."""
         return DISABLED_PASSES if self.is_gnu and FLAGS_VARIABLE not in os.environ else ()
+
+
+def _words(variable: str, default: str = "") -> tuple[str, ...]:
+    """Split an environment variable as a shell would. Raise InputError if it is malformed."""
+    try:
+        return tuple(shlex.split(os.environ.get(variable, default)))
+    except ValueError as error:
+        raise InputError(f"cannot read ${variable}: {str(error).lower()}") from None
 
 
 def find_compiler() -> Compiler:
@@ -188,9 +203,8 @@ def find_compiler() -> Compiler:
     Raises CompilerMissing if there is none.
     """
     candidates: list[tuple[str, ...]] = []
-    chosen = os.environ.get("CXX")
-    if chosen:
-        candidates.append(tuple(shlex.split(chosen)))
+    if chosen := _words("CXX"):
+        candidates.append(chosen)
     candidates += [(found,) for name in COMPILERS if (found := shutil.which(name))]
     for command in candidates:
         output = _version(command)
@@ -217,7 +231,7 @@ def find_zig(*flags: str) -> Compiler:
 def _version(command: tuple[str, ...], folder: Path | None = None) -> str | None:
     try:
         completed = subprocess.run(
-            [*command, "--version"], cwd=folder, capture_output=True, text=True, check=True, timeout=120
+            [*command, "--version"], cwd=folder, capture_output=True, errors="replace", check=True, timeout=120
         )
     except (OSError, subprocess.SubprocessError):
         return None

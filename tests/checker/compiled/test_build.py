@@ -21,9 +21,11 @@ from comitia.checker.compiled.toolchain import build
 from comitia.checker.compiled.toolchain.translation import Translation
 from comitia.checker.engine.interface import Limits
 from comitia.checker.report.progress import ProgressLine
+from comitia.checker.runs import constants
 from comitia.checker.runs.auto import AutoEngine
 from comitia.checker.runs.compiled import CompiledEngine
 from comitia.model.caching import CACHE_VARIABLE
+from comitia.model.diagnostics import InputError
 
 from ..interpreted.models import problem, write_model
 from .test_external import mail
@@ -175,6 +177,21 @@ def test_a_failing_compiler_is_reported_during_the_search(tmp_path: Path, monkey
     with pytest.raises(KeyboardInterrupt):
         line = ProgressLine(Watcher("the C++ compiler failed: no"))
         AutoEngine(1, 0.0).check(problem(tmp_path, "INIT Init NEXT Next", endless), Limits(3_000_000), line)
+
+
+def test_a_failing_compiler_is_reported_during_an_assumption(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    script = r"printf 'refus\351' >&2; exit 1"  # not UTF-8
+    monkeypatch.setattr(build, "find_compiler", lambda: build.Compiler(("sh", "-c", script), "broken"))
+    monkeypatch.setattr(constants, "RUNTIME_SECONDS", 0.01)
+    slow = "---- MODULE M ----\nEXTENDS Naturals\nASSUME \\A a, b \\in 1..10000 : (a * b) % 7 < 8\n===="
+    with pytest.raises(KeyboardInterrupt):
+        AutoEngine().check(problem(tmp_path, "", slow), Limits(), ProgressLine(Watcher("compiler failed: refus")))
+
+
+def test_a_malformed_compiler_command_is_an_input_error(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setenv("CXX", "/opt/it's/g++")
+    with pytest.raises(InputError, match="CXX: no closing quotation"):
+        build.find_compiler()
 
 
 def test_progress_is_shown_while_compiling(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
