@@ -114,6 +114,7 @@ RECURSION = [
     r"LET RECURSIVE F(_) F(n) == IF n = 0 THEN 0 ELSE F(IF n < 0 THEN n ELSE n - 1) + 1 IN"
     r" (k < 0 => F(-1) = 0) /\ k >= «0|1»",
     r"(k < 0 => Least(Int) = 0 /\ Size(Nat) = 0 /\ SumSet(Nat) = 0) /\ k >= «0|1»",
+    r"LET RECURSIVE F(_) F(n) == CASE n = 1 -> 0 [] n > 1 -> 1 + F(n \div 2) IN F(k + 1) >= «0|1»",
 ]
 
 
@@ -135,6 +136,27 @@ def test_only_the_true_version_is_proved(tmp_path, claim):
         version = re.sub(r"«(.*?)\|(.*?)»", group, claim)
         assert bool(comitia.check(written(tmp_path, version, True), engine="interpreted")) == is_true, version
         assert is_proved(written(tmp_path, version, False), RESOURCES[is_true]) == is_true, version
+
+
+FALSE_CLAIMS = {
+    "no arm of a CASE applies": r"""LET RECURSIVE F(_) F(n) == CASE n = 1 -> 0 [] n > 1 -> 1 + F(n \div 2)
+        IN k > 0 => F(k) < 2""",
+    "an argument is outside the domain": r"""LET RECURSIVE F(_)
+        F(n) == IF n = 1 THEN 0 ELSE [i \in 1..n - 1 |-> F(i) + 1][n \div 2] IN k > 0 => F(k) < 2""",
+    "a call that is not made lacks a field": r"""LET RECURSIVE F(_) F(r) == IF r.more THEN F(r.rest) ELSE r.last
+        IN (IF k < 0 THEN F([more |-> FALSE]) ELSE 0) = 0 => k < 2""",
+    "a LET is entered again": r"""LET RECURSIVE F(_, _)
+        Count(c, m) == LET RECURSIVE G(_) G(n) == IF n <= 0 THEN c ELSE F(c + 1, n - 1) IN G(m)
+        F(c, m) == Count(c, m) IN Count(0, 1) = 0""",
+}
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("case", FALSE_CLAIMS)
+def test_a_recursion_proves_no_false_claim(tmp_path, case):
+    module = written(tmp_path, FALSE_CLAIMS[case], True)
+    assert comitia.check(module, engine="interpreted").verdict == "invariant"
+    assert not is_proved(module, RESOURCES[False])
 
 
 def test_a_missing_field_in_a_filter_does_not_decide_the_formula_around_it(tmp_path):

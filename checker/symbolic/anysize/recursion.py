@@ -232,26 +232,31 @@ class Recursion:
         def ranked(row: Row) -> list[Term]:
             return [view.rank(row[position]), *_like(others, row, position)]
 
-        def descends(low: Term) -> Term:
-            def test(row: Row) -> Term:
-                lower = ranked(row)[0]
-                return and_(le(low, lower), not_(le(rank, lower)), equal(row[position], view.value(lower)))
+        def is_lower(row: Row, low: Term) -> Term:
+            lower = ranked(row)[0]
+            return and_(le(low, lower), not_(le(rank, lower)))
 
-            return body.each_call(test)
+        def descends(low: Term) -> Term:
+            return body.each_call(
+                lambda row: and_(is_lower(row, low), equal(row[position], view.value(ranked(row)[0])))
+            )
 
         variables, is_valid = (rank, *others), and_(view.valid(rank), one.domain(generic))
         described = Set((Branch(variables, is_valid, tuple_of(*generic, body.value)),))
-        source = unknown("recursion", described)
-        for low in _lower_bounds(body, rank, source.args):
+        for low in _lower_bounds(body, rank, unknown("", described).args):
             if self._translator.follows(implies(and_(is_valid, le(low, rank)), descends(low))):
                 break
         else:
             return None
+        source = unknown("recursion", described, low)
 
         def result(row: Sequence[Term]) -> Value:
             return any_value(shape, source.part("at", *row))
 
-        body = self._body(one, generic, lambda row: result(ranked(row)))
+        # Where the body is undefined, its translation may use a call that is not made, such as the last arm of a CASE.
+        # The equation must be well founded there too.
+        unused = any_value(shape, Unknown("call that is not made"))
+        body = self._body(one, generic, lambda row: values.choice(is_lower(row, low), result(ranked(row)), unused))
         makes_no_call = body.each_call(lambda _: FALSE)
         makes_no_call = forall([x for x in makes_no_call.free if x not in (*variables, *source.args)], makes_no_call)
         ends = or_(le(low, rank), makes_no_call)

@@ -56,8 +56,8 @@ class Translator:
         """The constructs that were replaced by unknown values, each with its first place."""
         self.follows = follows
         self._recursion = Recursion(self)
-        self._dead_ends: list[Term] = []
-        """The paths on which the innermost formula asked a record for a field that it lacks."""
+        self._dead_ends: list[Context] = []
+        """The contexts in which the innermost formula asked a record for a field that it lacks."""
         self._steps = 0
         self._numbers: dict[object, int] = {}
 
@@ -65,7 +65,10 @@ class Translator:
         """Translate a formula. With `branches`, all disjuncts must be defined, as in an action that still assigns."""
         with self.tentatively() as abstracted:
             result = truth(self.value(expr, context, branches))
-            is_dead = context.path in self._dead_ends
+            # The body of a recursion has requirements of its own, and its paths start at the call.
+            is_dead = any(
+                end.path is context.path and end.requirements is context.requirements for end in self._dead_ends
+            )
         if is_dead:
             return FALSE  # a requirement says that evaluation does not get here
         self.abstracted |= {name: span for name, span in abstracted.items() if name not in self.abstracted}
@@ -154,9 +157,11 @@ class Translator:
         """Return the expression that a LET, a parameter or a call stands for, and its context. Otherwise return None.
 
         A LET binds nothing: the names that its definitions use are still in scope wherever they are called.
+        If a recursion enters it again, those names may have changed, so its recursive definitions start afresh.
         """
         if isinstance(expr, ir.Let):
-            return expr.body, context
+            names = {name: meaning for name, meaning in context.names.items() if name not in expr.definitions}
+            return expr.body, context if len(names) == len(context.names) else replace(context, names=names)
         if isinstance(expr, ir.ActionSubscript) and not expr.is_angle:
             return ir.Junction(expr.span, False, (expr.action, ir.Unchanged(expr.span, expr.subscript))), context
         if not isinstance(expr, ir.LocalRef | ir.Call):
@@ -440,7 +445,7 @@ class Translator:
             context.require(values.is_applicable(function, argument), span, "the argument may be outside the domain")
         is_field = isinstance(argument, Term) and (argument.kind, argument.sort) == (terms.Kind.LITERAL, terms.STRING)
         if is_field and isinstance(function, values.Record) and values.is_applicable(function, argument) is FALSE:
-            self._dead_ends.append(context.path)
+            self._dead_ends.append(context)
         return values.apply(function, argument)
 
     def _updated(self, old: Value, path: Sequence[ir.Expr], update: ir.Update, context: Context) -> Value:
