@@ -1,10 +1,11 @@
 """Safety bugs of the cores, each as a file below `impl`, a right text and a wrong one."""
 
-import gc
+import inspect
 from collections.abc import Iterator
 from contextlib import contextmanager
+from importlib import import_module
+from operator import attrgetter
 from pathlib import Path
-from types import FunctionType
 
 from comitia import impl
 
@@ -73,6 +74,7 @@ BUGS = {
         "            return\n        self._follow(request.source)\n        self._outbox.append(Heart",
         "            pass\n        else:\n            self._follow(request.source)\n        self._outbox.append(Heart",
     ),
+    "raft-counts-old-rounds": ("raft/core.py", "Role.LEADER and response.term == self.current_term:", "Role.LEADER:"),
     "raft-figure-8": ("raft/core.py", "return self.log.term_at(index) == self.current_term", "return True"),
     "raft-forgets-vote": (
         "raft/core.py",
@@ -84,21 +86,17 @@ BUGS = {
 
 @contextmanager
 def seeded(name: str) -> Iterator[None]:
-    """Within a `with` block, replace the code of the function that has the bug. Its module must be imported."""
+    """Within a `with` block, replace the code of the function that has the bug."""
     file, right, wrong = BUGS[name]
     path = Path(impl.__path__[0], file)
     text = path.read_text(encoding="utf-8")
     assert text.count(right) == 1, f"{file} has changed"
     line = text[: text.index(right) + len(right.rstrip())].count("\n") + 1
-    function = next(
-        one
-        for one in gc.get_objects()
-        if type(one) is FunctionType
-        and one.__code__.co_filename == str(path)
-        and any(line == number for *_, number in one.__code__.co_lines())
-    )
-    module, before = compile(text.replace(right, wrong), path, "exec"), function.__code__
-    function.__code__ = next(code for code in code_objects(module) if code.co_qualname == before.co_qualname)
+    old, new = (code_objects(compile(one, path, "exec")) for one in (text, text.replace(right, wrong)))
+    functions = (code for code in old if code.co_flags & inspect.CO_OPTIMIZED)
+    title = next(code.co_qualname for code in functions if any(line == at for *_, at in code.co_lines()))
+    function = attrgetter(title)(import_module("comitia.impl." + file.removesuffix(".py").replace("/", ".")))
+    before, function.__code__ = function.__code__, next(code for code in new if code.co_qualname == title)
     try:
         yield
     finally:

@@ -8,6 +8,8 @@ from comitia.checker.targets.code_models import code_models
 from comitia.checker.verify.cores import system_of
 from comitia.impl.protocols import PROTOCOLS
 
+from .seeded import BUGS, seeded
+
 MODELS = {model.name: model for model in code_models()}
 CHEAP = ("raft/join", "paxos/reads", "multipaxos/pipeline", "zab/second-epoch", "epaxos/reads", "pbft/checkpoints")
 CHEAP += ("tendermint/locks", "hotstuff/small")
@@ -30,3 +32,32 @@ def test_a_model_passes_with_its_recorded_states(name):
 def test_the_cores_deserve_to_be_trusted(name):
     result = comitia.verify(replace(system_of(MODELS[name]), trusted=False))
     assert result and result.distinct == MODELS[name].distinct
+
+
+KILLERS = {
+    "raft/join": ["snapshot-latest-membership"],
+    "raft/second-term": ["counts-old-acks", "answers-old-rounds", "counts-old-rounds", "forgets-vote"],
+    "raft/learner-reads": ["learners-confirm-reads"],
+    "raft/snapshots": ["install-keeps-conflict"],
+    "raft/learners": ["sends-before-term-is-saved"],
+    "raft/conflicts": ["figure-8"],
+    "pbft/crash": ["certificate-not-saved"],
+    "pbft/view-change": ["new-view-drops-certificate"],
+    "pbft/new-view": ["old-view-changes-count", "primary-twice-in-certificate"],
+    "multipaxos/pipeline": ["acknowledges-a-gap"],
+    "zab/second-epoch": ["keeps-electors"],
+    "tendermint/locks": ["relock-keeps-round"],
+    "hotstuff/forks": ["lock-goes-back"],
+}
+
+
+@pytest.mark.slow
+@pytest.mark.sampled(4)
+@pytest.mark.parametrize("bug", BUGS)
+def test_a_seeded_bug_is_found_and_replayed(bug, tmp_path):
+    (name,) = (name for name, bugs in KILLERS.items() if bug.removeprefix(f"{MODELS[name].protocol}-") in bugs)
+    with seeded(bug):
+        found = comitia.verify(name)
+        assert found.verdict in ("invariant", "action", "assert")
+        found.save(tmp_path / "steps.json")
+        assert comitia.verify(name, replay=tmp_path / "steps.json").trace == found.trace
