@@ -418,7 +418,8 @@ class Run(OpenModel):
             left = f"search with {stats.queue:,} of its states unexplored" if stats.queue else "simulation"
             cause = "the time limit" if registers.is_overdue else 'TLCSet("exit", TRUE)'
             warnings = (*result.warnings, f"{cause} stopped the {left}")
-            result = replace(result, warnings=warnings, has_exited=result.verdict is Verdict.PASS)
+            has_exited = result.verdict is Verdict.PASS and not registers.is_overdue
+            result = replace(result, warnings=warnings, has_exited=has_exited)
         # A trace specification exits at the end of its log, and its postcondition says whether that is a success.
         is_undecided = is_cut and (registers.is_simulation or registers.is_overdue or not self.problem.postconditions)
         is_unfinished = result.verdict is Verdict.PASS and (result.unchecked or is_undecided)

@@ -359,6 +359,11 @@ def test_an_error_that_an_effect_causes_is_located(tmp_path, start, bad, code):
     assert result.exit_code == code and "M.tla:5:" in str(result.error)
 
 
+def test_a_postcondition_does_not_make_a_time_limit_a_success(run):
+    code, output = run(Case("Next == x' = x + 1\nPost == TRUE", "POSTCONDITION Post", 0, "-Dtlc2.TLC.stopAfter=600"))
+    assert code == 0 and "the time limit stopped" in output and "No error" not in output
+
+
 CONTINUED = Case(
     r"""ASSUME TLCSet(1, 0) /\ TLCSet(2, 0)
 Next == x' = (x + 1) % 6
