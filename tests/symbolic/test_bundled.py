@@ -21,9 +21,40 @@ GATE_SECONDS = 5
 """Only the complete run takes the proofs that need more time than this."""
 FINITE_SETS = {
     "raft/election-safety-any-size": {"Term": "0..4"},
+    "raft/safety-any-size": {"Term": "0..6", "Index": "0..4"},
     "zab/total-order-any-size": {"Epoch": "1..2", "Place": "1..2"},
 }
 """Replacements for the sets of numbers that the explicit engine cannot enumerate."""
+NEEDED_GUARDS = {
+    "raft/safety-any-size": {
+        "VotesAreCast": {"CountVotesOfTerm"},
+        "VotesBind": {"OneVotePerTerm", "KeepVoteInTerm", "PersistTerm", "PersistVote"},
+        "SomeElectorAcked": {"Majority"},
+        "LogsAreCopies": {"MatchPrevious"},
+        "AcksAreTrue": {"RefuseStaleLeader", "AckVerifiedOnly"},
+        "AckedIsKept": {"PersistLog", "TruncateOnConflictOnly"},
+        "CandidatesInherit": {"UpToDateLog", "TermBeforeLength"},
+        "ChosenOnQuorum": {"CommitOwnTerm"},
+        "CommitsAreCopies": {"CommitVerifiedOnly"},
+    },
+    "pbft/agreement-any-size": {
+        "NoLateCommits": {"StopInOldView"},
+        "VotesInEnteredViews": {"EnterFirst"},
+        "VoteUnique": {"VoteOnce", "LowMark"},
+        "ReplicasCarryOver": {"BackupsCheck"},
+        "PreparedUnique": {"QuorumOfAll", "PrimaryNoBackup", "SameDigest"},
+        "CommittableIsReported": {"NewViewQuorum"},
+        "CommittableIsUnopposed": {"ReportsProven"},
+        "UnopposedWins": {"ReportsCount", "HighestView"},
+        "ChosenSafe": {"CommitQuorum"},
+    },
+}
+"""For the large proofs, the guards that each lemma needs. A seeded bug is tested against that lemma alone."""
+SAME_STEPS = r"""---- MODULE Same ----
+EXTENDS RaftSafetyProof
+Plain == GeneralNext /\ UNCHANGED history
+Small == Cardinality(messages) <= 2 /\ \A i \in Server : currentTerm[i] <= 1 /\ Len(log[i]) <= 1
+===="""
 
 
 class Refuted(BaseException):
@@ -86,7 +117,9 @@ def test_a_bundled_proof_succeeds(proof: CatalogProof) -> None:
 @pytest.mark.slow
 @pytest.mark.sampled(15)
 @pytest.mark.parametrize(
-    ("proof", "bug"), [case_of(proof, bug) for proof in first_proofs() for bug in bugs_against(proof)], ids=name_of
+    ("proof", "bug"),
+    [case_of(proof, bug) for proof in first_proofs() if proof.name not in NEEDED_GUARDS for bug in bugs_against(proof)],
+    ids=name_of,
 )
 def test_a_seeded_bug_breaks_the_proof(proof: CatalogProof, bug: CatalogModel, monkeypatch: pytest.MonkeyPatch) -> None:
     """The proof takes the bug's `constants`, which must name every value that the bug needs and the proof lacks."""
@@ -96,6 +129,33 @@ def test_a_seeded_bug_breaks_the_proof(proof: CatalogProof, bug: CatalogModel, m
         result = comitia.prove_inductive(proof.name, constants=constants)
         # The model of a proof for any size may be too small to show a counterexample.
         assert proof.any_size and result.verdict == "undecided", result.report
+
+
+@pytest.mark.usefixtures("without_cross_check")
+@pytest.mark.parametrize(
+    ("proof", "bug"),
+    [case_of(proof, bug) for proof in proofs() if proof.name in NEEDED_GUARDS for bug in bugs_against(proof)],
+    ids=name_of,
+)
+def test_a_seeded_bug_breaks_its_lemma(proof: CatalogProof, bug: CatalogModel) -> None:
+    [lemma] = (name for name, guards in NEEDED_GUARDS[proof.name].items() if guards.issuperset(dropped_guards(bug)))
+    result = comitia.prove_inductive(proof.name, constants=constants_for(proof, bug)[0], lemmas=[lemma])
+    assert lemma in {one["lemma"] for one in result.details["obligations"] if one["answer"] == "undecided"}
+
+
+@pytest.mark.slow
+def test_the_history_of_the_raft_proof_excludes_no_step(tmp_path: Path) -> None:
+    """Count the states and the steps of RaftGeneral, with and without the history."""
+    (tmp_path / "Same.tla").write_text(SAME_STEPS, encoding="utf-8")
+    constants = "Server = {a, b} Value = {v} Nil = Nil NoOp = NoOp Lossy = TRUE DroppedGuards = {} Term = {0, 1, 2}"
+    counts = []
+    for step in ("Step", "Plain"):
+        config = f"INIT Start NEXT {step} VIEW vars CONSTRAINT Small CONSTANTS {constants}"
+        (tmp_path / "Same.cfg").write_text(config, encoding="utf-8")
+        result = comitia.check(tmp_path / "Same.tla", library=[specs_folder() / "raft"], engine="interpreted")
+        assert result.verdict == "pass", result.report
+        counts.append((result.generated, result.distinct))
+    assert counts[0] == counts[1]
 
 
 @pytest.mark.slow
