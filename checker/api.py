@@ -427,12 +427,13 @@ def _run_engine(problem: Problem, target: Target, request: Request, observer: Ob
     with ExitStack() as stack:
         if (checkpointing := request.options.checkpointing) is not None:
             from .runs.checkpoints.header import set_aside, watch_data_files
+            from .runs.checkpoints.inputs import environment_warnings
             from .runs.checkpoints.locks import reserved
 
             stack.enter_context(reserved(checkpointing))
             if checkpointing.resume is not None:
                 unverified = watch_data_files(checkpointing.resume, problem)
-            problem.warnings += set_aside(checkpointing, problem)
+            problem.warnings += [*set_aside(checkpointing, problem), *environment_warnings(problem)]
         if simulation is None:
             options = request.options if target.model is None else replace(request.options, all_warnings=True)
             result = engine.check(problem, request.limits, observer, options)

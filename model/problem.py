@@ -118,6 +118,8 @@ class Problem(Struct, frozen=False):
     """The name and the recorded number of generated states, if this is an unchanged model of the catalog."""
     data_folder: Path | None = None
     """The folder of the data files, if it is not that of the root module."""
+    reads_csv_beside: bool = True
+    """False to refuse a CSV file that is only beside the root module, since TLC would silently read no rows."""
     data_files: dict[str, str | None] = field(default_factory=dict)
     """The hash of each file that the specification has read and not written, by name. None marks a missing file."""
     programs: set[str] = field(default_factory=set)

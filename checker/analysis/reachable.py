@@ -9,7 +9,7 @@ from ...model.semantics import ir
 from .problem import AnalysedProblem
 
 
-def nodes_of(program: AnalysedProblem, *roots: ir.Node) -> Iterator[ir.Node | ir.Definition]:
+def nodes_of(program: AnalysedProblem | Problem, *roots: ir.Node) -> Iterator[ir.Node | ir.Definition]:
     """Yield every IR node in `roots`, and every definition that they use, directly or not, with the nodes of
     its body.
     """
@@ -25,6 +25,11 @@ def nodes_of(program: AnalysedProblem, *roots: ir.Node) -> Iterator[ir.Node | ir
                 seen.add(target)
                 yield target
                 stack.append(target.body)
+
+
+def evaluated(problem: Problem) -> list[ir.Expr]:
+    """Return all formulas that a check evaluates, including the assumptions."""
+    return [*(one.expr for one in problem.module.assumptions), *(expr for expr, _ in problem.formulas())]
 
 
 def searched(problem: Problem) -> Iterator[ir.Node]:

@@ -7,7 +7,8 @@ from typing import Final
 
 from ...model.semantics import ir
 from ...model.semantics.operators import Operator
-from ..operators import Effect, Row, Trait, native_of, row_of
+from ...model.structs import Struct
+from ..operators import Effect, Row, Trait, key_of, native_of, row_of
 from .problem import AnalysedProblem
 from .reachable import nodes_of, searched
 
@@ -15,11 +16,36 @@ CONSTANT_REGISTERS: Final = frozenset({"config", "revision", "spec"})
 """The arguments of TLCGet whose answers do not change during a run."""
 
 
-def unrepeatable_uses(program: AnalysedProblem, exprs: Iterable[ir.Node]) -> Iterator[str]:
-    """Describe each use of an operator that `Registers.muted` cannot make safe to repeat, with its place.
+class Use(Struct, eq=True):
+    """A call of an operator that has an effect, or a reference to it."""
 
-    Output does not count, and neither does a query whose answer is only output, as in `TLCSet(1, TLCGet(1) + 1)`.
-    Nor does a file or a setting that the search cannot change.
+    node: ir.Node
+    name: str
+    row: Row
+
+    def __str__(self) -> str:
+        return f"{self.name} ({self.node.span.place})"
+
+    @property
+    def may_write_file(self) -> bool:
+        return self.row.effect is Effect.FULL and self.row.python.startswith("registers.files.")
+
+    @property
+    def is_statement(self) -> bool:
+        """True if the operator only prints, stores or writes its operands, and returns TRUE."""
+        return self.row.kind == "bool" and (Trait.OUTPUT in self.row.traits or self.may_write_file)
+
+
+def unrepeatable_uses(program: AnalysedProblem, exprs: Iterable[ir.Node]) -> Iterator[str]:
+    """Describe each of the `deciding_uses`, with its place."""
+    return map(str, deciding_uses(program, exprs))
+
+
+def deciding_uses(program: AnalysedProblem, exprs: Iterable[ir.Node]) -> Iterator[Use]:
+    """Yield each use of an operator that `Registers.muted` cannot make safe to repeat.
+
+    Output does not count, and neither does a query whose answer is only output, as in `TLCSet(1, TLCGet(1) + 1)`,
+    or only guards output. Nor does a file or a setting that the search cannot change.
     """
     seen: set[tuple[int, bool]] = set()
     stack = [(expr, False) for expr in exprs]
@@ -28,25 +54,52 @@ def unrepeatable_uses(program: AnalysedProblem, exprs: Iterable[ir.Node]) -> Ite
         if (id(node), is_output) in seen or not program.analysis.facts(node).impure:
             continue
         seen.add((id(node), is_output))
-        target = _target(program, node)
-        outputs: tuple[ir.Node, ...] = ()
-        if isinstance(target, Operator | ir.Definition) and (row := _row_with_effect(target)):
-            if Trait.OUTPUT in row.traits:
-                args = tuple(ir.children(node))
-                outputs = args if row.kind == "bool" else args[:-1]
-            elif not (is_output and Trait.QUERY in row.traits) and not _reads_input(program, node, row):
-                yield f"{target.name} ({node.span.place})"
-        elif isinstance(target, ir.Definition):
+        is_output = is_output or _is_always_true(program, node)
+        outputs: list[ir.Node] = []
+        if use := _use(program, node):
+            if Trait.OUTPUT in use.row.traits:
+                outputs = ir.children(node)[:-1]
+            elif not (is_output and Trait.QUERY in use.row.traits) and not _reads_input(program, node, use.row):
+                yield use
+        elif isinstance(target := _target(program, node), ir.Definition):
             stack.append((target.body, is_output))
-        stack += [(child, is_output or any(child is one for one in outputs)) for child in ir.children(node)]
+        stack += [(child, is_output or child in outputs) for child in ir.children(node)]
 
 
-def changing_uses(program: AnalysedProblem, exprs: Iterable[ir.Node]) -> Iterator[tuple[object, Row]]:
-    """Yield the node and the row of each operator in `exprs` that prints, stores, writes, runs or draws something."""
-    for node in nodes_of(program, *exprs):
-        row = _row_with_effect(_target(program, node))
-        if row is not None and not row.traits & (Trait.QUERY | Trait.READS_FILE):
-            yield node, row
+def _is_always_true(program: AnalysedProblem, node: ir.Node, active: tuple[ir.Definition, ...] = ()) -> bool:
+    """Test whether a formula is TRUE whatever it reads, like `x > TLCGet(1) => TLCSet(1, x)`."""
+
+    def holds(part: ir.Node) -> bool:
+        return _is_always_true(program, part, active)
+
+    if use := _use(program, node):
+        return use.is_statement
+    match node:
+        case ir.Literal():
+            return node.value is True
+        case ir.If():
+            return holds(node.then) and holds(node.otherwise)
+        case ir.Junction():
+            return (all if node.is_and else any)(map(holds, node.items))
+        case ir.Let() | ir.Quantifier(is_forall=True):
+            return holds(node.body)
+        case ir.Builtin() if node.operator.name == "=>":
+            return holds(node.args[1])
+        case _:
+            target = _target(program, node)
+    if not isinstance(target, ir.Definition) or target in active or native_of(target):
+        return False
+    return _is_always_true(program, target.body, (*active, target))
+
+
+def effect_uses(program: AnalysedProblem, exprs: Iterable[ir.Node]) -> Iterator[Use]:
+    """Yield each use of an operator with an effect that `exprs` may reach."""
+    return filter(None, (_use(program, node) for node in nodes_of(program, *exprs) if isinstance(node, ir.Node)))
+
+
+def changing_uses(program: AnalysedProblem, exprs: Iterable[ir.Node]) -> Iterator[Use]:
+    """Yield each use of an operator in `exprs` that prints, stores, writes, runs or draws something."""
+    return (use for use in effect_uses(program, exprs) if not use.row.traits & (Trait.QUERY | Trait.READS_FILE))
 
 
 def _reads_input(program: AnalysedProblem, node: ir.Node, row: Row) -> bool:
@@ -55,10 +108,10 @@ def _reads_input(program: AnalysedProblem, node: ir.Node, row: Row) -> bool:
     if key in CONSTANT_REGISTERS:
         return True
     evaluated = (*searched(program.problem), *(one.expr for one in program.problem.postconditions))
-    writes = (use for use in changing_uses(program, evaluated) if use[1].effect is Effect.FULL)
+    writes = (use for use in changing_uses(program, evaluated) if use.row.effect is Effect.FULL)
     if Trait.READS_FILE in row.traits:
-        return all(Trait.OUTPUT in writer.traits for _, writer in writes)  # these change only registers
-    return str(key).startswith("-D") and all(_literal_key(write) not in (key, None) for write, _ in writes)
+        return not any(use.may_write_file for use in writes)
+    return str(key).startswith("-D") and all(_literal_key(use.node) not in (key, None) for use in writes)
 
 
 def _literal_key(node: object) -> object:
@@ -73,8 +126,9 @@ def _target(program: AnalysedProblem, node: object) -> object:
     return node.operator if isinstance(node, ir.Builtin) else None
 
 
-def _row_with_effect(target: object) -> Row | None:
+def _use(program: AnalysedProblem, node: ir.Node) -> Use | None:
+    target = _target(program, node)
     if not isinstance(target, Operator | ir.Definition):
         return None
     row = row_of(target) if isinstance(target, Operator) else native_of(target)
-    return row if row is not None and row.effect else None
+    return Use(node, key_of(target)[1], row) if row is not None and row.effect else None

@@ -165,7 +165,8 @@ class Run(OpenModel):
             return violated
         self.warn_about_configuration()
         if self.problem.init is None or self.problem.next is None:
-            return with_postconditions(self.program, CheckResult(Verdict.PASS, Stats(), self.search.name))
+            result = CheckResult(Verdict.PASS, Stats(), self.search.name, warnings=tuple(self.warnings))
+            return with_postconditions(self.program, result)
         return self.search.explore(limits)
 
     def simulate(self, simulation: Simulation) -> CheckResult:
@@ -230,12 +231,21 @@ class Run(OpenModel):
                 self._unchecked.append(warning)
                 self.warnings.append(warning)
 
-    def skip_unrepeatable(self, reason: str = "which needs a complete search") -> bool:
+    def skip_unrepeatable(self) -> bool:
         """Skip the temporal properties that depend on more than the states. Return whether any others remain."""
+
+        def obstacle(_name: str, predicates: Iterable[ir.Expr]) -> str | None:
+            use = next(unrepeatable_uses(self.program, predicates), None)
+            return use and f"it or a fair action uses {use}, which needs a complete search"
+
+        return self.skip_where(obstacle)
+
+    def skip_where(self, obstacle: Callable[[str, Iterable[ir.Expr]], str | None]) -> bool:
+        """Skip each temporal property for whose name and predicates there is an obstacle. Return whether any remain."""
         remaining: list[Obligation] = []
         for one in self.obligations():
-            if use := next(unrepeatable_uses(self.program, (atom.expr for atom in atoms([one]))), None):
-                self.skip([one.name], f"it or a fair action uses {use}, {reason}")
+            if reason := obstacle(one.name, (atom.expr for atom in atoms([one]))):
+                self.skip([one.name], reason)
             else:
                 remaining.append(one)
         self._obligations = remaining
@@ -260,6 +270,10 @@ class Run(OpenModel):
             return None
         self.search.prepare()
         self.warnings += stand_in_warnings(self.program)
+        if "TLCExt" in self.problem.module.module_names:
+            from ..analysis.extensions import check_extensions
+
+            self.warnings += check_extensions(self.program, caches_in_states=self.program.registers.is_simulation)
         self.start()
         self._require_known_action()
         try:

@@ -8,10 +8,6 @@ from contextlib import nullcontext
 
 from ...model import exit_codes
 from ...model.diagnostics import EvaluationError, SpecError
-from ...model.semantics import ir
-from ...model.values.core import Value
-from ...model.values.text import show
-from ..analysis.reachable import nodes_of, searched
 from ..analysis.repeatable import unrepeatable_uses
 from ..engine.interface import SearchFailed
 from ..interpreted.search import SearchRecord
@@ -94,11 +90,13 @@ class TemporalCheck:
         run = self._run
         checked, warnings = len(run.obligations()), len(run.warnings)
         found = self._violations(behaviours_for)
-        key = next((key for key in run.program.registers.read_late if _may_change(run, key)), None)
-        if key is None:
+        predicates = [atom.expr for atom in atoms(run.obligations())]
+        if not any(run.program.analysis.facts(expr).impure for expr in predicates):
             return found
+        from ..analysis.late import LateEvaluation
+
         about_found = slice(warnings, len(run.warnings))
-        run.skip_unrepeatable(f"and TLCGet({show(key)}) changes during the search; use a variable instead")
+        run.skip_where(LateEvaluation(run.program, predicates, run.program.registers.read_late).obstacle)
         if len(run.obligations()) == checked:
             return found
         del run.warnings[about_found]
@@ -124,20 +122,3 @@ class TemporalCheck:
                 if one.counterexample.is_stuttering
             )
         return found
-
-
-def _may_change(run: Run, key: Value) -> bool:
-    """Test whether TLCGet may now have another answer than when the search expanded a state."""
-    program = run.program
-    if key == "stats":
-        nodes = nodes_of(program, *(atom.expr for atom in atoms(run.obligations())))
-        literals = [node.value for node in nodes if isinstance(node, ir.Literal)]
-        return "stats" not in literals or any(field in literals for field in ("diameter", "duration", "generated"))
-    if key in program.registers.queries.answers:
-        return key not in ("level", "distinct", "queue", "config", "revision", "spec")
-    evaluated = (expr for expr in searched(program.problem) if expr is not program.problem.init)
-    return any(
-        program.constant_value(node.args[0]) in (key, None)
-        for node in nodes_of(program, *evaluated)
-        if isinstance(node, ir.Builtin) and node.operator.name in ("TLCSet", "TLCGetAndSet")
-    )

@@ -414,4 +414,5 @@ def test_resuming_notices_a_variable_whose_name_is_computed() -> None:
 
     assert run("--checkpoint saved --max-states 5", MAX_42="9") == 3
     assert run("--resume saved", MAX_42="2") == 255
-    assert run("--resume saved", MAX_42="9", UNRELATED="1") == 0
+    assert run("--resume saved", MAX_42="9", UNRELATED="1") == 255
+    assert run("--resume saved", MAX_42="9") == 0

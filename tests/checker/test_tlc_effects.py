@@ -7,6 +7,7 @@ rebuilds a counterexample.
 from __future__ import annotations
 
 import re
+import subprocess
 import sys
 import time
 from pathlib import Path
@@ -14,6 +15,7 @@ from typing import NamedTuple
 
 import pytest
 from comitia.checker import api
+from comitia.checker.analysis.environment import variables_read
 from comitia.checker.commands.compat import check
 from comitia.checker.commands.compat.main import main
 from comitia.checker.engine.interface import Checkpointing, Limits, Options
@@ -448,6 +450,79 @@ def test_a_checkpoint_records_counted_files_and_warns_of_programs(run, monkeypat
     Path("rows").unlink()
     code, output = run(case)
     assert code == 0 and "does not record the output of true" in output
+
+
+@pytest.mark.parametrize("engine", ENGINES)
+@pytest.mark.parametrize(
+    ("step", "goal", "code"),
+    [
+        ("IF x > TLCGet(1) THEN TLCSet(1, x) ELSE TRUE", "TRUE", 0),
+        ("x > TLCGet(1) => TLCSet(1, x)", "x = 9", 13),
+        ('TLCSet(1, TLCGet(1) + 1) /\\ TLCGet(2) < TLCGet("level")', "TRUE", 0),
+        ('TLCSet(1, x) /\\ CSVWrite("%s", <<TLCGet(1)>>, "rows")', 'CSVRecords("M.cfg") = 1', 0),
+        ("IF TLCGet(1) < 2 THEN TLCSet(1, x) ELSE FALSE", "TRUE", 77),
+        ("TLCSet(1, x)", "TLCSet(3, TLCGet(1)) /\\ TLCGet(3) = 2", 77),
+        ("LET Do(F(_, _)) == F(1, x) IN Do(TLCSet)", "TLCGet(1) = 2", 77),
+        ('CSVWrite("a", <<>>, "rows")', 'CSVRecords("./rows") > 0', 77),
+        ("TRUE", "TLCSet(2, x)", 77),
+    ],
+)
+def test_a_property_is_skipped_only_if_the_time_of_its_evaluation_matters(run, engine, step, goal, code):
+    body = rf"""INSTANCE CSV
+ASSUME TLCSet(1, 0) /\ TLCSet(2, 0)
+Next == x < 3 /\ x' = x + 1 /\ ({step})
+Spec == Init /\ [][Next]_x /\ WF_x(Next)
+Inv == x >= 0 /\ TLCGet(2) = 0
+Live == <>(({goal}) /\ x = 3)"""
+    found, output = run(Case(body, "SPECIFICATION Spec INVARIANT Inv PROPERTY Live", code), engine)
+    assert (found, "Live is not checked" in output) == (code, code == 77), output
+
+
+@pytest.mark.parametrize(
+    ("formula", "code", "message"),
+    [
+        ("TLCCache(n + Drawn, <<n, 0>>) = n + Drawn", 0, ""),
+        ("TLCCache(RandomElement(1..9), n) > 0", 150, "uses RandomElement"),
+        ("TLCCache(TLCSet(1, n), n)", 150, "uses TLCSet"),
+        ("LET m == n IN TLCCache(m, 0) = n", 150, "omits `n`"),
+        ("TLCCache(n, n % 2) = n", 0, "only if the key determines"),
+        ('AssertError("other", Head(<<>>))', 0, "accepts any error"),
+    ],
+)
+def test_an_extension_that_differs_from_tlc_is_named(run, formula, code, message):
+    body = f"Drawn == TLCCache(RandomElement(1..9), 0)\nASSUME \\A n \\in 1..2 : {formula}"
+    Path("M.tla").write_text(f"---- MODULE M ----\nEXTENDS Integers, Sequences, TLC, TLCExt\n{body}\n====")
+    Path("M.cfg").write_text("")
+    result = api.run_check(find_target("M.tla"), api.Request("interpreted"))
+    said = "".join(one for one in (str(result.error), *result.warnings) if re.search("TLCCache|AssertError", one))
+    assert (result.exit_code, bool(said)) == (code, bool(message)) and message in said
+
+
+@pytest.mark.parametrize(
+    ("value", "names"),
+    [
+        ('<<IOEnv.A, Get("B"), LET c == "C" IN Get(c), "D" \\notin DOMAIN IOEnv>>', set("ABCD")),
+        ('Get("A" \\o "B")', None),
+        ('<<Get("A"), Cardinality(DOMAIN IOEnv)>>', None),
+        ('<<Get("A"), LET Do(F(_)) == F("B") IN Do(Get)>>', None),
+    ],
+)
+def test_the_environment_variables_of_a_model_are_known_or_all(tmp_path, value, names):
+    body = 'INSTANCE IOUtils\nGet(name) == IF name \\in DOMAIN IOEnv THEN IOEnv[name] ELSE ""'
+    Case(f"{body}\nInit == x = {value}\nNext == x' = x", "", 0).write(tmp_path)
+    problems = []
+    api.run_check(find_target(str(tmp_path / "M.tla")), api.Request("interpreted"), None, problems.append)
+    assert variables_read(problems[0]) == names
+
+
+def test_a_csv_file_is_not_taken_from_two_folders(run):
+    Path("spec").mkdir()
+    Path("spec/rows").write_text("a\n")
+    body = """INSTANCE CSV\nNext == x' = CSVRecords("rows") /\\ CSVWrite("a", <<>>, "rows")"""
+    Case(body, "", 150).write(Path("spec"))
+    assert "would be written to the working directory" in str(api.check("spec/M.tla").error)
+    done = subprocess.run([Path(sys.executable).with_name("comitia-tlc"), "spec/M"], capture_output=True, check=False)
+    assert done.returncode == 150 and b"TLC would not find" in done.stdout
 
 
 def test_data_files_are_beside_the_root_module(tmp_path):

@@ -273,6 +273,7 @@ class Check:
         self._parsing(sany.parsing_lines(problem.module.sources))
         self._problem, self._report = problem, Report(self.output, self._flags, problem)
         problem.properties = self._jvm.properties | ({PROBABILISTIC: "true"} if self._flags.generates else {})
+        problem.reads_csv_beside = self._spec.suffix == ".launch"
         problem.workers = self._flags.workers
         problem.warnings += self._jvm.warnings()
         is_saved = not self._flags.simulates and (self._flags.recover or self._flags.checkpoint_minutes)

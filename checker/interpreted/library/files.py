@@ -25,6 +25,7 @@ from . import json_text
 from .journal import Journal
 
 EXEC_VARIABLE = "COMITIA_IOEXEC"
+_SAME_FOLDER = "run the check in the folder of the root module, or give a full path"
 _PLACEHOLDER = re.compile(r"%(?:([1-9]\d{0,5})\$|(<))?(-?[1-9]\d{0,5})?(?:\.(\d{1,6}))?([sS])|%.?")
 _EXISTING, _IN_PLACE = "e", "p"
 """Letters after the mode of `open`: do not create the file; do not truncate it."""
@@ -71,12 +72,15 @@ class Files:
         hashes: dict[str, str | None] | None = None,
         journal: Journal | None = None,
         programs: set[str] | None = None,
+        reads_csv_beside: bool = True,
     ) -> None:
         self._journal = journal or Journal()
         self.folder = folder
         self.hashes = {} if hashes is None else hashes
         self._programs = set() if programs is None else programs
         self._written: set[str] = set()
+        self._reads_csv_beside = reads_csv_beside
+        self._csv_beside: set[Path] = set()
 
     def input(self, name: str) -> Path:
         """Resolve the path of a file that the specification reads, and record it as an input."""
@@ -88,6 +92,9 @@ class Files:
 
     def output(self, name: str) -> Path:
         """Create the folder of a file that the specification writes. Such a file does not count as an input."""
+        if Path(name) in self._csv_beside:
+            message = f"{name} was read beside the root module, and would be written to the working directory"
+            raise UnsupportedError(message, hint=_SAME_FOLDER)
         self._written.add(name)
         self.hashes.pop(name, None)
         Path(name).parent.mkdir(parents=True, exist_ok=True)
@@ -187,6 +194,16 @@ class Files:
             rows.insert(0, [_text("CSVWriteRecord", key) for key, _ in pairs])
         return self.write("CSVWriteRecord", path, "".join(between.join(row) + "\n" for row in rows), "a")
 
+    def _has_csv(self, operator: str, path: Value) -> bool:
+        name = _text(operator, path)
+        exists = self.input(name).exists()
+        if exists and not Path(name).exists():
+            if not self._reads_csv_beside:
+                message = f"{operator}: {name} is beside the root module, where TLC would not find its rows"
+                raise UnsupportedError(message, hint=_SAME_FOLDER)
+            self._csv_beside.add(Path(name))
+        return exists
+
     @_reading
     def csv_read(self, columns: Value, delimiter: Value, path: Value) -> Value:
         names = [_text("CSVRead", name) for name in as_sequence("CSVRead", columns)[1:]]
@@ -195,7 +212,7 @@ class Files:
         except re.error as error:
             message = f"CSVRead: the delimiter {brief(delimiter)} is not a regular expression: {error.msg}"
             raise EvaluationError(message) from error
-        if not self.input(_text("CSVRead", path)).exists():
+        if not self._has_csv("CSVRead", path):
             return sequence(())
         rows: list[Value] = []
         for number, line in enumerate(self.lines("CSVRead", path), 1):
@@ -211,7 +228,7 @@ class Files:
 
     @_reading
     def csv_records(self, path: Value) -> Value:
-        return len(self.lines("CSVRecords", path)) if self.input(_text("CSVRecords", path)).exists() else 0
+        return len(self.lines("CSVRecords", path)) if self._has_csv("CSVRecords", path) else 0
 
     # --- IOUtils ------------------------------------------------------------------------------------------------------
 

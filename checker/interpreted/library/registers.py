@@ -170,9 +170,9 @@ class Registers:
         """The operators that read and write files. Few specifications use them, so they load on demand."""
         from .files import Files
 
-        if self.problem is None:
+        if (problem := self.problem) is None:
             return Files(journal=self.journal)
-        return Files(root_folder(self.problem), self.problem.data_files, self.journal, self.problem.programs)
+        return Files(root_folder(problem), problem.data_files, self.journal, problem.programs, problem.reads_csv_beside)
 
     def begin_attempt(self) -> None:
         """Mark the start of a search or evaluation. If another engine has begun it before, undo that one's changes.

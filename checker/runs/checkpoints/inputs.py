@@ -1,7 +1,7 @@
 """Records a search's inputs besides its modules and configuration, so that it never resumes with different ones.
 
 These are the expressions of `--invariant` and `--property`, `--retranslate`, the seed, the data files that the
-specification has read, and the environment variables that it names. Checkpoint formats 2 and 3 do not record them.
+specification has read, and the environment variables that it can read. Formats 2 and 3 do not record them.
 """
 
 from __future__ import annotations
@@ -10,12 +10,11 @@ import hashlib
 import os
 from collections.abc import Iterator, Mapping
 from pathlib import Path
-from string import digits
 from typing import Any
 
 from ....model.diagnostics import InputError
-from ....model.modules.interning import tokens
 from ....model.problem import Problem
+from ...analysis.environment import variables_read
 from ...interpreted.library.files import Files, file_hash
 from ...interpreted.library.registers import root_folder
 
@@ -64,7 +63,7 @@ def unrecorded_file_warnings(header: Mapping[str, Any], problem: Problem) -> Ite
 
 
 def _settings(problem: Problem) -> dict[str, str]:
-    """Return hashes of the given expressions and seed, and of the environment variables that IOEnv may read."""
+    """Return hashes of the given expressions and seed, and of the environment variables that the sources name."""
     texts = {name: repr([one.text for one in problem.sources if one.name == name]) for name in EXPRESSION_OPTIONS}
     if problem.seed:
         texts["--seed"] = str(problem.seed)
@@ -77,21 +76,20 @@ def _settings(problem: Problem) -> dict[str, str]:
     return _hashes(texts)
 
 
+def environment_warnings(problem: Problem) -> Iterator[str]:
+    """Warn, before a checkpoint is written, if resuming it will need the whole environment."""
+    if variables_read(problem) is None:
+        yield (
+            "IOEnv may read any variable, so resuming needs the same whole environment: "
+            "write IOEnv.NAME, or start each run with `env -i`"
+        )
+
+
 def _environment(problem: Problem) -> dict[str, str]:
-    """Return hashes of the environment variables whose names the specification may build around a string literal."""
-    if not any("IOEnv" in source.text for source in problem.sources):
-        return {}
-    literals = {text for source in problem.sources for kind, text in tokens(source.text) if kind == "string" and text}
-    parts = {*problem.strings, *literals, *digits}
-
-    def is_built(name: str) -> bool:
-        ends = [0]
-        for end in range(1, len(name) + 1):
-            if any(name[start:end] in parts for start in ends):
-                ends.append(end)
-        return ends[-1] == len(name) and any(text in name for text in literals)
-
-    return _hashes({f"the environment variable {name}": text for name, text in os.environ.items() if is_built(name)})
+    """Return hashes of the environment variables that the specification can read."""
+    names = variables_read(problem)
+    present = (name for name in os.environ if names is None or name in names)
+    return _hashes({f"the environment variable {name}": os.environ[name] for name in present})
 
 
 def _hashes(texts: Mapping[str, str]) -> dict[str, str]:

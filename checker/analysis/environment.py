@@ -1,0 +1,49 @@
+"""Finds the environment variables that a model can read."""
+
+from __future__ import annotations
+
+from ...model.problem import Problem
+from ...model.semantics import ir
+from ..operators import key_of
+from .reachable import evaluated, nodes_of
+
+
+def variables_read(problem: Problem) -> set[str] | None:
+    r"""Return the names in `IOEnv[name]` and `name \in DOMAIN IOEnv`, or None if the model may read any variable.
+
+    It may if it uses IOEnv in another way, or if a name is not a literal, possibly behind definitions and parameters.
+    """
+    lookups: list[tuple[object, object]] = []
+    meanings: dict[object, list[object]] = {}
+    uses: list[object] = []
+    for node in nodes_of(problem, *evaluated(problem)):
+        match node:
+            case ir.FunctionApplication():
+                lookups.append((node.function, node.arg))
+            case ir.Builtin(args=(key, ir.Builtin(args=(function,)) as domain)):
+                if node.operator.name in (r"\in", r"\notin") and domain.operator.name == "DOMAIN":
+                    lookups.append((function, key))
+            case ir.Builtin() if node.operator.name == "IOEnv":
+                uses.append(node)
+            case ir.Call() | ir.OperatorRef():
+                target = problem.resolve(node.target)
+                if isinstance(target, ir.Definition):
+                    uses += [node] * (key_of(target) == ("IOUtils", "IOEnv"))
+                    for index, param in enumerate(target.params):
+                        meanings.setdefault(param, []).append(node.args[index] if isinstance(node, ir.Call) else None)
+                if not ir.children(node):
+                    meanings[node] = [target.body if isinstance(target, ir.Definition) else target]
+            case ir.LocalRef():
+                meanings[node] = [node.local]
+            case ir.Literal():
+                meanings[node] = [node.value]
+            case _:
+                pass
+    reached = [key for function, key in lookups if function in uses]
+    if len(reached) < len(uses):
+        return None
+    for one in reached:  # the list grows during the loop
+        if type(one) is not str and one not in meanings:
+            return None
+        reached += [meaning for meaning in meanings.get(one, ()) if meaning not in reached]
+    return {one for one in reached if type(one) is str}

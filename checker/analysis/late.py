@@ -1,0 +1,80 @@
+"""Decides whether a temporal property, which TLC evaluates during a search, may be evaluated after it instead."""
+
+from __future__ import annotations
+
+import os
+from collections.abc import Iterable, Sequence
+
+from ...model.semantics import ir
+from ...model.values.core import Value
+from ...model.values.text import show
+from ..operators import Trait
+from .problem import AnalysedProblem
+from .reachable import nodes_of, searched
+from .repeatable import CONSTANT_REGISTERS, Use, deciding_uses, effect_uses
+
+READERS = ("TLCGet", "TLCGetOrDefault", "TLCGetAndSet")
+WRITERS = ("TLCSet", "TLCGetAndSet")
+RESTORED = ("level", "distinct", "queue")
+"""The statistics that the check restores for each state."""
+
+
+class LateEvaluation:
+    """Compares what temporal properties read and write with what the steps of a search do.
+
+    `late_keys` are the keys of TLCGet that the properties have read without setting them first. A key or a path that
+    is not constant is None, and may equal any other.
+    """
+
+    def __init__(self, program: AnalysedProblem, predicates: Sequence[ir.Expr], late_keys: Iterable[Value]) -> None:
+        self._program = program
+        steps = [expr for expr in searched(program.problem) if expr is not program.problem.init]
+        self._in_steps = list(effect_uses(program, steps))
+        self._steps_test_registers = any(use.name in READERS for use in deciding_uses(program, steps))
+        self._uses = [*self._in_steps, *effect_uses(program, predicates)]
+        self._literals = {node.value for node in nodes_of(program, *predicates) if isinstance(node, ir.Literal)}
+        self._stale = next((key for key in late_keys if self._may_change(key)), None)
+
+    def obstacle(self, name: str, predicates: Iterable[ir.Expr]) -> str | None:
+        """Return the reason why the named property, with these predicates, cannot be decided now, or None."""
+        for use in deciding_uses(self._program, predicates):
+            if changed := self._changed_input(use):
+                return f"it or a fair action uses {use}, and {changed} changes during the search; use a variable"
+        if not self._steps_test_registers:
+            return None
+        formulas = (one.expr for one in self._program.problem.temporal_properties if one.name == name)
+        for use in effect_uses(self._program, formulas):
+            is_own_write = use.name in WRITERS and use not in self._in_steps
+            if is_own_write and self._has_key(self._in_steps, READERS, self._argument(use)):
+                return f"{use} sets a register that the search reads; use a variable"
+        return None
+
+    def _changed_input(self, use: Use) -> str | None:
+        if use.name in READERS and self._stale is not None and self._may_change(self._argument(use)):
+            return f"TLCGet({show(self._stale)})"
+        if Trait.READS_FILE in use.row.traits:
+            written = {self._path(one) for one in self._uses if one.may_write_file}
+            if written and (None in written or self._path(use) in {None, *written}):
+                return "a file"
+        return "the time" if use.name == "JavaTime" else None
+
+    def _may_change(self, key: Value | None) -> bool:
+        """Test whether TLCGet may now have another answer than when the search expanded a state."""
+        if key == "stats":
+            return "stats" not in self._literals or not self._literals.isdisjoint(("diameter", "duration", "generated"))
+        if type(key) is str and not key.startswith(("s:", "-D")):
+            return key not in (*RESTORED, *CONSTANT_REGISTERS)
+        return key is None or self._has_key(self._uses, WRITERS, key)
+
+    def _has_key(self, uses: Iterable[Use], operators: Sequence[str], key: Value | None) -> bool:
+        keys = (self._argument(use) for use in uses if use.name in operators)
+        return any(key is None or other in (key, None, "all", "all:named") for other in keys)
+
+    def _argument(self, use: Use, index: int = 0) -> Value | None:
+        args = ir.children(use.node)
+        return self._program.constant_value(args[index]) if args else None
+
+    def _path(self, use: Use) -> str | None:
+        index = -1 if use.name.startswith("CSV") else 1 if use.name in ("IOSerialize", "Serialize") else 0
+        path = self._argument(use, index)  # that of a program is no string
+        return os.path.realpath(path) if type(path) is str else None
