@@ -496,6 +496,7 @@ class Replica(Receiver):
         if not letters:
             return
         self._keeper.note_sent(letters)
+        self._transport.cork()
         for dest, parts in letters:
             if not (self._seal.is_set and self._seal.excludes(dest)) and self._transport.send(dest, *parts):
                 self.counters.sent += 1

@@ -70,7 +70,7 @@ class Router:
                 if kind is Kind.MESSAGE:
                     return
                 status, result = Status.UNDECIDED, b""
-            connection.send(pack_head(number, status), result)
+            (connection.send if connection.is_pipelined else connection.send_now)(pack_head(number, status) + result)
 
         is_switch = self._administrators is not None and body.startswith(SWITCH, ENVELOPE_BYTES)
         if kind in _ADMINISTRATIVE or body == BARRIER or is_switch:

@@ -81,6 +81,7 @@ encode_message, decode_message = _CODEC.encode, _CODEC.decode
 
 # Python 3.11 is slow to look up enumeration members, and every command needs this one.
 _LEADER = Role.LEADER
+_NO_EFFECTS = Effects()
 _Reading: TypeAlias = tuple[Answer, bytes]
 
 
@@ -148,7 +149,7 @@ class RaftMember(SessionMember):
         # The queued commands, which the core gets as one input, and the callback for each.
         self._commands: list[bytes] = []
         self._answers: list[Answer] = []
-        self._effects = Effects()
+        self._effects = _NO_EFFECTS
         self._connected: tuple[tuple[str, ...], Membership] | None = None
         # For each proposed entry, by index: its term, and a callback for each of its commands.
         self._proposed: dict[int, tuple[int, list[Answer]]] = {}
@@ -315,7 +316,7 @@ class RaftMember(SessionMember):
         return b"" if address is None else f"{member} {address}".encode()
 
     def apply(self) -> None:
-        effects, self._effects = self._effects, Effects()
+        effects, self._effects = self._effects, _NO_EFFECTS
         if effects.persist is not None and effects.persist.truncate_from is not None:
             # Another member may still have these entries, and commit them as a later leader.
             self._give_up(effects.persist.truncate_from)

@@ -26,7 +26,8 @@ class Connection(asyncio.Protocol):
     """One end of a connection. `frame_limit` is the largest frame that it accepts, in bytes.
 
     `large_frame_at` is the last time, by `time.monotonic`, at which a large frame was seen to advance in either
-    direction. `has_seen_large_frame` is set when a part of one arrives.
+    direction. `has_seen_large_frame` is set when a part of one arrives, and `is_pipelined` once two frames have
+    arrived together.
     """
 
     transport: asyncio.Transport
@@ -36,7 +37,7 @@ class Connection(asyncio.Protocol):
         self.is_open = False
         self.sent_bytes = self.received_bytes = 0
         self.large_frame_at = -math.inf
-        self.has_seen_large_frame = False
+        self.has_seen_large_frame = self.is_pipelined = False
         # Cached, because looking it up costs a system call.
         self._loop = asyncio.get_running_loop()
         self._received = bytearray()
@@ -121,6 +122,8 @@ class Connection(asyncio.Protocol):
                     if length >= LARGE_FRAME_BYTES:
                         self.large_frame_at, self.has_seen_large_frame = time.monotonic(), True
                     break
+                if at:
+                    self.is_pipelined = True
                 at = begin + length
                 self.frame_received(data[begin:at] if buffer is data else bytes(buffer[begin:at]))
         except ValueError as error:

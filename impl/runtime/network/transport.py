@@ -207,7 +207,7 @@ class Transport:
         self.max_open_files = descriptors - reserve // 2
         self._is_held = False
         self._unsent: list[Connection] = []
-        self._is_flush_due = False
+        self._is_flush_due = self._is_corked = False
         self._server: asyncio.Server | None = None
 
     async def listen(self, address: str) -> None:
@@ -289,10 +289,14 @@ class Transport:
 
     def will_flush(self, connection: Connection) -> None:
         """Have `connection` flushed by the end of this turn of the event loop."""
-        if not self._is_flush_due:
+        if not (self._is_flush_due or self._is_corked):
             self._is_flush_due = True
             asyncio.get_running_loop().call_soon(self._end_turn)
         self._unsent.append(connection)
+
+    def cork(self) -> None:
+        """Promise to call `flush` before the event loop continues, which saves it a turn."""
+        self._is_corked = True
 
     def _end_turn(self) -> None:
         self._is_flush_due = False
@@ -300,7 +304,7 @@ class Transport:
 
     def flush(self) -> None:
         """Write the pending frames now, not at the end of this turn of the event loop."""
-        unsent, self._unsent = self._unsent, []
+        unsent, self._unsent, self._is_corked = self._unsent, [], False
         for connection in unsent:
             connection.flush()
 

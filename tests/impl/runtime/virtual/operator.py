@@ -265,7 +265,8 @@ class Operator:
         async with self._calm():
             await until(lambda: host.error or not host.status().get("waits_for"), PATIENCE_SECONDS)
             is_refused = await until(lambda: host.error, 2 if copy else 3)
-            if is_refused:
+            # An empty member that was started to join does not stop, but waits for its replacement.
+            if is_refused or (copy is None and host.status().get("joining")):
                 self._world.count("folder refused", host.name)
                 note = copy and copy / "location"
                 if note and note.exists() and note.read_bytes() != (host.folder / "location").read_bytes():
