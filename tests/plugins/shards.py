@@ -51,7 +51,7 @@ class Progress:
         self._log = Log(None if self._is_worker else config.getoption("--out"), settings, config.rootpath)
         self._earlier = config.workerinput["passed"] if self._is_worker else set(self._log.results)
         self._seconds = {}
-        self._resumed = 0
+        self._selected = self._resumed = 0
 
     @pytest.hookimpl(optionalhook=True)
     def pytest_configure_node(self, node):
@@ -60,17 +60,19 @@ class Progress:
     @pytest.hookimpl(wrapper=True)
     def pytest_collection_modifyitems(self, config, items):
         yield  # samples are drawn first, from all shards
+        self._selected = len(items)
         index, count = config.getoption("--shard")
         deselect(config, items, {item for item in items if name_hash(item) % count != index - 1})
         passed = {item for item in items if item.nodeid in self._earlier}
         deselect(config, items, passed)
         self._resumed = len(passed)
         if self._is_worker:
-            config.workeroutput["resumed"] = self._resumed
+            config.workeroutput["counts"] = self._selected, self._resumed
 
     @pytest.hookimpl(optionalhook=True)
     def pytest_testnodedown(self, node):
-        self._resumed = getattr(node, "workeroutput", {}).get("resumed", self._resumed)  # a crashed worker has none
+        if counts := getattr(node, "workeroutput", {}).get("counts"):  # a crashed worker has none
+            self._selected, self._resumed = counts
 
     def pytest_runtest_logreport(self, report):
         if report.passed and report.when == "call":
@@ -79,7 +81,7 @@ class Progress:
             self._log.add(report.nodeid, self._seconds.pop(report.nodeid))
 
     def pytest_sessionfinish(self, session, exitstatus):
-        if exitstatus == pytest.ExitCode.NO_TESTS_COLLECTED and self._resumed:
+        if exitstatus == pytest.ExitCode.NO_TESTS_COLLECTED and self._selected:  # all are done or in other shards
             session.exitstatus = pytest.ExitCode.OK
 
     def pytest_terminal_summary(self, terminalreporter):

@@ -103,6 +103,13 @@ def test_a_run_resumes_after_the_tests_that_passed_on_the_same_tree(tmp_path, wo
     assert "has results for tree" in project.output
 
 
+@pytest.mark.parametrize("words", [(), pytest.param(XDIST, marks=pytest.mark.full)], ids=["alone", "xdist"])
+def test_an_empty_shard_passes_unless_all_shards_are_empty(tmp_path, words):
+    project = Project(tmp_path, CASES)
+    assert project.run(*words, "--shard=1/1000") == set()
+    project.run(*words, "--shard=1/1000", "-k", "misspelt", code=5)
+
+
 def test_an_unexpected_skip_fails(tmp_path):
     project = Project(tmp_path, SKIPS)
     assert project.run("--strict-skips", code=1, outcome="FAILED") == {"tool"}
