@@ -14,6 +14,7 @@ from ...model.structs import replace
 from ..api import Request, generate_cpp, run_check
 from ..engine.interface import Interrupted
 from ..engine.interrupts import STOP_REQUESTS
+from ..engine.notices import is_delivered
 from ..page.options import DiagramOptions
 from ..report.progress import ProgressLine
 from ..results.check_result import CheckResult, StateGraph, Stats, Verdict
@@ -162,7 +163,8 @@ def _run(name: str, find: Callable[[], Target], request: Request, page: _Page | 
 
 def _report(result: CheckResult, name: str, parsed: CheckOptions) -> None:
     for warning in result.unexpected_warnings:
-        click.echo(f"warning: {warning}", err=True)
+        if not is_delivered(warning):
+            click.echo(f"warning: {warning}", err=True)
     if count := len(result.expected_warnings):
         click.echo(f"{count} expected warning{'s' * (count > 1)} not shown; `--json -` lists all", err=True)
     if parsed.json != STANDARD_OUTPUT and (result.error is None or result.stats.generated or result.counterexample):

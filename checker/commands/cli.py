@@ -9,11 +9,15 @@ from __future__ import annotations
 
 import importlib
 import os
+import sys
+from functools import partial
+from typing import TextIO
 
 import click
 
 from ...model.diagnostics import InputError, InternalError, MemoryExhausted, SpecError
 from ..engine.interrupts import exit_code_of, keeping_interrupts
+from ..engine.notices import listening
 from .tlc_flags import refuse_tlc_flags
 
 SUBCOMMANDS = {
@@ -53,6 +57,12 @@ SUBCOMMANDS = {
 """For each subcommand, its module (relative to this package) and its name in that module."""
 
 
+def _print_warning(stream: TextIO, text: str) -> None:
+    from ..report.progress import ERASE_LINE
+
+    click.echo(f"{ERASE_LINE if stream.isatty() else ''}warning: {text}", stream)
+
+
 class Commands(click.Group):
     """The group of all subcommands, each imported on demand.
 
@@ -78,7 +88,7 @@ class Commands(click.Group):
 
     def invoke(self, ctx: click.Context) -> object:
         try:
-            with keeping_interrupts():
+            with keeping_interrupts(), listening(partial(_print_warning, sys.stderr)):
                 return super().invoke(ctx)
         except SpecError as error:
             click.echo(str(error), err=True)

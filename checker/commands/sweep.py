@@ -9,6 +9,7 @@ from typing import Any
 import click
 
 from ...model import exit_codes
+from ..engine.notices import warn
 from ..report.summary import Summary
 from ..targets.catalog import find_target
 from .output import STANDARD_OUTPUT, protect_named_files, require_output, write_json
@@ -70,8 +71,7 @@ def _report(
     for values, result in zip(variants, results, strict=True):
         columns = _columns(result)
         for warning in result.warnings:
-            if not any(warning in row["warnings"] for row in rows):
-                click.echo(f"warning: {warning}", err=True)
+            warn(warning)
         rows.append({"constants": values, **columns, "error": result.error, "warnings": list(result.warnings)})
         if json_file != STANDARD_OUTPUT:
             cells = [

@@ -18,6 +18,7 @@ from ..compiled.driver.process import SearchFailed
 from ..compiled.driver.replay import EngineLimit, NotReplayable
 from ..engine.forks import Finished, run_each, run_one
 from ..engine.interface import Limits, Options, Simulation
+from ..engine.notices import warn
 from ..report.summary import Summary, summary_of
 from ..results.check_result import CheckResult, Verdict
 from ..runs.attempts import Attempts
@@ -121,6 +122,7 @@ class Trial:
             if engine != "auto":
                 raise
             self.warnings.append(f"interpreted, since {error.message}")
+            warn(self.warnings[-1])
             self._built = None
             return run_one(self._check)
         return found

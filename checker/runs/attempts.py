@@ -32,7 +32,7 @@ class Attempts(EngineSearch):
         super().__init__(run)
         self.name = _engine_name(plan)
         self._first, self._workers, self._patience_seconds, self._built = plan, workers, patience_seconds, built
-        self._offloading = Offloading(run.program, run.warn_at_once)
+        self._offloading = Offloading(run.program)
 
     def prepare(self) -> None:
         checkpointing = self._run.checkpointing

@@ -31,8 +31,8 @@ NOT = next(operator for operator in LANGUAGE if operator.name == r"\lnot")
 class Offloading:
     """Compiles the slow constants and assumptions of one check. It installs itself in the check's programs."""
 
-    def __init__(self, program: Program, warn: Callable[[str], None]) -> None:
-        self._program, self._warn = program, warn
+    def __init__(self, program: Program) -> None:
+        self._program = program
         self._counts_all = program.coverage is not None and program.coverage.everything
         self._seconds = CONSTANT_SECONDS
         self._spare_seconds = RUNTIME_SECONDS
@@ -71,7 +71,7 @@ class Offloading:
             key = program.constant_key(node)
             expr = key.body if isinstance(key, ir.Definition) else node
             if _is_ready(program, expr):
-                value = compiled_value(program, expr, self._warn, may_create_strings=may_create_strings)
+                value = compiled_value(program, expr, may_create_strings=may_create_strings)
                 if value is not None:
                     self.has_compiled = True
                     return value
@@ -122,7 +122,7 @@ class Offloading:
         arms = tuple((test, ir.Literal(span, index)) for index, test in enumerate(negated))
         first_false = ir.Case(span, arms, ir.Literal(span, -1))
         needed = set(nodes_of(program, *searched(program.problem)))
-        found = compiled_value(program, first_false, self._warn, may_create_strings=True, needed_later=needed)
+        found = compiled_value(program, first_false, may_create_strings=True, needed_later=needed)
         if found is None:
             return self._interpreted(batch, Budget(float("inf")))
         self.has_compiled = True

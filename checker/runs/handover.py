@@ -16,6 +16,7 @@ from types import FrameType
 from typing import TYPE_CHECKING
 
 from ..compiled.driver.budget import resident_bytes
+from ..engine.notices import warn
 from ..interpreted.deadline import may_hand_over
 from ..interpreted.sampling import sampling
 from ..interpreted.search import Search
@@ -169,7 +170,7 @@ class CompilerHandover:
         except (NotCompilable, build.CompilerMissing) as reason:
             span = reason.span if isinstance(reason, NotCompilable) else None
             place = "" if span is None else f" ({span.place})"
-            self._run.warn_at_once(f"interpreted, which is slower: {reason}{place}")
+            warn(f"interpreted, which is slower: {reason}{place}")
             return
         self._translated, self._compiler = (unit, translation), compiler
         if build.has_runtime(compiler):
@@ -198,4 +199,4 @@ class CompilerHandover:
             raise HandedOver(search.stats.distinct if search is not None and is_repeatable else 0)
         if not isinstance(self._failure, build.CompilationFailed | OSError):
             raise self._failure
-        self._run.warn_at_once(build.fallback_warning(self._failure))
+        warn(build.fallback_warning(self._failure))

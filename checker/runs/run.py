@@ -27,6 +27,7 @@ from ..analysis.apalache import stand_in_warnings
 from ..analysis.repeatable import changing_uses, unrepeatable_uses
 from ..codegen.coverage import Coverage
 from ..engine.interface import Interrupted, Limits, Observer, Options, Simulation
+from ..engine.notices import listening
 from ..interpreted.failures import false_assumption
 from ..interpreted.library import Registers
 from ..interpreted.open_model import OpenModel
@@ -98,7 +99,7 @@ class Engine:
 
 
 def _conclude(run: Run, work: Callable[[], CheckResult]) -> CheckResult:
-    with run.active(), run.program.registers.journal.restartable():
+    with run.active(), run.program.registers.journal.restartable(), listening(run.notices.append):
         try:
             result = work()
             return with_display_states(run.program, result)
@@ -133,6 +134,8 @@ class Run(OpenModel):
         self.traversal: SearchRecord | RandomBehaviours | None = None
         """The running search or simulation, whose counts and position are reported on an error or an interrupt."""
         self.warnings: list[str] = []
+        self.notices: list[str] = []
+        """The warnings that were delivered at once. Unlike `warnings`, they outlast a restart."""
         self._unchecked: list[str] = []
         self.samples_temporal = False
         """True if this is a simulation that checks the temporal properties, which only the interpreter can do."""
@@ -165,7 +168,7 @@ class Run(OpenModel):
             return violated
         self.warn_about_configuration()
         if self.problem.init is None or self.problem.next is None:
-            result = CheckResult(Verdict.PASS, Stats(), self.search.name, warnings=tuple(self.warnings))
+            result = CheckResult(Verdict.PASS, Stats(), self.search.name, warnings=(*self.warnings, *self.notices))
             return with_postconditions(self.program, result)
         return self.search.explore(limits)
 
@@ -336,12 +339,6 @@ class Run(OpenModel):
             self.checkpointing = replace(self.checkpointing, resume=plan.resume)
         self.reset_hits()
 
-    def warn_at_once(self, text: str) -> None:
-        """Add a warning, and show it without waiting for the end of the search."""
-        if text not in self.warnings:
-            self.warnings.append(text)
-            self._growth.progress(replace(self._stats(), hint=text))
-
     def search_starts(self) -> None:
         """Save the coverage counts of the assumptions and constants, which later attempts do not evaluate again."""
         if self._initial_hits is None and self.program.coverage is not None:
@@ -490,7 +487,7 @@ class Run(OpenModel):
             self.search.name,
             counterexample=path,
             error=error,
-            warnings=tuple(self.warnings),
+            warnings=(*self.warnings, *self.notices),
             violations=self._violations(),
         )
 
@@ -502,7 +499,7 @@ class Run(OpenModel):
         if isinstance(self.traversal, SearchRecord):
             self.traversal.forget()
         self.program.interned.clear()
-        warnings = tuple(self.warnings)
+        warnings = (*self.warnings, *self.notices)
         return CheckResult(Verdict.ERROR, self._stats(), self.search.name, error=MemoryExhausted(), warnings=warnings)
 
     def _stats(self) -> Stats:
@@ -514,7 +511,7 @@ class Run(OpenModel):
     def _base_result(self, verdict: Verdict, stats: Stats, violations: tuple[Violation, ...]) -> CheckResult:
         is_cut_short = self.options.keep_going and violations and (verdict is Verdict.INCOMPLETE or stats.queue)
         verdict = violations[0].verdict if violations else verdict
-        warnings = (*self.warnings, *self._warnings_about_no_states(verdict, stats))
+        warnings = (*self.warnings, *self.notices, *self._warnings_about_no_states(verdict, stats))
         if verdict is Verdict.INCOMPLETE:
             warnings += self._growth.warnings(stats)
         if self.options.keep_going and not self.keeps_violated():

@@ -44,6 +44,16 @@ def test_an_interrupt_ends_a_build_and_all_its_compilers(tmp_path, monkeypatch, 
     assert not list(tmp_path.iterdir())
 
 
+def test_a_second_interrupt_kills_the_compilers_that_ignore_the_first(monkeypatch):
+    jobs = build.Jobs()
+    started = [one.start(["sh", "-c", "trap '' TERM; echo >&2; exec sleep 100"]) for one in (jobs, jobs.subgroup())]
+    assert all(process.stderr.readline() for process in started)
+    with monkeypatch.context() as patch, pytest.raises(KeyboardInterrupt):
+        patch.setattr(subprocess.Popen, "wait", lambda *_: signal.raise_signal(signal.SIGINT))
+        jobs.stop()
+    assert [process.wait() for process in started] == [-signal.SIGKILL] * 2
+
+
 FINALISER = """
 import signal, time
 from comitia.checker import start

@@ -30,6 +30,7 @@ from ...engine.interface import (
     Simulation,
 )
 from ...engine.interrupts import STOP_REQUESTS
+from ...engine.notices import listening
 from ...results.check_result import CheckResult, Counterexample, StateGraph, Stats, Verdict
 from ...targets.catalog import Settings, Target, find_target
 from ..output import (
@@ -108,7 +109,8 @@ class Check:
     def run(self) -> int:
         """Do the check, print its messages, and return the exit code."""
         self.output.message(Code.VERSION, version_line())
-        result = self._result()
+        with listening(self._warn):
+            result = self._result()
         STOP_REQUESTS.report()
         for warning in result.warnings:
             if warning in result.unchecked and result.verdict is Verdict.INCOMPLETE:
@@ -141,6 +143,10 @@ class Check:
         if self._trace is None and (result.stats.generated or result.verdict is Verdict.PASS):
             self._report.statistics(result)
         return code
+
+    def _warn(self, text: str) -> None:
+        self._early_warnings += (text,)
+        self.output.warning(text)
 
     def _result(self) -> CheckResult:
         """Run the check. Errors and interrupts become results."""
@@ -286,9 +292,8 @@ class Check:
                 f"as in TLC, a simulation does not check the initial predicates of properties: {names}"
             )
             problem.initial_properties = []
-        self._early_warnings = tuple(problem.warnings)
-        for warning in self._early_warnings:
-            self.output.warning(warning)
+        for warning in problem.warnings:
+            self._warn(warning)
         for path in filter(None, (source.path for source in problem.module.sources)):
             protect(path)  # it may be the file of an earlier `-dumpTrace`
             if is_file(override := path.with_suffix(".class")):

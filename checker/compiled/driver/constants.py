@@ -2,12 +2,13 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Collection
+from collections.abc import Collection
 
 from ....model.diagnostics import SpecError
 from ....model.semantics import ir
 from ....model.values.core import Value
 from ...engine.interface import Limits
+from ...engine.notices import warn
 from ...interpreted.program import Program
 from ..generate.constant_unit import ConstantUnit
 from ..generate.unit import NotCompilable
@@ -17,12 +18,7 @@ from .callbacks import HostCallbacks
 
 
 def compiled_value(
-    program: Program,
-    expr: ir.Expr,
-    warn: Callable[[str], None],
-    *,
-    may_create_strings: bool,
-    needed_later: Collection[object] = (),
+    program: Program, expr: ir.Expr, *, may_create_strings: bool, needed_later: Collection[object] = ()
 ) -> Value | None:
     """Return the value of `expr`, or None after any failure, which the interpreter must then explain or overcome."""
     unit = ConstantUnit(program, expr, needed_later, may_create_strings=may_create_strings)

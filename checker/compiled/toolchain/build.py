@@ -13,6 +13,7 @@ import shutil
 import signal
 import subprocess
 import sys
+import time
 from _blake2 import blake2b  # not from hashlib, because importing hashlib loads OpenSSL
 from collections.abc import Callable, Iterator, Sequence
 from contextlib import contextmanager, suppress
@@ -25,6 +26,7 @@ from ....model.caching import cache_folders, is_writable, write_whole
 from ....model.diagnostics import InputError
 from ....model.structs import Struct, field, replace
 from ...engine.interrupts import interruptible
+from ...engine.notices import warn
 from ...engine.workers import processors
 from .cache import PROGRAM, Make, find_in, find_or_make, make_in
 from .translation import HEADERS, Translation
@@ -147,21 +149,27 @@ class Jobs:
 
     def stop(self) -> None:
         """Terminate all running compilers and refuse to start new ones."""
+        _terminate(self._close())
+
+    def _close(self) -> list[subprocess.Popen[str]]:
+        """Refuse new compilers here and in the subgroups, and return those that were started."""
         with self._lock:
             self._is_stopped = True
-        for group in self._subgroups:
-            group.stop()
-        _terminate(self._running)
+        return [*self._running, *(one for group in self._subgroups for one in group._close())]
 
 
 def _terminate(processes: Sequence[subprocess.Popen[str]]) -> None:
     """Terminate compilers, giving them time to remove their temporary files before killing them."""
-    for process in processes:
-        _signal_all(process, signal.SIGTERM)
-    for process in processes:
-        with suppress(subprocess.TimeoutExpired):
-            process.wait(GRACE_SECONDS)
-        _signal_all(process, signal.SIGKILL)
+    try:
+        deadline = time.monotonic() + GRACE_SECONDS
+        for process in processes:
+            _signal_all(process, signal.SIGTERM)
+        for process in processes:
+            with suppress(subprocess.TimeoutExpired):
+                process.wait(deadline - time.monotonic())
+    finally:  # also after a second Ctrl-C
+        for process in processes:
+            _signal_all(process, signal.SIGKILL)
 
 
 def _signal_all(process: subprocess.Popen[str], number: signal.Signals) -> None:
@@ -210,6 +218,8 @@ def find_compiler() -> Compiler:
         output = _version(command)
         if output is not None:
             return Compiler(command, output.partition("\n")[0], GNU in output)
+        if command is chosen:
+            warn(f"$CXX is ignored, since `{shlex.join(chosen)} --version` fails")
     return find_zig()
 
 

@@ -17,9 +17,12 @@ from pathlib import Path
 from threading import Event
 
 import pytest
+from click.testing import CliRunner
+from comitia.checker.commands.cli import main
 from comitia.checker.compiled.toolchain import build
 from comitia.checker.compiled.toolchain.translation import Translation
 from comitia.checker.engine.interface import Limits
+from comitia.checker.engine.notices import listening
 from comitia.checker.report.progress import ProgressLine
 from comitia.checker.runs import constants
 from comitia.checker.runs.auto import AutoEngine
@@ -171,12 +174,33 @@ def test_a_check_that_is_stopped_while_it_compiles_leaves_no_executable(
     )
 
 
-def test_a_failing_compiler_is_reported_during_the_search(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(build, "find_compiler", lambda: build.Compiler(("sh", "-c", "echo no >&2; exit 1"), "broken"))
-    endless = "---- MODULE M ----\nEXTENDS Naturals\nVARIABLE x\nInit == x = 0\nNext == x' = x + 1\n===="
-    with pytest.raises(KeyboardInterrupt):
-        line = ProgressLine(Watcher("the C++ compiler failed: no"))
-        AutoEngine(1, 0.0).check(problem(tmp_path, "INIT Init NEXT Next", endless), Limits(3_000_000), line)
+@pytest.mark.slow
+@pytest.mark.parametrize("command", ["comitia check", "comitia sweep --constant N=1", "comitia mutate", "comitia-tlc"])
+def test_a_failing_compiler_is_reported_during_the_search(tmp_path: Path, command: str) -> None:
+    endless = "EXTENDS Naturals\nCONSTANT N\nVARIABLE x\nInit == x = 0\nNext == x' = x + N"
+    (tmp_path / "M.tla").write_text(f"---- MODULE M ----\n{endless}\n====")
+    (tmp_path / "M.cfg").write_text("INIT Init NEXT Next CONSTANT N = 1")
+    program, *words = command.split()
+    with subprocess.Popen(
+        [Path(sys.executable).with_name(program), *words, tmp_path / "M.tla"],
+        env=os.environ | {"CXX": "sh -c 'echo boom >&2; test $0 = --version'"},
+        stdout=subprocess.PIPE,
+        stderr=subprocess.STDOUT,
+    ) as child:
+        try:
+            assert child.stdout and any(b": boom" in line for line in child.stdout)
+        finally:
+            child.terminate()
+        child.stdout.read()
+
+
+@pytest.mark.slow
+@pytest.mark.usefixtures("compiler")
+def test_a_compiler_that_does_not_run_gets_a_warning(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setenv("CXX", "/no/g++")
+    done = CliRunner().invoke(main, ["check", str(write_model(tmp_path)), "--engine", "compiled", "--json", "-"])
+    warning = "$CXX is ignored, since `/no/g++ --version` fails"
+    assert done.stderr.count(warning) == done.stdout.count(warning) == 1
 
 
 def test_a_failing_compiler_is_reported_during_an_assumption(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
@@ -184,8 +208,8 @@ def test_a_failing_compiler_is_reported_during_an_assumption(tmp_path: Path, mon
     monkeypatch.setattr(build, "find_compiler", lambda: build.Compiler(("sh", "-c", script), "broken"))
     monkeypatch.setattr(constants, "RUNTIME_SECONDS", 0.01)
     slow = "---- MODULE M ----\nEXTENDS Naturals\nASSUME \\A a, b \\in 1..10000 : (a * b) % 7 < 8\n===="
-    with pytest.raises(KeyboardInterrupt):
-        AutoEngine().check(problem(tmp_path, "", slow), Limits(), ProgressLine(Watcher("compiler failed: refus")))
+    with pytest.raises(KeyboardInterrupt), listening(lambda text: print(text, file=Watcher("compiler failed: refus"))):
+        AutoEngine().check(problem(tmp_path, "", slow))
 
 
 def test_a_malformed_compiler_command_is_an_input_error(monkeypatch: pytest.MonkeyPatch) -> None:
