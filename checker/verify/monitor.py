@@ -22,7 +22,7 @@ _CLOCKS = ("time", "monotonic", "perf_counter", "process_time", "thread_time", "
 _IMPURE = {getattr(time, name + unit) for name in _CLOCKS for unit in ("", "_ns")} | {os.urandom, open, os.open, input}
 _IMPURE |= {random.random, random.getrandbits}
 _DATES = ("datetime.now", "datetime.utcnow", "datetime.today", "date.today")
-_BOOKKEEPING = ("logging", "importlib", "_frozen_importlib", "warnings", "pdb", "bdb")
+_BOOKKEEPING = ("logging", "importlib", "_frozen_importlib", "warnings", "linecache", "pdb", "bdb")
 """Modules whose use of clocks and files does not reach the handler."""
 _ABSENT = object()
 
@@ -111,6 +111,18 @@ def _is_users(owner: type | ModuleType) -> bool:
     return is_under_test(file) if file else name not in sys.stdlib_module_names
 
 
+def _responsible(frame: FrameType | None) -> FrameType | None:
+    """Return the innermost frame of the code under test, or None during bookkeeping, as in a handler of log records."""
+    found = None
+    while frame is not None and frame.f_globals is not globals():
+        if frame.f_globals.get("__name__", "").partition(".")[0] in _BOOKKEEPING:
+            return None
+        if found is None and is_under_test(frame.f_code.co_filename):
+            found = frame
+        frame = frame.f_back
+    return found
+
+
 class Monitor:
     """Runs work under Python's tracing hooks. With `is_trusted`, it only measures the lines."""
 
@@ -148,10 +160,9 @@ class Monitor:
     def _on_builtin(self, frame: Any, event: str, function: Any) -> None:
         if event != "c_call" or not (function in _IMPURE or function.__qualname__ in _DATES):
             return
-        while not is_under_test(frame.f_code.co_filename):
-            if frame.f_globals.get("__name__", "").startswith((*_BOOKKEEPING, "comitia")):
-                return
-            frame = frame.f_back
+        frame = _responsible(frame)
+        if frame is None:
+            return
         self._impurity = CodeError(
             f"a handler is not deterministic: it calls `{function.__qualname__}`",
             line_span(frame.f_code.co_filename, frame.f_lineno),
@@ -162,6 +173,8 @@ class Monitor:
         try:
             return self._tracers[id(frame.f_code)]
         except KeyError:
+            if is_under_test(frame.f_code.co_filename) and _responsible(frame) is None:
+                return None
             return self._tracers.setdefault(id(frame.f_code), self._first_call(frame))
 
     def _first_call(self, frame: FrameType) -> Any:

@@ -48,7 +48,7 @@ __all__ = [
     "verify",
 ]
 __version__: str
-_HOMES = dict.fromkeys(("Byzantine", "Context", "Spec", "System", "verify"), ".checker.verify.api")
+_HOMES: dict[str, str] = dict.fromkeys(("Byzantine", "Context", "Spec", "System", "verify"), ".checker.verify.api")
 _HOMES["SpecError"] = ".model.diagnostics"
 
 

@@ -132,13 +132,20 @@ def test_code_that_cannot_be_searched_is_refused(step, message):
     assert caught.value.exit_code == 75
 
 
-def test_constants_keep_their_identity_and_logging_is_harmless():
+def test_constants_keep_their_identity_and_logging_is_harmless(monkeypatch):
+    class Stamps(logging.Handler):
+        times = []  # noqa: RUF012
+
+        def emit(self, record):
+            self.times.append(time.time())
+
     def step(node):
         logging.getLogger(__name__).warning("a step")
         return node.shared is NOTHING
 
+    monkeypatch.setattr(logging.getLogger(__name__), "handlers", [Stamps()])
     result = comitia.verify(system_of(step, NOTHING, invariants=[lambda nodes: nodes["a"].value is not False]))
-    assert result and result.distinct == 4
+    assert result and result.distinct == 4 and not result.unreached
 
 
 @pytest.mark.parametrize(
