@@ -12,6 +12,7 @@ from comitia.checker.symbolic.solver import SolverOptions
 
 from ..tools.campaigns.symbolic.laws import is_proved, outcome
 from ..tools.campaigns.symbolic.outcomes import AGREES
+from ..tools.campaigns.symbolic.unchecked_proof import unchecked_proof
 
 MODULE = r"""---- MODULE Claim ----
 EXTENDS Integers, SequencesExt
@@ -157,6 +158,48 @@ def test_a_recursion_proves_no_false_claim(tmp_path, case):
     module = written(tmp_path, FALSE_CLAIMS[case], True)
     assert comitia.check(module, engine="interpreted").verdict == "invariant"
     assert not is_proved(module, RESOURCES[False])
+
+
+def prove_module(folder, assumption, invariant, init="x = 0 /\\ y = 0"):
+    """Test whether an invariant of a specification that never changes is proved, without the cross-check."""
+    module = folder / "M.tla"
+    text = rf"""---- MODULE M ----
+EXTENDS Integers, FiniteSets, Functions
+CONSTANTS N, C, Node
+VARIABLES x, y
+RECURSIVE Gather(_, _)
+Gather(S, n) == IF n <= 0 THEN S ELSE Gather(S \cup {{n}}, n - 1)
+ASSUME {assumption}
+Init == {init}
+Next == UNCHANGED <<x, y>>
+Lemma == {invariant}
+Inv == Lemma
+===="""
+    module.write_text(text, encoding="utf-8")
+    module.with_suffix(".cfg").write_text("CONSTANTS N = 3 C = {1} Node = {a} INIT Init NEXT Next", encoding="utf-8")
+    return all(one[3] == "proved" for one in unchecked_proof(str(module))["obligations"])
+
+
+@pytest.mark.parametrize(
+    ("assumption", "claim", "is_true"),
+    [
+        ("Cardinality(Gather({}, N)) = N", "N = 0", False),
+        (r"N \div (-2) = -2", "N > 3", False),
+        (r"N \div (-2) = -2 /\ N > 2", "N > 1", True),
+        (r"<<0, 0, 1>>[N] = 1 /\ N \in 1..3", "N = 3", True),
+        (r"C \subseteq Gather({}, 2) \cup Node", r"C \subseteq Node", False),
+        ("TRUE", r"\A <<p, q>> \in {<<1, 2, 3>>} : p < q", False),
+        ("TRUE", r"SumFunction([n \in Node |-> 0]) = 0", True),
+    ],
+)
+def test_a_constant_formula_is_used_only_where_its_translation_is_exact(tmp_path, assumption, claim, is_true):
+    assert prove_module(tmp_path, assumption, rf"x \in Int /\ y \in Int /\ {claim}") == is_true
+
+
+@pytest.mark.parametrize(("functions", "is_true"), [("[1..1 -> {0}]", False), ("[1..N -> Nat]", True)])
+def test_a_type_is_not_shown_to_have_a_value_by_its_own_shape(tmp_path, functions, is_true):
+    init = rf"x = [i \in 1..{'N' if is_true else 1} |-> i - 1] /\ y = N - 1"
+    assert prove_module(tmp_path, "N > 1", rf"x \in {functions} /\ y > 0 /\ y \in {{x[N]}}", init) == is_true
 
 
 def test_a_missing_field_in_a_filter_does_not_decide_the_formula_around_it(tmp_path):

@@ -68,7 +68,7 @@ class Constants:
     """The meaning of each name that the configuration assigns or replaces.
 
     `evaluate` gives the model's value of a definition, or None if it has none. `translate` translates a constant
-    expression. The constants that are named in `keep` are not generalised.
+    expression, or gives None if that may be inexact. The constants that are named in `keep` are not generalised.
     """
 
     def __init__(
@@ -76,7 +76,7 @@ class Constants:
         problem: Problem,
         keep: Collection[str],
         evaluate: Callable[[ir.Definition], object],
-        translate: Callable[[ir.Expr], Value],
+        translate: Callable[[ir.Expr], Value | None],
     ) -> None:
         self._problem, self._keep, self._translate = problem, keep, translate
         self._given: dict[Name, object] = {}
@@ -158,8 +158,8 @@ class Constants:
             return sets.pick(elements, source), f"any element of {text}"
         if type(given) is int:
             return (source.term(INT), "any integer") if name in self._assumed else None
-        if typed is not None and isinstance(given, frozenset | ir.Definition):
-            bound, is_subset = as_set(self._translate(typed[0])), typed[1]
+        if typed is not None and isinstance(given, frozenset | ir.Definition) and (exact := self._translate(typed[0])):
+            bound, is_subset = as_set(exact), typed[1]
             if any(branch.variables for branch in bound.branches):
                 text = f"any {'subset' if is_subset else 'element'} of {' '.join(typed[0].span.text.split())}"
                 return sets.pick(sets.powerset(bound) if is_subset else bound, source), text

@@ -2,6 +2,9 @@ r"""Turns the claim that an invariant is inductive into first-order queries.
 
 The invariant's own conjuncts `x \in S` and `x \subseteq S` give the variables their shape. These lemmas are proved of
 every successor like all others, so no state is overlooked. A variable without such a conjunct is an unknown value.
+
+A translation is exact only where its requirements hold, so nothing is a premise without them. Those of a lemma or an
+action are tasks, those of an ASSUME are its condition, and those of a type are proved of every successor.
 """
 
 from __future__ import annotations
@@ -14,7 +17,7 @@ from ....model.problem import NamedExpr
 from ....model.semantics import ir
 from ...analysis.actions import actions_of
 from ...interpreted.program import Program
-from ..parts import lemmas_of
+from ..parts import conjuncts_of, lemmas_of
 from ..results import Goal
 from ..solver import SolverOptions
 from . import sets
@@ -23,7 +26,7 @@ from .context import Argument, Context, Requirement, State
 from .search import Query, Search
 from .statements import Statement, Statements
 from .steps import Steps
-from .terms import TRUE, Term, and_
+from .terms import TRUE, Term, and_, implies
 from .translate import Translator
 from .values import Unknown, Value, unknown
 
@@ -75,8 +78,10 @@ class Encoding:
             problem, keep, lambda definition: program.constant_value(definition.body), self.search.follows
         )
         self.lemmas, self.actions = lemmas_of(problem, invariant), actions_of(problem, problem.next)
-        for assumption in problem.module.assumptions:
-            self.search.assumptions.append(self.translator.formula(assumption.expr, Context()))
+        self.warnings: list[str] = []
+        self._add_assumptions()
+        self._partial_types: dict[str, list[tuple[ir.Expr, Context]]] = {}
+        """For each lemma, the sets with requirements from which variables have their shape."""
         self.untyped: list[str] = []
         """The variables that no lemma gives a shape."""
         self._typing: set[str] = set()
@@ -107,6 +112,21 @@ class Encoding:
         self.search.facts = [*self.translator.choices, *self.translator.counting.facts()]
         self.search.laws = self.translator.counting.laws
 
+    def _add_assumptions(self) -> None:
+        search = self.search
+        search.facts = self.translator.choices  # a recursion on a set descends because of what CHOOSE gives
+        for assumption in self._problem.module.assumptions:
+            search.assumptions.append(TRUE)
+            for conjunct in conjuncts_of(self._problem, assumption.expr):
+                formula = self.translator.formula(conjunct, Context())
+                if not search.follows(is_exact := self.translator.exactness(conjunct, Context())):
+                    formula = implies(is_exact, formula)
+                    self.warnings.append(
+                        f"the assumption at {conjunct.span.place} is used only where it is shown to have a value"
+                    )
+                search.assumptions[-1] = and_(search.assumptions[-1], formula)
+        search.facts = []
+
     def _first_state(self) -> State:
         state: dict[ir.Variable, Value] = {}
         found = [(lemma, *one) for lemma in self.lemmas for one in self._typings(lemma.expr, Context())]
@@ -117,6 +137,8 @@ class Encoding:
             bound = conjunct.args[1]
             assert isinstance(bound, ir.Expr)
             elements = self.translator.set(bound, Context(state, names=context.names))
+            if self.translator.exactness(bound, replace(context, state=state)) is not TRUE:
+                self._partial_types.setdefault(lemma.name, []).append((bound, context))
             elements = elements if conjunct.operator.name == r"\in" else sets.powerset(elements)
             state[variable] = sets.pick(elements, Unknown(f"variable {variable.index}", reads_state=True))
             self._typing.add(lemma.name)
@@ -221,7 +243,11 @@ class Encoding:
         queries: list[Query] = []
         for case in cases:
             # The lemma has a value in the successor if the lemmas before it hold there: see `_predicate`.
-            after = self.translator.formula(lemma.expr, Context(case.state if action is None else case.successor))
+            # That is shown only for states that have their shape, so the types themselves cannot rely on it.
+            state = case.state if action is None else case.successor
+            after = self.translator.formula(lemma.expr, Context(state))
+            for bound, context in self._partial_types.get(name, ()):
+                after = and_(after, self.translator.exactness(bound, replace(context, state=state)))
             if after is not before:
                 queries.append(Query(after, (*given, before, case.path), others, label))
         is_free = name not in self._typing and (statement is None or statement.premises >= self._known.keys())

@@ -53,7 +53,7 @@ def prove_for_any_size(
     generality = _generality(encoding)
     generality.premises.extend(unchecked)
     warnings = [f"{name} is never enabled" for name, guards in encoding.guards.items() if not guards]
-    warnings += encoding.statements.warnings
+    warnings += [*encoding.warnings, *encoding.statements.warnings]
     return ProofResult(
         invariant.name,
         tuple(lemma.name for lemma in encoding.lemmas),

@@ -107,7 +107,7 @@ class Sums:
 
     def define(self, elements: Set, summands: Branch) -> Term:
         """Return the sum of a branch's element over all values of its variables, which number `elements`."""
-        if summands.guard is FALSE:
+        if summands.guard is FALSE or summands.element is ZERO:
             return ZERO
         value = unknown("size", Set((summands,))).term(INT)
         new = _canonical(value, summands, is_finite(elements))

@@ -21,7 +21,7 @@ from ...operators import Effect, effect_of, key_of, native_of
 from ..parts import is_placeholder
 from . import library, sets, terms, values
 from .constants import Constants
-from .context import Argument, Context, Hook, unsupported
+from .context import Argument, Context, Hook, Requirement, unsupported
 from .counting import Counting, Fact
 from .operators import OPERATORS, Call
 from .recursion import Recursion
@@ -44,7 +44,7 @@ class Translator:
         follows: Callable[[Term], bool],
     ) -> None:
         self.problem = problem
-        self.constants = Constants(problem, keep, evaluate, lambda expr: self.value(expr, Context()))
+        self.constants = Constants(problem, keep, evaluate, self._exact_constant)
         self.counting = Counting(follows)
         self.parameters: set[Term] = set()
         """The variables that stand for the parameters of actions. Queries treat them as constants."""
@@ -77,11 +77,23 @@ class Translator:
     def set(self, expr: ir.Expr, context: Context) -> Set:
         return as_set(self.value(expr, context))
 
+    def exactness(self, expr: ir.Expr, context: Context) -> Term:
+        """Return the conjunction of an expression's requirements. Its translation means nothing where they fail."""
+        found: list[Requirement] = []
+        with self.tentatively():
+            self.value(expr, replace(context, requirements=found))
+        return and_(*(self._closed(one.formula) for one in found))
+
+    def _exact_constant(self, expr: ir.Expr) -> Value | None:
+        value = self.value(expr, Context())
+        return value if self.follows(self.exactness(expr, Context())) else None
+
+    def _closed(self, formula: Term) -> Term:
+        return forall([x for x in formula.free if x not in self.parameters], formula)
+
     def add_axiom(self, formula: Term, *symbols: str) -> None:
         """Give a valid formula to the queries that mention all the symbols."""
-        self.choices.append(
-            Fact(forall([x for x in formula.free if x not in self.parameters], formula), frozenset(symbols))
-        )
+        self.choices.append(Fact(self._closed(formula), frozenset(symbols)))
 
     def add_definition(self, formula: Term, source: Unknown) -> None:
         """Give a valid formula to the queries that mention any part of `source`."""
@@ -355,7 +367,9 @@ class Translator:
     def _bind(self, bound: ir.Bound, element: Value, context: Context) -> Context:
         if not bound.is_tuple:
             return context.binding({bound.locals[0]: element})
-        parts = enumerate(bound.locals, 1)
+        parts = [*enumerate(bound.locals, 1)]
+        fits = values.matches(element, {i: lambda _: TRUE for i, _ in parts})
+        context.require(fits, bound.span, "the element may not be a tuple of this length")
         items = {local: self.apply(element, literal(i), bound.span, context) for i, local in parts}
         return context.binding({local: self._listed(item, bound.span, context) for local, item in items.items()})
 

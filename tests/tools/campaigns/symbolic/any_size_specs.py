@@ -19,10 +19,11 @@ VARIABLES: dict[str, tuple[str, Callable[[int], int]]] = {
     "m": ("SUBSET [src : Node, n : 0..1]", lambda n: 4**n),
     "r": (r"[who : SUBSET Node, n : 0..1]", lambda n: 2 ** (n + 1)),
     "q": (r"{<<>>} \cup {<<y>> : y \in Node} \cup (Node \X Node)", lambda n: 1 + n + n * n),
+    "d": ("0..<<1, 2, 0>>[k + 1]", lambda n: 3),
 }
 """Each variable's type, and its number of values for n nodes."""
 AT_REST = {
-    **{x: f"{x} = {value}" for x, value in zip("spkmq", ("{}", "None", "0", "{}", "<<>>"), strict=True)},
+    **{x: f"{x} = {value}" for x, value in zip("spkmqd", ("{}", "None", "0", "{}", "<<>>", "0"), strict=True)},
     **{"f": "f[Boss] = 0", "g": r"(\A y \in DOMAIN g : g[y] = None)", "r": "r.who = {}", "t": "t = {}"},
 }
 """A condition on each variable under which Init and the lemmas hold, so that they are never unsatisfiable."""
@@ -38,7 +39,7 @@ GRAMMAR = {
         *["Primary($C)"] * 3,
         "Last(Append($Q, $N))",
     ],
-    "C": ["0", "1", "2", "K", "$k", "Len($q)", "Limit"],
+    "C": ["0", "1", "2", "K", "$k", "Len($q)", "Limit", "$d"],
     "T": ["$t", "(1..K)", "(1..$C)", "{$C}", r"($T \cup {$I})", r"($T \ {$I})", r"($T \cap $T)", r"($T \ $T)"],
     "Q": ["$q", "<<>>", "<<$N>>", "Append($Q, $N)", r"($Q \o $Q)", "Reverse($Q)", "Copies($N, $C)"],
     "O": ["None", "$N", "$p", r"(LET _o == $N IN IF _o \in Bad THEN None ELSE $g[_o])"],
@@ -54,6 +55,7 @@ GRAMMAR = {
             "Triangle($C)",
             "Power[$C]",
         ),
+        *("Log($C + 1)", "Table($C + 1)", "Count(0, $C)"),
         *("FoldFunctionOnSet(+, 0, $f, $S)", "MapThenSumSet(Cost, $S)", "Quantify($S, LAMBDA _n : ^B)"),
         *("0", "1", "$k", "$f[$N]", "$r.n", "Len($q)", "Cardinality($S)", "Weigh($S)", "($I + $I)", "($I - 1)"),
         *("(2 * $I)", r"($I \div 2)", "($I % 2)", r"Top({$I} \cup {^I : _n \in $S})", "(CASE $B -> $I [] OTHER -> $I)"),
@@ -72,6 +74,8 @@ GRAMMAR = {
     ],
     "B": [
         *("IsPrefix($Q, $Q)", "IsStrictPrefix($Q, $Q)", r"($T \subseteq $T)", r"($I \in $T)", "Part($S)!Led($C)"),
+        "((IF $C < 0 THEN End([more |-> FALSE]) ELSE 0) <= $I)",
+        r"(\E <<_n, _i>> \in $S \X $T : ^B)",
         *("($N = Primary($C))", "(Cardinality($T) <= $I)", "(Cardinality($S) <= Cardinality($S))"),
         *("($O = $O)", r"($N \in $S)", r"($O \in $S)", "($I <= $I)", "($I < $I)", "($I = $I)", "($S = $S)"),
         *(r"($S \subseteq $S)", r"([src |-> $N, n |-> $I] \in $m)", "(~ $B)", r"($B /\ $B)", r"($B \/ $B)"),
@@ -95,6 +99,7 @@ GRAMMAR = {
     "t'": ["t' = $T", r"t' = t \ {$I}", r"t' \in SUBSET $T"],
     "p'": ["p' = $O", r"p' \in $S"],
     "k'": ["k' = $I", r"k' \in 0..2"],
+    "d'": ["d' = $C", r"d' \in 0..2"],
     "f'": ["f' = [f EXCEPT ![$N] = $I]", "f' = [f EXCEPT ![$N] = 1 - @]", r"f' = [_n \in Node |-> ^I]"],
     "g'": ["g' = [g EXCEPT ![$N] = $O]", "g' = [g EXCEPT ![$N] = $O, ![$N] = @]"],
     "m'": [r"m' = m \cup {[src |-> $N, n |-> $I]}", r"m' = {_e \in m : _e.src \in $S}"],
@@ -117,6 +122,8 @@ ASSUMPTIONS = [
     ),
     *(r"Cost(Boss) \in Nat", r"Rank \in [Node -> 0..2]", r"\A v \in Nat : v + K > 0", r"Limit \in Nat"),
 ]
+INEXACT = ["Cardinality(Gather({}, K)) = K", r"(2 * K + 1) \div (-2) = -K - 1", r"Limit \in Gather({}, 4) \cup Node"]
+"""True assumptions that do not meet the requirements of their translation."""
 REPLACEMENTS = {
     "Primary": ["Rotating", "Rotating", "Stable"],
     "Peers": ["Others", "Itself"],
@@ -151,7 +158,13 @@ Two == 2
 Shifted == K + 1
 Part(X) == INSTANCE Group WITH Members <- X, Leader <- Primary
 Whole == INSTANCE Group WITH Members <- Bad, Leader <- LAMBDA v : Primary(v + 1)
-RECURSIVE Weigh(_), Twice(_, _), Triangle(_), Copies(_, _)
+RECURSIVE Weigh(_), Twice(_, _), Triangle(_), Copies(_, _), Log(_), Table(_), End(_), Again(_, _), Gather(_, _)
+Log(i) == CASE i = 1 -> 0 [] i > 1 -> 1 + Log(i \div 2)
+Table(i) == IF i = 1 THEN 0 ELSE [j \in 1..i - 1 |-> Table(j) + 1][i \div 2]
+End(list) == IF list.more THEN End(list.rest) ELSE list.last
+Count(c, i) == LET RECURSIVE Go(_) Go(j) == IF j <= 0 THEN c ELSE Again(c + 1, j - 1) IN Go(i)
+Again(c, i) == Count(c, i)
+Gather(S, i) == IF i <= 0 THEN S ELSE Gather(S \cup {i}, i - 1)
 Triangle(i) == IF i <= 0 THEN 0 ELSE i + Triangle(i - 1)
 Copies(n, i) == IF i <= 0 THEN <<>> ELSE Append(Copies(n, i - 1), n)
 Power[i \in Nat] == IF i = 0 THEN 1 ELSE 2 * Power[i - 1]
@@ -208,7 +221,9 @@ def _statements(rng: random.Random) -> list[str]:
 def generated_module(seed: int) -> tuple[str, list[str]]:
     """Return a module with lemmas L0.., actions A0.. and claims C0.., and its variables."""
     rng = random.Random(seed)
-    variables = rng.sample(sorted(VARIABLES), 2)
+    variables = rng.sample(sorted(VARIABLES.keys() - {"d"}), 2)
+    if variables[0] == "k":
+        variables[1] = "d"  # its type mentions k
 
     def write(kind: str, depth: int, scope: Sequence[str] = ()) -> str:
         return Writer(variables, rng.random()).write(kind, depth, scope)
@@ -241,5 +256,6 @@ def generated_module(seed: int) -> tuple[str, list[str]]:
         rf"Init == TypeOK /\ {guard()}",
         *(f"{name} == {_claim(rng, variables)}" for name in CLAIMS),
         *_statements(rng),
+        *(f"ASSUME {one}" for one in INEXACT if rng.random() < 0.06),
     ]
     return PRELUDE + "\n".join(lines) + "\n", variables
