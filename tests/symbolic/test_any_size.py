@@ -208,7 +208,7 @@ def test_only_what_is_defined_and_true_for_all_sizes_is_proved(election, claim):
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("seed", [21, 68])  # 68 compares two results of a constant operator
+@pytest.mark.parametrize("seed", [38, 68, 119])  # 68 compares results of a constant operator; the others use INEXACT
 def test_what_is_proved_of_a_generated_specification_holds_for_small_sizes(seed):
     result, details = generated_outcome(seed)
     assert result == AGREES, details
