@@ -348,13 +348,13 @@ def client(
     ctx.obj = call
 
 
-def _store(ctx: click.Context, talk: Callable[[Any], Coroutine[Any, Any, Result]]) -> Result:
+def _store(ctx: click.Context, talk: Callable[[Any], Coroutine[Any, Any, Result]], *, binary: bool = False) -> Result:
     """Call `talk` with a client of the key-value store."""
 
     async def talk_to_store(one: ServiceClient) -> Result:
-        from ..runtime.keyvalue import KeyValueClient
+        from ..runtime import AsyncStore
 
-        return await talk(KeyValueClient(one))
+        return await talk(AsyncStore(one, binary=binary))
 
     return ctx.obj(talk_to_store)
 
@@ -375,7 +375,7 @@ def _answer(ctx: click.Context, is_yes: bool, no: str) -> None:
 @click.pass_context
 def get(ctx: click.Context, key: str) -> None:
     """Print the value of KEY."""
-    value = _store(ctx, lambda store: store.get(key))
+    value = _store(ctx, lambda store: store.get(key), binary=True)
     _answer(ctx, value is not None, f"{key}: no such key")
     click.echo(value)
 
@@ -421,17 +421,6 @@ def keys(ctx: click.Context, prefix: str, limit: int | None) -> None:
         click.echo(key)
 
 
-def _coordinate(ctx: click.Context, talk: Callable[[Any], Coroutine[Any, Any, Result]]) -> Result:
-    """Call `talk` with a client that has the store's leases, locks and watches."""
-
-    async def talk_to_store(one: ServiceClient) -> Result:
-        from ..runtime import AsyncStore
-
-        return await talk(AsyncStore(one))
-
-    return ctx.obj(talk_to_store)
-
-
 @client.command()
 @click.argument("prefix", default="")
 @click.option("--after", type=click.IntRange(0, 2**62), metavar="REVISION", help="Resume after this revision.")
@@ -455,7 +444,7 @@ def watch(ctx: click.Context, prefix: str, after: int | None, count: int | None)
         if not following.cancel():
             following.result()
 
-    _coordinate(ctx, follow_while_read)
+    _store(ctx, follow_while_read)
 
 
 def _is_output_closed() -> bool:
@@ -485,7 +474,7 @@ def lock(ctx: click.Context, name: str, program: tuple[str, ...], ttl: float, wa
 
         return await LockedProgram(program, ttl).run(store, name, wait)
 
-    ctx.exit(_coordinate(ctx, run_locked))
+    ctx.exit(_store(ctx, run_locked))
 
 
 @client.command()

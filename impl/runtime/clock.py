@@ -70,6 +70,8 @@ class TimedStore(Protocol):
 
     @property
     def has_timers(self) -> bool: ...
+    @property
+    def lease_count(self) -> int: ...
     def due_timers(self, limit: int) -> Ages: ...
     def elapse(self, ages: Ages, now: float) -> None: ...
 
@@ -150,6 +152,10 @@ class AgreedClock:
             if NOT_UPGRADED in getattr(error, "__notes__", ()):
                 self.local.note_demand()
             raise
+        finally:
+            # A restored cluster has the agreed time at once, but its leases also need timers.
+            if not self.is_current and self._store is not None and self._store.lease_count:
+                self.local.note_demand()
 
 
 class LocalClock:

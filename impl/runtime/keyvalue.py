@@ -215,6 +215,11 @@ STORE_CLASS = KeyValueStore.__name__
 NO_STORE_YET = "the store and the versions of a class start once every member has run this release"
 
 
+def lacks_store(error: CommandFailed) -> bool:
+    """Return True if a call has failed with NO_STORE_YET. A signing client may not get the text in time."""
+    return error.kind == "TypeError" and error.text in (NO_STORE_YET, "")
+
+
 def is_store_command(command: bytes) -> bool:
     """Return True if `command` is a well-formed command of the store."""
     for decode in (_decode_command, decode_request):

@@ -10,9 +10,9 @@ every other, or hears that another has. From then on it refuses old members, and
 commands that depend on them. It reports this before it sends anything else, so no member passes a stamp to an old one.
 The upgrade from release 47da3c2 becomes final in the same way, once every member has reported wire protocol 4.
 
-A new cluster need not wait for members that have never started. A founder is *native* if it began with this release and
-has met no older member. A quorum of those shows that older members have decided nothing. Since that shuts them out, it
-ends the upgrade only once a client has waited for it for FOUNDING_SECONDS.
+A new cluster need not wait for members that have never started. A member is *native* if it began with this release and
+has met no older one. Native quorums of the founders and of the voters show that older members have decided nothing.
+Since that shuts them out, it ends the upgrade only once a client has waited for it for FOUNDING_SECONDS.
 
 With a Byzantine protocol reports are signed, and a member believes only what f + 1 others say.
 """
@@ -109,6 +109,7 @@ class Peers:
         self._spoken: dict[str, int] = {name: WIRE_PROTOCOL}
         self._finished: dict[str, int] = {}
         self._is_native: dict[str, bool] = {}
+        self._joiners: set[str] = set()
         self._reported_upgrade = _common_protocol(roster)
         member.local_clock.is_ready, member.local_clock.is_current = roster.is_upgraded, roster.is_current
 
@@ -129,8 +130,14 @@ class Peers:
 
     @property
     def _has_native_quorum(self) -> bool:
-        voters, natives = self._member.voters, self._is_native | {self._name: self._roster.is_native}
-        return all(natives.values()) and len(voters & natives.keys()) >= majority(len(voters) + self._tolerated)
+        natives = self._is_native | {self._name: self._roster.is_native}
+        voters, founders = self._member.voters, self._roster.origin.founders.keys()
+        return (
+            bool(founders)
+            and all(natives.values())
+            and len(voters & natives.keys()) >= majority(len(voters) + self._tolerated)
+            and len((founders - self._joiners) & natives.keys()) >= majority(len(founders))
+        )
 
     def _members_before(self, protocol: int) -> list[str]:
         members = self._member.members.union(*self._members_of.values())
@@ -213,6 +220,8 @@ class Peers:
                 self._rollout.hear(sender, report.offer)
             self._spoken[sender], self._finished[sender] = report.wire_protocol, _common_protocol(report)
             self._is_native[sender] = report.is_native
+            if not report.origin.founders:
+                self._joiners.add(sender)
             self.check_upgrade()
         except StorageFailed as error:
             self._stop(error)

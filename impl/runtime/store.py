@@ -7,7 +7,7 @@ import math
 import os
 import time
 from collections import deque
-from collections.abc import AsyncIterator, Generator, Iterable, Mapping
+from collections.abc import AsyncIterator, Awaitable, Callable, Generator, Iterable, Mapping
 from contextlib import AbstractAsyncContextManager, asynccontextmanager, suppress
 from dataclasses import dataclass
 from typing import Any
@@ -26,7 +26,7 @@ from .errors import (
     OutcomeUnknown,
     ServiceError,
 )
-from .keyvalue import NO_STORE_YET, KeyValueClient, Submitter
+from .keyvalue import KeyValueClient, Submitter, lacks_store
 from .logs import LOGGER
 
 FIRST_POLL_SECONDS, LAST_POLL_SECONDS = 0.01, 0.25
@@ -112,26 +112,37 @@ class AsyncStore:
 
     async def get(self, key: str) -> Any:
         """Return the value of `key`, or None if it does not exist."""
-        return self.shown(await self._plain.get(_key(key)))
+        return self.shown(await self._basic(self._plain.get, _key(key)))
 
     async def keys(self, prefix: str = "", limit: int | None = None) -> list[str]:
         """Return the keys that begin with `prefix`, in order: all of them, or the first `limit`."""
-        return await self._plain.keys(_key(prefix), limit)
+        return await self._basic(self._plain.keys, _key(prefix), limit)
 
     async def put(self, key: str, value: str | bytes, lease: int | None = None) -> None:
         """Set `key` to `value`. With `lease`, the key is deleted when that ends. Raises LeaseExpired."""
         if lease is None:
-            await self._plain.put(_key(key), _bytes(value))
+            await self._basic(self._plain.put, _key(key), _bytes(value))
         else:
             await self.transaction(put={key: value}, lease=lease)
 
     async def delete(self, key: str) -> bool:
         """Delete `key`. Return False if it did not exist."""
-        return await self._plain.delete(_key(key))
+        return await self._basic(self._plain.delete, _key(key))
 
     async def compare_and_swap(self, key: str, old: str | bytes | None, new: str | bytes) -> bool:
         """Set `key` to `new` if its value is `old`, where None stands for no value. Return True if it was set."""
-        return await self._plain.compare_and_swap(_key(key), None if old is None else _bytes(old), _bytes(new))
+        expected = None if old is None else _bytes(old)
+        return await self._basic(self._plain.compare_and_swap, _key(key), expected, _bytes(new))
+
+    async def _basic(self, call: Callable[..., Awaitable[Any]], *arguments: object) -> Any:
+        """Make a call of `KeyValueClient`, and start the store beside a class if necessary. Raises NotUpgraded."""
+        try:
+            return await call(*arguments)
+        except CommandFailed as error:
+            if not lacks_store(error):
+                raise
+        await self.revision()
+        return await call(*arguments)
 
     async def transaction(
         self,
@@ -328,7 +339,7 @@ class AsyncStore:
                     return msgspec.msgpack.decode(await call(encoded, timeout), type=result)
             except CommandFailed as error:
                 # The request is valid, so the store does not know its kind yet, and has changed nothing.
-                if error.kind != "ValidationError" and error.text != NO_STORE_YET:
+                if error.kind != "ValidationError" and not lacks_store(error):
                     raise
                 deadline = min(deadline, time.monotonic() + UPGRADE_SECONDS)
                 if time.monotonic() >= deadline:

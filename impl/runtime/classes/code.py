@@ -42,6 +42,8 @@ class Fingerprint(NamedTuple):
     commands: str
     attributes: str
     first_state: str
+    converts: bool = False
+    """True if the version has other records than the previous one, whose state must therefore be converted."""
 
     def has_other_first_state(self, other: Fingerprint) -> bool:
         """Return True if the first states differ. After a change of the attributes they cannot be compared."""
@@ -75,9 +77,8 @@ class Code:
 
     @property
     def fingerprint(self) -> Fingerprint:
-        return Fingerprint(
-            digest_of(self.signatures), digest_of(self.layouts), hashlib.sha256(self.first_state).hexdigest()[:16]
-        )
+        first_state = hashlib.sha256(self.first_state).hexdigest()[:16]
+        return Fingerprint(digest_of(self.signatures), digest_of(self.layouts), first_state, not self.keeps_records)
 
     def restore_tables(self) -> None:
         """Undo any change to the `tables`, and raise TypeError if there was one."""
@@ -128,5 +129,9 @@ def versions_of(instance: object) -> dict[int, Code]:
             later.keeps_records = Classes(earlier.kind).require_successor(Classes(later.kind), is_service)
         except TypeError as error:
             raise TypeError(f"{place} cannot take over the state: {error}") from None
+        for name in sorted(earlier.methods.keys() & later.methods.keys()):
+            for parameter, before in earlier.methods[name].arguments.items():
+                if parameter in (now := later.methods[name].arguments):
+                    now[parameter].require_successor_of(before)
         found.append(earlier)
     return {code.number: code for code in reversed(found)}

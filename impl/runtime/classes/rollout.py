@@ -14,7 +14,8 @@ from collections.abc import Awaitable, Callable, Collection
 
 import msgspec  # pyright: ignore[reportMissingImports]
 
-from ..errors import ServiceError
+from ..errors import CommandFailed, ServiceError
+from ..keyvalue import lacks_store
 from ..logs import Log
 from .code import Fingerprint
 from .history import History
@@ -23,6 +24,8 @@ from .service import SWITCH, Switch
 SETTLING_SECONDS = 3.0
 TURN_SECONDS = 1.0
 """Members submit the command in turns of this length, in the order of their names."""
+RETRY_SECONDS = 60.0
+"""The wait after the state could not be converted, because each attempt pauses all members."""
 
 
 class Offer(msgspec.Struct, frozen=True):
@@ -141,6 +144,8 @@ class Rollout:
                 await self._submit(SWITCH + msgspec.msgpack.encode(switch))
             except ServiceError as error:
                 self._log.warning("cannot propose the next version of the class", extra={"reason": str(error)})
+                if isinstance(error, CommandFailed) and error.kind == "TypeError" and not lacks_store(error):
+                    await asyncio.sleep(RETRY_SECONDS)
             await asyncio.sleep(TURN_SECONDS)
 
     def close(self) -> None:

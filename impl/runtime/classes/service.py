@@ -31,6 +31,7 @@ from ..snapshots.objects import (
     Digest,
     convert_objects,
     digest_objects,
+    flatten_objects,
     is_large,
     load_objects,
     save_objects,
@@ -249,8 +250,12 @@ class Service:
             return
         if not self.faults.is_unanimous(switch.signed_part, switch.votes):
             raise PermissionError(f"not every member has offered version {switch.number}")
-        earlier, later = self._current(), self._require(switch.number)
-        ours, agreed = later.fingerprint, switch.fingerprint
+        agreed = switch.fingerprint
+        # A state that cannot be saved fails only this command. That must not depend on this program's next version,
+        # which may be withdrawn or replaced before a replay.
+        flat = self._flatten() if agreed.converts else None
+        later = self._require(switch.number)
+        ours = later.fingerprint
         if ours.commands != agreed.commands or ours.has_other_first_state(agreed):
             raise WrongCode(f"the cluster's version {later.number} has other commands or first values")
         try:
@@ -258,11 +263,14 @@ class Service:
                 self.instance.__class__ = later.kind
                 self._become(later, dict(vars(self.instance)))
             else:
-                self.working()
-                self._become(later, convert_objects(self.instance, earlier.fields, later.kind, self.working))
+                self._become(later, convert_objects(self.instance, flat or self._flatten(), later.kind, self.working))
         except Exception as error:
             raise WrongCode(f"version {later.number} cannot take over the state: {error}") from error
         self.has_switched = True
+
+    def _flatten(self) -> list[Any]:
+        self.working()
+        return flatten_objects(self.instance, self._current().fields, self.working)
 
     def _become(self, code: Code, attributes: dict[str, Any]) -> None:
         self.has_defaults = attributes.keys() != code.fields.keys()

@@ -12,7 +12,7 @@ from typing import Any
 
 import msgspec  # pyright: ignore[reportMissingImports]
 
-from ..snapshots.classes import set_attribute
+from ..snapshots.classes import require_fixed_default, set_attribute
 
 _COLLECTIONS = list, tuple, set, frozenset
 _encode = msgspec.msgpack.Encoder().encode
@@ -41,6 +41,14 @@ class ValueType:
         """Return the value in `data`. A record's `__post_init__` may reject the sent fields, but not replace them."""
         value = self.decode_as_released(data)
         return _with_sent_fields(value, data) if self._has_hooks else value
+
+    def require_successor_of(self, earlier: ValueType) -> None:
+        """Raise TypeError if members could differ on a field that the clients of an `earlier` version omit."""
+        known = {one.encode_name for one in _types_in(earlier.info) if isinstance(one, msgspec.inspect.Field)}
+        for record in _types_in(self.info):
+            for one in getattr(record, "fields", ()):
+                if one.encode_name not in known and one.default_factory is not msgspec.NODEFAULT:
+                    require_fixed_default(f"{record.cls.__name__}.{one.name}", one.default_factory)
 
     def refuse_unknown_fields(self, value: object, data: Any) -> None:
         """Raise TypeError if decoding `data` to `value` has dropped a field, as of another version of a record."""

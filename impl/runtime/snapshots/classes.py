@@ -261,6 +261,22 @@ def fields_of(kind: Any) -> dict[str, Callable[[], Any] | None]:
     return found
 
 
+def require_fixed_default(place: str, make: Callable[[], Any]) -> None:
+    """Raise TypeError unless `make`, the factory of a new field, uses only literals and classes."""
+    pending: list[Any] = [make]
+    for one in pending:
+        if isinstance(one, type) and (dataclasses.is_dataclass(one) or issubclass(one, msgspec.Struct)):
+            pending += [inner for inner in fields_of(one).values() if inner is not None and inner not in pending]
+        elif inspect.isfunction(one) and not one.__closure__ and not any(map(inspect.iscode, one.__code__.co_consts)):
+            used = map((one.__builtins__ | one.__globals__).get, one.__code__.co_names)
+            pending += [inner for inner in used if inner not in pending]
+        elif not (isinstance(one, type) and (one in BUILT_IN or issubclass(one, Enum | tuple))):
+            raise TypeError(
+                f"{place} is new, and its default_factory may give each member another value; use a constant, or only"
+                " literals and classes such as list"
+            )
+
+
 def fill_record(record: Any, items: Sequence[Any]) -> Any:
     """Set the attributes of a record to those that `attributes_of` has returned, and return it."""
     for name, value in pairs_in(items):

@@ -19,6 +19,7 @@ from .classes import (
     has_loose_annotation,
     immutable_of,
     is_abstract,
+    require_fixed_default,
     set_attribute,
 )
 
@@ -85,6 +86,9 @@ class Classes:
         if is_shared:
             self.names |= {kind: later.names[kind] for kind in used}
         later.adopt(self.layouts(used))
+        for name, defaults in later._new_fields.items():
+            for field, make in defaults.items():
+                require_fixed_default(f"{later.find(name).__name__}.{field}", make)
         for kind in used:
             for member in kind if issubclass(kind, Enum) else ():
                 later.immutables[later.find(self.names[kind])].join(*self.immutables[kind].split(member))

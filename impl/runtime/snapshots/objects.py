@@ -111,12 +111,14 @@ def load_objects(
         return _Builder(service, progress).build(msgspec.msgpack.decode(state, type=list))
 
 
-def convert_objects(
-    service: object, fields: Collection[str], kind: type, progress: Callable[[], None]
-) -> dict[str, Any]:
-    """Give `service` the class `kind`, and return its attributes as that class would load them."""
+def flatten_objects(service: object, fields: Collection[str], progress: Callable[[], None]) -> list[Any]:
+    """Return the array that `save_objects` encodes. Raises TypeError."""
+    return _Flattener(service, NESTING, progress).flatten(fields)
+
+
+def convert_objects(service: object, flat: list[Any], kind: type, progress: Callable[[], None]) -> dict[str, Any]:
+    """Give `service` the class `kind`, and return the attributes in `flat` as that class would load them."""
     with _without_collection():
-        flat = _Flattener(service, NESTING, progress).flatten(fields)
         service.__class__ = kind
         vars(service).clear()
         return _Builder(service, progress).build(flat)

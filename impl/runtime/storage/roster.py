@@ -82,8 +82,8 @@ class Roster:
         self.origin = origin
         self.sightings: dict[str, Sighting] = {}
         self.is_copy = False
-        self.is_native = is_new and bool(origin.founders)
-        """True for a founder that began with this release, and has met no member of an earlier one."""
+        self.is_native = is_new
+        """True for a member that began with this release, and has met no member of an earlier one."""
         upgraded = None if notebook is None else notebook.read_note(UPGRADED)
         self.is_current = upgraded == _UPGRADED_TO % 4
         # No earlier release can be a member of a cluster that has an initial state.

@@ -18,7 +18,7 @@ import pytest
 from comitia.impl.runtime import CommandFailed, ServiceError, back_up, connect_async, restore, survey, version
 from comitia.impl.runtime.classes import history, rollout
 from comitia.impl.runtime.classes.code import Code
-from comitia.impl.runtime.classes.service import SWITCH, Service, version_in
+from comitia.impl.runtime.classes.service import SWITCH, Service, Switch, version_in
 from comitia.impl.runtime.classes.values import ValueType
 from comitia.impl.runtime.cluster import PROTOCOLS
 from comitia.impl.runtime.processes import free_addresses
@@ -352,6 +352,45 @@ def test_a_joining_member_replays_each_version_and_the_previous_one_can_be_dropp
 def test_a_version_that_cannot_take_over_is_refused_before_it_is_offered(shop, edits, message):
     with pytest.raises(TypeError, match=f"version 2 of Shop cannot take over the state.*{message}"):
         Service(shop(edits, SHOP)())
+
+
+@pytest.mark.parametrize(
+    "factory", ["uuid.uuid4", "time.time", "lambda: int(time.time())", "Stamp", "lambda: [Stamp()]"]
+)
+def test_a_new_field_needs_the_same_default_on_all_members(shop, factory):
+    stamp = (
+        "import time, uuid\n@dataclass\nclass Stamp:\n    at: float = field(default_factory=time.time)\nclass Status"
+    )
+    new = f"mark: object = field(default_factory={factory})"
+    with pytest.raises(TypeError, match=r"Order\.mark is new.*another value"):
+        Service(shop({"class Status": stamp, "#field": new}, SHOP)())
+    assert Service(shop({"#field": new.replace(factory, "lambda: dict(a=[Price(1)])")}, SHOP)()).version == 2
+
+
+def test_a_new_field_of_an_argument_needs_the_same_default_on_all_members(shop):
+    record, parameter = "import time\n@dataclass\nclass Note:\n    text: str", "amend(self, note: Note"
+    previous = SHOP.replace("#alias", record).replace("amend(self", parameter)
+    record += "\n    at: float = field(default_factory=time.time)"
+    with pytest.raises(TypeError, match=r"Note\.at is new"):
+        Service(shop({"#alias": record, "amend(self": parameter}, previous)())
+
+
+@pytest.mark.parametrize("program", ["same", "withdrawn", "subclass"])
+def test_a_state_that_cannot_be_converted_fails_only_the_switch_in_any_replay(shop, program):
+    second = shop(SECOND, SHOP)
+    first = sys.modules["shop_1"].Shop
+    switch = SWITCH + msgspec.msgpack.encode(Switch(2, Service(second()).codes[2].fingerprint, {}))
+    subclass = version(2, first)(type("Second", (first,), {}))
+    service = Service({"same": second, "withdrawn": first, "subclass": subclass}[program]())
+    service.begin(1)
+    service.extend(0)
+    service.instance.orders.append(range(3))
+    with pytest.raises(TypeError, match="range cannot be saved"):
+        service.apply(switch)
+    assert (service.version, service.instance.orders.pop()) == (1, range(3))
+    if program == "same":
+        service.apply(switch)
+        assert service.version == 2
 
 
 def test_a_signing_client_cannot_switch_the_version(tmp_path, shop):

@@ -18,11 +18,13 @@ from comitia.impl.runtime import (
     LeaseExpired,
     NotUpgraded,
     ServiceError,
+    back_up,
     command,
     connect,
     connect_async,
     coordination,
     query,
+    restore,
 )
 from comitia.impl.runtime import store as store_module
 from comitia.impl.runtime.clock import LocalClock, wall_clock
@@ -38,6 +40,7 @@ from comitia.impl.runtime.members.operations import (
     service_config,
     signed_reading,
 )
+from comitia.impl.runtime.processes import free_addresses
 from comitia.impl.signing import Authentication, Scheme, SymmetricKeyring
 
 from .deployment import deployed
@@ -170,6 +173,60 @@ def test_a_quorum_of_a_new_cluster_serves_locks(tmp_path, protocol, monkeypatch)
         ):
             await cluster.start(late := cluster.names[-1])
             await until(lambda: cluster.replicas[late].machine.lease_count == 1, 50)
+
+    run(main)
+
+
+class Timeless:
+    @command
+    def rest(self) -> None: ...
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("protocol", ["raft", "pbft"])
+def test_a_quorum_of_a_new_cluster_serves_the_store_beside_a_class(tmp_path, protocol, monkeypatch):
+    monkeypatch.setattr(store_module, "UPGRADE_SECONDS", 50)
+
+    async def main():
+        async with (
+            deployed(tmp_path, protocol, size=4, machine=Timeless, started=("n1", "n2", "n3")) as cluster,
+            connect_async(cluster.file, timeout=50) as store,
+        ):
+            assert await store.get("a") is None
+            assert await store.compare_and_swap("a", None, "b")
+
+    run(main)
+
+
+@pytest.mark.slow
+def test_a_joiner_does_not_keep_a_new_cluster_from_serving_leases(tmp_path, monkeypatch):
+    monkeypatch.setattr(store_module, "UPGRADE_SECONDS", 50)
+
+    async def main():
+        async with deployed(tmp_path, "raft", machine=KeyValueStore, started=("n1", "n2")) as cluster:
+            address = next(one for one in free_addresses(2) if one not in cluster.nodes.values())
+            cluster.edit(nodes=cluster.nodes | {"n4": address})
+            await cluster.start("n4", is_joining=True)
+            await cluster.client.add_member("n4", address)
+            async with connect_async(cluster.file, timeout=50) as store:
+                assert await store.grant(600)
+
+    run(main)
+
+
+@pytest.mark.slow
+def test_a_quorum_of_a_restored_cluster_counts_elapsed_time(tmp_path):
+    async def main():
+        async with deployed(tmp_path, "raft", machine=KeyValueStore, started=("n1", "n2")) as cluster:
+            await back_up(cluster.file, tmp_path / "backup")
+            await cluster.stop()
+            await restore(tmp_path / "backup", cluster.file, in_place=True)
+            await cluster.start("n1", "n2")
+            async with connect_async(cluster.file, timeout=50) as store:
+                lease = await store.grant(600)
+                await until(lambda: not any("not_upgraded" in one.status() for one in cluster.replicas.values()), 50)
+                await store.renew(lease)
+                await until(lambda: cluster.replicas["n1"].machine.has_timers, 50)
 
     run(main)
 
