@@ -186,6 +186,9 @@ class Bench:
         if "properties" not in case.features and case.mode != "simulation":
             found["check"] = difference(_as_check(case, of_tlc), plain)
         varied = self._interrupted(case) if case.stop_at else self._check(case, "--engine", case.engines[0])
+        if "disk" in case.thresholds and re.search("Init == .*PrintT", case.files[ROOT]):
+            for result in (plain, varied):  # on disk, Init prints before the invariants (docs/scale.md)
+                result.get("printed", []).sort()
         found["thresholds"] = difference(plain, varied)
         return {name: text for name, text in found.items() if text}
 
