@@ -21,15 +21,31 @@ class _Output(io.FileIO):
     """A raw output that drops what it cannot write. It remembers the first error other than a closed pipe."""
 
     failure: OSError | None = None
+    _unreported = b""
+    """The bytes that an interrupted call has written. The buffer takes them for unwritten and offers them again."""
 
     def write(self, data: object, /) -> int:
+        view = memoryview(data)  # type: ignore[arg-type]
+        counts: list[int | None] = [None]
         try:
-            return super().write(data)  # type: ignore[arg-type]
+            if self._unreported and view[: len(self._unreported)] == self._unreported:
+                counts.append(len(self._unreported))
+            self._unreported = b""
+            while (count := counts[-1]) is None:
+                counts.extend(map(super().write, [view]))  # no signal handler can run before the count is stored
+                if counts[-1] is None:  # the descriptor is non-blocking, and its reader is slow
+                    from select import select
+
+                    select([], [self], [])
+            return count
+        except KeyboardInterrupt:
+            self._unreported = bytes(view[: counts[-1] or 0])
+            raise
         except BrokenPipeError:
             pass
         except OSError as error:
             self.failure = self.failure or error
-        return memoryview(data).nbytes  # type: ignore[arg-type]
+        return view.nbytes
 
 
 _outputs: list[_Output] = []

@@ -54,6 +54,14 @@ def test_a_second_interrupt_kills_the_compilers_that_ignore_the_first(monkeypatc
     assert [process.wait() for process in started] == [-signal.SIGKILL] * 2
 
 
+def test_stopping_a_compiler_kills_a_child_that_outlives_it():
+    jobs = build.Jobs()
+    wrapper = jobs.start(["sh", "-c", "(trap '' TERM; echo >&2; sleep 100; echo survived >&2) & wait"])
+    assert wrapper.stderr.readline()
+    jobs.stop()
+    assert wrapper.communicate() == ("", "")
+
+
 FINALISER = """
 import signal, time
 from comitia.checker import start

@@ -21,6 +21,7 @@ from functools import cache, partial
 from itertools import chain
 from pathlib import Path
 from threading import Lock
+from typing import IO
 
 from ....model.caching import cache_folders, is_writable, write_whole
 from ....model.diagnostics import InputError
@@ -138,7 +139,7 @@ class Jobs:
             if self._is_stopped:
                 raise CompilationFailed("the compiler was stopped")
             process = subprocess.Popen(
-                command, stdout=subprocess.DEVNULL, stderr=subprocess.PIPE, errors="replace", start_new_session=True
+                command, stdout=subprocess.PIPE, stderr=subprocess.PIPE, errors="replace", start_new_session=True
             )
             self._running.append(process)
         return process
@@ -173,10 +174,14 @@ def _terminate(processes: Sequence[subprocess.Popen[str]]) -> None:
 
 
 def _signal_all(process: subprocess.Popen[str], number: signal.Signals) -> None:
-    """Send a signal to a running compiler and its child processes."""
-    if process.poll() is None:
+    """Send a signal to a compiler and its child processes, which may outlive it and keep its pipes open."""
+    if process.poll() is None or any(not pipe.closed for pipe in _pipes(process)):
         with suppress(ProcessLookupError, PermissionError):  # macOS raises the latter for a process that just ended
             os.killpg(process.pid, number)
+
+
+def _pipes(process: subprocess.Popen[str]) -> Iterator[IO[str]]:
+    return filter(None, (process.stdout, process.stderr))
 
 
 class Compiler(Struct, eq=True):
@@ -460,17 +465,21 @@ def _compile_with_fallback(compiler: Compiler, speedups: Sequence[str], *command
 
 
 def _compile(compiler: Compiler, optimisation: str, *commands: Sequence[str]) -> None:
-    """Run the compiler once for each argument list, in parallel."""
+    """Run the compiler once for each argument list, in parallel. Each list ends with the output file."""
     started: list[subprocess.Popen[str]] = []
     try:
         for arguments in commands:
             command = [*compiler.command, *compiler.flags(optimisation), *arguments]
             started.append(compiler.jobs.start(command))
-        for process in started:
-            _, output = process.communicate()
+        for process, (*_, made) in zip(started, commands, strict=True):
+            output, errors = process.communicate()
             if process.returncode != 0:
-                raise CompilationFailed(output.strip() or describe_exit(process.returncode))
+                raise CompilationFailed(errors.strip() or output.strip() or describe_exit(process.returncode))
+            if not os.path.isfile(made) or not os.path.getsize(made):
+                raise CompilationFailed(f"`{shlex.join(compiler.command)}` reported success, but wrote no output")
     except OSError as error:
         raise CompilationFailed(str(error)) from error
     finally:
         _terminate(started)
+        for pipe in chain.from_iterable(map(_pipes, started)):
+            pipe.close()

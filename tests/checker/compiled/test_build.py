@@ -212,6 +212,19 @@ def test_a_failing_compiler_is_reported_during_an_assumption(tmp_path: Path, mon
         AutoEngine().check(problem(tmp_path, "", slow))
 
 
+@pytest.mark.parametrize(
+    ("script", "message"),
+    [("true", "wrote no output"), ('for last; do :; done; : > "$last"', "wrote no output"), ("echo no; false", "^no$")],
+)
+def test_a_compiler_without_a_result_is_explained(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch, script: str, message: str
+) -> None:
+    monkeypatch.setenv(CACHE_VARIABLE, str(tmp_path))
+    with pytest.raises(build.CompilationFailed, match=message):
+        build.build(Translation(SMALL, (), (), ""), build.Compiler(("sh", "-c", script, "sh"), "broken"))
+    assert not list(tmp_path.iterdir())
+
+
 def test_a_malformed_compiler_command_is_an_input_error(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setenv("CXX", "/opt/it's/g++")
     with pytest.raises(InputError, match="CXX: no closing quotation"):
