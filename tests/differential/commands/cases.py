@@ -235,9 +235,12 @@ class _Generator:
         names, steps = self.readable(), []
         for index in range(self.random.randint(1, 2)):
             statements = [" || ".join(f"{name} := {value}" for name, value in self.updates(names, index).items())]
-            # A TLCDefer before the choice would belong to the first successor alone, and so run by chance.
-            choice = [r"with (n \in 0..2) { noise := n }"] * ("noise" in variables)
-            body = "; ".join(choice + [f"await {one}" for one in self.effects(names, in_action=True)] + statements)
+            effects = [f"await {one}" for one in self.effects(names, in_action=True)]
+            if "noise" in variables:
+                # In another order, the successors would differ in more than `noise`, or in their deferred effects.
+                body = "; ".join([*statements, r"with (n \in 0..2) { noise := n }", *effects])
+            else:
+                body = "; ".join(effects + statements)
             if not self.simulates and self.chance(0.5):
                 body = f"either {{ await {self.guard(names, index, 1)}; {body} }} or {{ y := (y + 1) % 4 }}"
             steps.append(f"{f'L{index}: ' * bool(index)}{body};")
