@@ -66,7 +66,7 @@ GRAMMAR = {
         *(
             r"{_n \in $S : ^B}",
             r"{^N : _n \in $S}",
-            r"UNION {^S : _n \in $S}",
+            r"(UNION {^S : _n \in $S})",
             "(IF $B THEN $S ELSE $S)",
             "(DOMAIN $g)",
         ),
