@@ -202,6 +202,29 @@ def test_a_type_is_not_shown_to_have_a_value_by_its_own_shape(tmp_path, function
     assert prove_module(tmp_path, "N > 1", rf"x \in {functions} /\ y > 0 /\ y \in {{x[N]}}", init) == is_true
 
 
+@pytest.mark.slow
+@pytest.mark.parametrize(
+    "claim",
+    [
+        r"\A p, q \in {View(n) : n \in 1..2} : p.own \in OTHER.quorums",
+        r"\A views \in {[n \in 1..2 |-> View(n)]} : \A p, q \in 1..2 : views[p].own \in views[OTHER].quorums",
+    ],
+)
+def test_two_elements_of_one_comprehension_share_no_variable(tmp_path, claim):
+    view = r"LET View(i) == [own |-> {i} \cup {0}, quorums |-> {Q \in SUBSET (0..2) : i \in Q}] IN "
+    for other, is_true in (("p", True), ("q", False)):
+        module = written(tmp_path, view + claim.replace("OTHER", other), False)
+        assert is_proved(module, RESOURCES[is_true]) == is_true
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("claim", ["Contains(s, Head(s)) \\in BOOLEAN", "SumFunctionOnSet(Tail(s), {}) = 0"])
+def test_an_unused_operand_of_an_override_must_have_a_value(tmp_path, claim):
+    assert comitia.check(written(tmp_path, claim, True), engine="interpreted").verdict == "error"
+    assert not is_proved(written(tmp_path, claim, False), RESOURCES[False])
+    assert is_proved(written(tmp_path, f"Len(s) > 0 => {claim}", False), RESOURCES[True])
+
+
 def test_a_missing_field_in_a_filter_does_not_decide_the_formula_around_it(tmp_path):
     claim = r"""LET M == [t : {"a", "b"}] \cup [t : {"c"}, n : S]
                 IN [t |-> "a"] \notin {m \in {x \in M : k < 0} : m.n = 0}"""

@@ -8,7 +8,6 @@ from dataclasses import dataclass, replace
 from ....model.problem import Problem
 from ....model.semantics import ir
 from ...operators import Key, effective_definition, key_of, native_of
-from ..parts import is_inlinable
 from . import sequences, sets, terms, values
 from .constants import mentioned
 from .context import Argument, Context
@@ -23,13 +22,11 @@ EXACT = {
     "SequencesExt": "ToSet Contains IsSorted Cons Last Reverse InsertAt Remove ReplaceAll "
     "Prefixes IsPrefix FoldSeq Zip",
 }
-"""The overridden operators that the engines can evaluate wherever their bundled definition has a value."""
+"""The overridden operators that the engines can evaluate wherever their operands and bundled body have values."""
 
 
-def inlinable(problem: Problem, definition: ir.Definition) -> ir.Definition | None:
-    """Return the definition whose body a call stands for, if there is one."""
-    if is_inlinable(definition):
-        return definition
+def exact_definition(problem: Problem, definition: ir.Definition) -> ir.Definition | None:
+    """Return the definition that says what an overridden operator computes, if there is one."""
     module, name = key_of(definition)
     if native_of(definition) is None or name not in EXACT.get(module or "", "").split():
         return None

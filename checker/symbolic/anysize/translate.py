@@ -18,7 +18,7 @@ from ....model.semantics.names import free_names, referent
 from ....model.semantics.operators import Operator
 from ....model.source import Span
 from ...operators import Effect, effect_of, key_of, native_of
-from ..parts import is_placeholder
+from ..parts import is_inlinable, is_placeholder
 from . import library, sets, terms, values
 from .constants import Constants
 from .context import Argument, Context, Hook, Requirement, unsupported
@@ -187,8 +187,8 @@ class Translator:
             if not isinstance(target.node, ir.OperatorRef):
                 return target.node, context
             target = self._meaning(passed := target.node.target, context)
-        if isinstance(target, ir.Definition) and (exact := library.inlinable(self.problem, target)):
-            return exact.body, context.binding(dict(zip(exact.params, args, strict=True)))
+        if isinstance(target, ir.Definition) and is_inlinable(target):
+            return target.body, context.binding(dict(zip(target.params, args, strict=True)))
         if passed is not None:
             params = [ir.Local("argument") for _ in args]
             refs = tuple(ir.LocalRef(expr.span, param) for param in params)
@@ -228,6 +228,12 @@ class Translator:
         return self._library(target, expr, context)
 
     def _library(self, target: ir.Definition | Operator, expr: ir.Call | ir.Builtin, context: Context) -> Value:
+        for operand in expr.args:
+            if isinstance(operand, ir.Expr) and context.requirements is not None:
+                self.value(operand, context)  # an override may evaluate an operand that its definition does not use
+        if isinstance(target, ir.Definition) and (exact := library.exact_definition(self.problem, target)):
+            args = (Argument(arg, context.names) for arg in expr.args)
+            return self.value(exact.body, context.binding(dict(zip(exact.params, args, strict=True))))
         translate = library.HIGHER_ORDER.get(key_of(target))
         result = translate and translate(library.Call(self, expr, context))
         return result or self.abstract(f"`{target.name}`", expr, context)

@@ -10,6 +10,7 @@ from __future__ import annotations
 
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, replace
+from functools import partial
 from hashlib import blake2b
 
 from . import terms
@@ -126,11 +127,16 @@ def substitute(value: Value, names: Mapping[Term, Term]) -> Value:
         return terms.substitute(term, names)
 
     def branches(old: Iterable[Branch]) -> tuple[Branch, ...]:
-        return tuple(Branch(one.variables, term(one.guard), substitute(one.element, names)) for one in old)
+        apart = (one if names.keys().isdisjoint(one.variables) else one.opened() for one in old)
+        return tuple(Branch(one.variables, term(one.guard), substitute(one.element, names)) for one in apart)
+
+    def tested(test: Callable[[Value], Term], element: Value) -> Term:
+        # An element from another copy of this value can mention the same variables, and must keep them.
+        hidden = {x: terms.variable(x.sort) for x in names}
+        return terms.substitute(test(substitute(element, hidden)), {**names, **{y: x for x, y in hidden.items()}})
 
     def set_(old: Set) -> Set:
-        test = old.test
-        return Set(branches(old.branches), term(old.finite), test and (lambda element: term(test(element))))
+        return Set(branches(old.branches), term(old.finite), old.test and partial(tested, old.test))
 
     match value:
         case _ if not names:
