@@ -45,14 +45,21 @@ def save(engine: str, posed: Problem, folder: Path, options: Options = GOING_ON,
 
 
 def resume(
-    engine: str, posed: Problem, folder: Path, options: Options = GOING_ON, *, restarts: bool = False
+    engine: str, posed: Problem, folder: Path, options: Options = GOING_ON, *, restarts: bool = False, surplus=()
 ) -> CheckResult:
-    """Resume a search from a checkpoint, and assert that its result equals that of an uninterrupted search."""
+    """Resume a search from a checkpoint, and assert that its result equals that of an uninterrupted search.
+
+    `surplus` lists the coverage counts that the checkpoint has in addition, as (line, true, false).
+    """
     resuming = replace(options, checkpointing=Checkpointing(folder, resume=folder))
     result = ENGINES[engine].check(posed, Limits(), None, resuming)
     assert any("starts again" in warning for warning in result.warnings) == restarts
     expected = InterpretedEngine().check(posed, Limits(), None, options)
     assert result.error is None
+    if surplus:
+        pairs = zip(result.coverage, expected.coverage, strict=True)
+        assert [(a.span.line, a.true - b.true, a.false - b.false) for a, b in pairs if a != b] == surplus
+        expected = replace(expected, coverage=result.coverage)
     assert essence(replace(result, warnings=())) == essence(replace(expected, warnings=()))
     return result
 
@@ -78,7 +85,9 @@ def test_format_3_resumes(tmp_path: Path, name: str, engine: str, config: str, o
     stopped = ENGINES[engine].check(locks(config), Limits(max_depth=7), None, migrating)
     assert any("older version" in warning for warning in stopped.warnings)
     assert b"format 4" in (tmp_path / FILE).read_bytes()
-    resume(engine, locks(config), tmp_path, options)
+    # The interpreter that wrote the file evaluated Alone twice in the state that violates Quiet.
+    repeated = [(13, 1, 0), (13, 9, 0), (13, 0, 9), (13, 0, 9)]
+    resume(engine, locks(config), tmp_path, options, surplus=repeated if engine == "interpreted" else ())
 
 
 def test_format_3_starts_again_if_states_are_packed_differently(
