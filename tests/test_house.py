@@ -95,6 +95,7 @@ ENTRY_POINTS = (
     "checker/commands/compat/main",
     "checker/commands/compat/translator",
     "checker/commands/trying",
+    "checker/commands/parse",
     "checker/compiled/toolchain/wheel",
     "checker/commands/validate",
     "checker/commands/verify",

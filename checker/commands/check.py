@@ -30,13 +30,13 @@ from .output import (
     write_output,
 )
 from .page_options import diagram_options, html_option, parse_diagram_options, write_page
-from .target_options import cinit_option, settings_options, target_options
+from .target_options import cinit_option, retranslate_option, settings_options, target_options
 
 
 @click.command(short_help="Check a model.")
 @target_options
 @settings_options
-@click.option("--retranslate", is_flag=True, help="Check the PlusCal algorithm, not its translation in the file.")
+@retranslate_option
 @cinit_option
 @check_options
 @html_option

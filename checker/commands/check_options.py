@@ -60,6 +60,7 @@ class Size(click.ParamType):
 SIMULATING: tuple[Callable[..., Any], ...] = (
     click.option("--simulate", is_flag=True, help="Check random behaviours instead of all states."),
     click.option(
+        "--count",
         "--num",
         type=_COUNT,
         metavar="N",
@@ -285,4 +286,4 @@ def parse_simulation(given: dict[str, Any]) -> Simulation | None:
     """Return the requested simulation, or None without `--simulate`."""
     if not given["simulate"]:
         return None
-    return seeded_simulation(given["num"] or DEFAULT_BEHAVIOURS, given["depth"] or DEFAULT_DEPTH, given["seed"])
+    return seeded_simulation(given["count"] or DEFAULT_BEHAVIOURS, given["depth"] or DEFAULT_DEPTH, given["seed"])

@@ -8,23 +8,22 @@ exist.
 from __future__ import annotations
 
 import importlib
-import os
 import sys
 from functools import partial
 from typing import TextIO
 
 import click
 
-from ...model.diagnostics import InputError, InternalError, MemoryExhausted, SpecError
 from ..engine.interrupts import exit_code_of, keeping_interrupts
 from ..engine.notices import listening
+from .conventions import Group, as_spec_error, uniform
 from .tlc_flags import refuse_tlc_flags
 
 SUBCOMMANDS = {
     "check": ".check:check",
     "eval": ".trying:evaluate",
     "repl": ".trying:repl",
-    "parse": ".trying:parse",
+    "parse": ".parse:parse",
     "replay": ".trying:replay_saved",
     "list": ".list_models:list_models",
     "tlc": ".compare:tlc",
@@ -55,6 +54,15 @@ SUBCOMMANDS = {
     "verify": ".verify:verify",
 }
 """For each subcommand, its module (relative to this package) and its name in that module."""
+TASKS = {
+    "Write a specification": "new parse types translate eval repl explore",
+    "Check it": "check test sweep replay prove mutate kills list",
+    "Test an implementation": "validate coverage scenarios verify linearize",
+    "Work with TLC": "tlc export vscode",
+    "Simulate the bundled protocols": "simulate attack measure",
+    "Run a service": "cluster node client backup restore recover replace merge",
+}
+"""The sections of the help, with their commands."""
 
 
 def _print_warning(stream: TextIO, text: str) -> None:
@@ -63,7 +71,7 @@ def _print_warning(stream: TextIO, text: str) -> None:
     click.echo(f"{ERASE_LINE if stream.isatty() else ''}warning: {text}", stream)
 
 
-class Commands(click.Group):
+class Commands(Group):
     """The group of all subcommands, each imported on demand.
 
     A SpecError, an error of the operating system or an internal error ends the command with a message and an exit code.
@@ -80,7 +88,14 @@ class Commands(click.Group):
         module, _, attribute = place.partition(":")
         command = getattr(importlib.import_module(module, __package__), attribute)
         assert isinstance(command, click.Command)
-        return command
+        return uniform(command)
+
+    def format_commands(self, ctx: click.Context, formatter: click.HelpFormatter) -> None:
+        width = max(map(len, SUBCOMMANDS))
+        for task, names in TASKS.items():
+            commands = {name.ljust(width): self.get_command(ctx, name) for name in names.split()}
+            with formatter.section(task):
+                formatter.write_dl([(name, one.get_short_help_str(120)) for name, one in commands.items() if one])
 
     def parse_args(self, ctx: click.Context, args: list[str]) -> list[str]:
         refuse_tlc_flags(args)
@@ -90,24 +105,12 @@ class Commands(click.Group):
         try:
             with keeping_interrupts(), listening(partial(_print_warning, sys.stderr)):
                 return super().invoke(ctx)
-        except SpecError as error:
-            click.echo(str(error), err=True)
-            ctx.exit(error.exit_code)
         except KeyboardInterrupt as interrupt:
             ctx.exit(exit_code_of(interrupt))
-        except MemoryError:
-            failure: SpecError = MemoryExhausted()
-        except click.FileError as error:
-            failure = InputError(f"cannot open {error.ui_filename}: {error.message}")
-        except OSError as error:
-            if isinstance(error, BrokenPipeError):
-                raise
-            name = "" if error.filename is None else f"{os.fsdecode(error.filename)}: "
-            failure = InputError(f"{name}{error.strerror or error}")
-        except (click.ClickException, click.exceptions.Exit, click.Abort):
+        except (BrokenPipeError, click.UsageError, click.exceptions.Exit, click.Abort):
             raise
         except Exception as error:
-            failure = InternalError(error)
+            failure = as_spec_error(error)
         click.echo(str(failure), err=True)
         ctx.exit(failure.exit_code)
 

@@ -11,9 +11,9 @@ from ...model import exit_codes
 from ..api import Request, run_check
 from ..engine.interface import Options
 from ..results.check_result import CheckResult
-from ..targets.catalog import find_target
+from ..targets.catalog import Settings, find_target
 from .export import files_for_tlc
-from .target_options import target_options
+from .target_options import constant_option, target_options
 from .tlc_runner import TlcResult, run_tlc
 from .workers_option import workers_option_with
 
@@ -23,17 +23,24 @@ NOT_REPORTED = "?"
 
 @click.command(short_help="Compare the results of TLC and Comitia.")
 @target_options
+@constant_option
 @workers_option_with("Number of threads.")
 @click.option("--no-deadlock", is_flag=True, help="Do not report deadlocks.")
 @click.pass_context
 def tlc(
-    ctx: click.Context, target: str, config: Path | None, library: tuple[Path, ...], workers: int, no_deadlock: bool
+    ctx: click.Context,
+    target: str,
+    config: Path | None,
+    library: tuple[Path, ...],
+    constants: tuple[str, ...],
+    workers: int,
+    no_deadlock: bool,
 ) -> None:
     """Check TARGET with TLC and with Comitia and compare their results. The exit code is 1 if they differ.
 
     With several workers, TLC's depth varies from run to run. So do its counts if something is violated.
     """
-    found = find_target(target, config, library)
+    found = find_target(target, config, library, Settings(constants))
     with tempfile.TemporaryDirectory(prefix="comitia-tlc-") as folder:
         theirs = run_tlc(
             *files_for_tlc(found, Path(folder)),
@@ -43,6 +50,11 @@ def tlc(
         )
     ours = run_check(found, Request(workers=workers, options=Options(vacuity=False), no_deadlock=no_deadlock))
     is_equal = _print_comparison(ours, theirs)
+    counts = ("generated", "distinct", "depth", "seconds")
+    ctx.meta["report"] = {
+        name: {"verdict": str(one.verdict), "violated": one.violated, **{key: getattr(stats, key) for key in counts}}
+        for name, one, stats in (("comitia", ours, ours.stats), ("tlc", theirs, theirs))
+    }
     ctx.exit(0 if is_equal else exit_codes.REFUTED)
 
 

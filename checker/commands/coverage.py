@@ -11,7 +11,7 @@ from ..conformance.replay.coverage import coverage_lines, coverage_object, merge
 from .output import require_output, write_json
 
 
-@click.command(short_help="Merge files written by `comitia validate --coverage`.")
+@click.command(short_help="Merge files written by `comitia validate --coverage-out`.")
 @click.argument("files", metavar="FILE…", nargs=-1, required=True, type=click.Path(path_type=Path, dir_okay=False))
 @click.option("--out", "out", metavar="FILE|-", help="Write the merged coverage as JSON to FILE.")
 @click.option(
@@ -24,6 +24,7 @@ def coverage(ctx: click.Context, files: tuple[Path, ...], out: str | None, min_c
     modules = merged(read_coverage(file) for file in files)
     if out is not None:
         write_json(out, coverage_object(modules))
+    ctx.meta["report"] = {"percent": percentage(modules), "coverage": coverage_object(modules)}
     if out != "-":
         for line in coverage_lines(modules):
             click.echo(line)

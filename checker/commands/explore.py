@@ -10,12 +10,13 @@ from ...model.diagnostics import InputError
 from ..page.options import DiagramOptions
 from ..targets.catalog import Settings, find_target
 from .page_options import diagram_options
-from .target_options import constant_option, target_options
+from .target_options import constant_option, invariant_option, target_options
 
 
 @click.command(short_help="Walk through a model in the browser.")
 @target_options
 @constant_option
+@invariant_option
 @diagram_options
 @click.option("--port", type=click.IntRange(0, 65535), default=0, help="The port on 127.0.0.1.  [default: a free one]")
 def explore(
@@ -23,6 +24,7 @@ def explore(
     config: Path | None,
     library: tuple[Path, ...],
     constants: tuple[str, ...],
+    invariants: tuple[str, ...],
     processes: tuple[str, ...],
     messages: tuple[str, ...],
     port: int,
@@ -36,7 +38,7 @@ def explore(
     from ..interactive.session import Session
     from ..page.description import describe
 
-    session = Session.open(find_target(target, config, library, Settings(constants)))
+    session = Session.open(find_target(target, config, library, Settings(constants, invariants)))
     diagram = DiagramOptions(processes, messages)
     with session.active():
         describe(session.problem, diagram)

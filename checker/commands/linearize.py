@@ -14,6 +14,7 @@ import click
 
 from ...model.diagnostics import SpecError, TraceError
 from ..histories.checking import MAX_STEPS, HistoryChecker
+from .conventions import json_option
 from .output import STANDARD_OUTPUT, require_report, write_json
 from .target_options import library_option
 from .validate import exit_code_of
@@ -45,9 +46,7 @@ def _constants(_context: click.Context, _option: click.Parameter, given: Sequenc
 )
 @click.option("--independent", is_flag=True, help="Each value is a pair [key value], and each key is its own object.")
 @click.option("--strict", is_flag=True, help="Refuse a history with warnings, such as calls that never complete.")
-@click.option(
-    "--json", "json_file", metavar="FILE|-", help="Write the results as JSON to FILE. With `-`, print only that."
-)
+@json_option
 @click.option(
     "--max-steps",
     type=click.IntRange(min=1),

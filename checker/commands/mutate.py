@@ -14,6 +14,7 @@ from ..engine.workers import AUTO
 from ..mutation.campaign import Selection, run_campaign
 from ..mutation.trial import GROWTH, LEAST_STATES, Resources
 from ..report.progress import ProgressBar
+from .conventions import json_option
 from .output import STANDARD_OUTPUT, protect_named_files, require_output, write_json
 from .target_options import library_option
 from .workers_option import workers_option_with
@@ -25,21 +26,30 @@ POSITIVE = click.IntRange(min=1)
 @click.argument("targets", nargs=-1, required=True, metavar="TARGET...")
 @click.option("--module", metavar="NAME", help="The module to mutate.  [default: the one with most actions]")
 @click.option(
-    "--sample", type=POSITIVE, default=DEFAULT_SAMPLE, show_default=True, metavar="N", help="Check N random mutants."
+    "--count",
+    "--sample",
+    "sample",
+    type=POSITIVE,
+    default=DEFAULT_SAMPLE,
+    show_default=True,
+    metavar="N",
+    help="Check N random mutants.",
 )
 @click.option("--seed", type=click.IntRange(min=0), default=0, show_default=True, metavar="N", help="Seed the sample.")
 @click.option("--only", multiple=True, metavar="ID", help="Check this mutant, or all of a definition. May be repeated.")
 @click.option(
+    "--max-states",
     "--budget",
+    "budget",
     type=POSITIVE,
-    metavar="STATES",
+    metavar="N",
     help="The most distinct states of a mutant in one model.  "
     f"[default: {GROWTH} times the model's own, at least {LEAST_STATES}]",
 )
 @library_option
 @click.option("--engine", type=click.Choice(ENGINES), default="auto", show_default=True, help="The engine to use.")
 @workers_option_with("Number of mutants to check at a time.", AUTO)
-@click.option("--json", "json_file", metavar="FILE|-", help="Write the results as JSON to FILE. With `-`, only that.")
+@json_option
 @click.pass_context
 def mutate(
     ctx: click.Context,
@@ -62,7 +72,7 @@ def mutate(
     The exit code is 1 if a mutant survives without a reason in the file survivors.toml beside the module.
     """
     if only and any(ctx.get_parameter_source(name) is not ParameterSource.DEFAULT for name in ("sample", "seed")):
-        raise click.UsageError("--sample and --seed have no effect with --only")
+        raise click.UsageError("--count and --seed have no effect with --only")
     for target in targets:
         protect_named_files(target)
     require_output(json_file)

@@ -11,6 +11,7 @@ import re
 import sys
 from collections.abc import Iterable, Iterator, Sequence
 from contextlib import contextmanager
+from contextvars import ContextVar
 from pathlib import Path
 
 from ...model.diagnostics import InputError
@@ -22,6 +23,8 @@ RECORDING_SUFFIXES = (".ndjson", ".jsonl", ".edn", ".gz", ".itf.json", ".log", "
 """The suffixes of traces, histories, logs and mappings."""
 REPORT_START = rb'\s*(?:<\?xml|<!doctype html>|\{\s*"(?:exit_code|format)"\s*:|\Z)'
 """Matches the start of a JSON, JUnit, HTML or coverage report, or an empty file."""
+HAS_PRINTED = ContextVar("has_printed", default=False)
+"""True once `write_output` has written to standard output."""
 
 
 def require_output(destination: str | Path | None, inputs: Iterable[str | Path] = ()) -> None:
@@ -98,6 +101,7 @@ def require_output_folder(folder: Path) -> None:
 def write_output(destination: str | Path, texts: Iterable[str]) -> None:
     """Write the texts in order to a file, or to standard output if `destination` is `-`."""
     if destination == STANDARD_OUTPUT:
+        HAS_PRINTED.set(True)
         sys.stdout.writelines(texts)
         sys.stdout.flush()
         return

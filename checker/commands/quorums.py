@@ -36,11 +36,22 @@ def quorums(ctx: click.Context) -> None:
     """
     click.echo(ASSUMED)
     answers: list[bool | None] = []
+    results: list[dict[str, object]] = []
+    ctx.meta["report"] = {"claims": results}
     for title, claims in SECTIONS.items():
         click.echo(f"\n{title}")
         for claim in claims:
             decision = decide(claim.statement)
             answers.append(is_as_claimed(claim, decision))
+            example = decision.counter_model and counter_model_line(decision.counter_model)
+            results.append(
+                {
+                    "claim": claim.text,
+                    "verdict": str(decision.answer),
+                    "as_expected": answers[-1],
+                    "counterexample": example,
+                }
+            )
             for line in report_lines(claim, decision):
                 click.echo(line)
     ctx.exit(exit_code(answers))

@@ -12,6 +12,7 @@ from ...model import exit_codes
 from ..engine.notices import warn
 from ..report.summary import Summary
 from ..targets.catalog import find_target
+from .conventions import json_option
 from .output import STANDARD_OUTPUT, protect_named_files, require_output, write_json
 from .target_options import settings_options, target_options
 from .variant_checks import Checks, run_checks
@@ -27,7 +28,7 @@ HEADINGS = ("verdict", "violated", "distinct", "depth", "seconds")
 @click.option(
     "--until", type=click.Choice(["violated"]), help="Stop at the first violation. The exit code is 1 if there is none."
 )
-@click.option("--json", "json_file", metavar="FILE|-", help="Write the results as JSON to FILE. With `-`, only that.")
+@json_option
 @click.pass_context
 def sweep(
     ctx: click.Context,

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import os
-from collections.abc import Callable, Sequence
+from collections.abc import Sequence
 from pathlib import Path
 
 import click
@@ -87,21 +87,17 @@ def cinit_option(command: click.decorators.FC) -> click.decorators.FC:
     )(command)
 
 
+invariant_option = click.option(
+    "--invariant", "invariants", multiple=True, metavar="EXPR", help="Check this invariant too. May be repeated."
+)
+retranslate_option = click.option(
+    "--retranslate", is_flag=True, help="Check the PlusCal algorithm, not its translation in the file."
+)
+
+
 def settings_options(command: click.decorators.FC) -> click.decorators.FC:
     """Add `--constant`, `--invariant` and `--property` to a command."""
-    options: tuple[Callable[[click.decorators.FC], click.decorators.FC], ...] = (
-        constant_option,
-        click.option(
-            "--invariant",
-            "invariants",
-            multiple=True,
-            metavar="EXPR",
-            help="Check this invariant too. May be repeated.",
-        ),
-        click.option(
-            "--property", "properties", multiple=True, metavar="EXPR", help="Check this property too. May be repeated."
-        ),
+    property_option = click.option(
+        "--property", "properties", multiple=True, metavar="EXPR", help="Check this property too. May be repeated."
     )
-    for option in reversed(options):
-        command = option(command)
-    return command
+    return constant_option(invariant_option(property_option(command)))

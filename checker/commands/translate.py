@@ -14,6 +14,7 @@ from ...model.pluscal.algorithm import find_algorithm
 from ...model.pluscal.options import read_options
 from ...model.pluscal.rewriting import rewrite
 from ...model.structs import replace
+from ..report.json_report import error_object
 
 STATES = {
     "missing": "has no translation",
@@ -38,33 +39,41 @@ def translate(ctx: click.Context, files: tuple[Path, ...], only_pluscal: bool, *
     if options["only_checks"] and options["force"]:
         raise click.UsageError("--check writes nothing, so --force has no effect")
     codes: list[int] = []
+    results: list[dict[str, object]] = []
+    ctx.meta["report"] = {"files": results}
     for path in files:
         try:
             file = EditableFile(path, read_data(path))
             if not only_pluscal or find_algorithm(file.source):
-                codes.append(translate_file(file, **options))
+                code, found = translate_file(file, **options)
+                codes.append(code)
+                results.append({"file": str(path), "error": None, **found})
         except SpecError as error:
             click.echo(str(error), err=True)
             codes.append(error.exit_code)
+            results.append({"file": str(path), "error": error_object(error), "state": "error", "warnings": []})
     ctx.exit(max(codes, default=0))
 
 
-def translate_file(file: EditableFile, *, only_checks: bool, force: bool, adds_labels: bool) -> int:
-    """Translate one file, report what happened, and return the exit code. Raises SpecError."""
+def translate_file(
+    file: EditableFile, *, only_checks: bool, force: bool, adds_labels: bool
+) -> tuple[int, dict[str, object]]:
+    """Translate one file, report what happened, and return the exit code and JSON data. Raises SpecError."""
     options = read_options(file.source)
     result = rewrite(file.source, replace(options, adds_labels=options.adds_labels or adds_labels))
+    found: dict[str, object] = {"state": result.state, "warnings": list(result.warnings)}
     for warning in result.warnings:
         click.echo(f"warning: {warning}", err=True)
     if only_checks or result.state == "current":
         click.echo(f"{file.path} {STATES[result.state]}")
-        return int(result.state != "current")
+        return int(result.state != "current"), found
     if result.state == "edited" and not force:
         click.echo(f"{file.path} {STATES[result.state]}; --force replaces it", err=True)
-        return exit_codes.REFUTED
+        return exit_codes.REFUTED, found
     try:
         backup = f"; the old file is {file.back_up()}" if result.needs_backup else ""
         file.replace_lines(result.lines, result.text)
     except OSError as error:
         raise InputError(f"cannot write {file.path}: {error.strerror}") from error
     click.echo(f"{file.path} translated{backup}")
-    return 0
+    return 0, found | {"state": "translated"}

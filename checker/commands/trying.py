@@ -1,4 +1,4 @@
-"""The commands for trying things out: `comitia eval`, `repl`, `parse` and `replay`."""
+"""The commands for trying things out: `comitia eval`, `repl` and `replay`."""
 
 from __future__ import annotations
 
@@ -11,8 +11,7 @@ import click
 
 from ...model import exit_codes
 from ...model.diagnostics import ParseError, SpecError
-from ...model.modules.loader import load_module
-from ...model.values import show
+from ...model.values import show, to_itf
 from ..interactive.repl import Repl
 from ..interactive.saved import read_trace, replay
 from ..interactive.session import Session
@@ -54,7 +53,9 @@ def evaluate(
     """Print the value of a constant TLA+ EXPRESSION. It may use Integers, Sequences, FiniteSets, Bags and TLC."""
     session = _open(spec, config, library, constants)
     with session.active():
-        click.echo(show(session.value(session.expression(expression))))
+        value = session.value(session.expression(expression))
+        click.echo(text := show(value))
+        click.get_current_context().meta["report"] = {"text": text, "value": to_itf(value)}
 
 
 @click.command(short_help="Evaluate expressions and take steps interactively.")
@@ -87,25 +88,6 @@ def repl(spec: str | None, config: Path | None, library: Folders, constants: tup
             click.echo(str(error), err=True)
             code = code or error.exit_code
         text = ""
-
-
-@click.command(short_help="Report the syntax and semantic errors of modules.")
-@click.argument("files", nargs=-1, required=True, type=click.Path(path_type=Path))
-@library_option
-def parse(files: tuple[Path, ...], library: Folders) -> None:
-    """Parse and resolve each of FILES, without a configuration and without checking."""
-    code = 0
-    for file in files:
-        try:
-            module = load_module(file, library)
-        except SpecError as error:
-            click.echo(str(error), err=True)
-            code = code or error.exit_code
-            continue
-        for warning in module.warnings:
-            click.echo(f"warning: {warning}", err=True)
-        click.echo(f"{file}: module {module.name} is well formed")
-    sys.exit(code)
 
 
 @click.command(name="replay", short_help="Replay a saved counterexample.")
@@ -146,4 +128,6 @@ def replay_saved(
     for name, number in violated.items():
         click.echo(f"invariant {name} is violated in state {number}")
     is_whole = count == len(trace.states) and is_closed
-    sys.exit(EXIT_CODES[Verdict.INVARIANT] if violated else 0 if is_whole else exit_codes.REFUTED)
+    click.get_current_context().exit(
+        EXIT_CODES[Verdict.INVARIANT] if violated else 0 if is_whole else exit_codes.REFUTED
+    )

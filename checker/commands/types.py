@@ -9,24 +9,29 @@ import click
 from ...model.types import infer_types
 from ..interpreted.open_model import OpenModel
 from ..report.types import types_lines, types_object
-from ..targets.catalog import find_target
+from ..targets.catalog import Settings, find_target
 from ..targets.loading import load_problem
+from .conventions import json_option
 from .output import STANDARD_OUTPUT, require_output, write_json
-from .target_options import target_options
+from .target_options import constant_option, target_options
 
 
 @click.command(name="types", short_help="Show the types inferred for a model.")
 @target_options
+@constant_option
 @click.option("--definitions", is_flag=True, help="Show the types of definitions and their parameters too.")
-@click.option(
-    "--json", "json_file", metavar="FILE|-", help="Write the types as JSON to FILE. With `-`, print only that."
-)
+@json_option
 def show_types(
-    target: str, config: Path | None, library: tuple[Path, ...], definitions: bool, json_file: str | None
+    target: str,
+    config: Path | None,
+    library: tuple[Path, ...],
+    constants: tuple[str, ...],
+    definitions: bool,
+    json_file: str | None,
 ) -> None:
     """Show the type of each constant and variable of TARGET. If a type is not known, say why."""
     require_output(json_file)
-    found = find_target(target, config, library)
+    found = find_target(target, config, library, Settings(constants))
     problem = load_problem(found)
     model = OpenModel(problem).start()
     for warning in model.assumption_warnings():

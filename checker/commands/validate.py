@@ -18,6 +18,7 @@ from ..conformance.replay.coverage import coverage_object, merged, percentage
 from ..conformance.reports.github import workflow_commands
 from ..conformance.validation import HINT_SECONDS, MAX_STEPS
 from ..engine import interrupts
+from .conventions import json_option
 from .coverage import is_too_low
 from .output import STANDARD_OUTPUT, require_distinct, require_report, write_json, write_output
 from .page_options import diagram_options, html_option, parse_diagram_options, write_page
@@ -41,9 +42,7 @@ MOST_SEVERE_FIRST = (exit_codes.REFUTED, exit_codes.UNUSABLE)
 @click.option(
     "--strict", is_flag=True, help="Refuse traces that leave a variable, an argument or a suspicious line unchecked."
 )
-@click.option(
-    "--json", "json_file", metavar="FILE|-", help="Write the results as JSON to FILE. With `-`, print only that."
-)
+@json_option
 @click.option("--junit", "junit_file", metavar="FILE", help="Write the results as JUnit XML to FILE.")
 @click.option(
     "--github/--no-github",
@@ -51,7 +50,11 @@ MOST_SEVERE_FIRST = (exit_codes.REFUTED, exit_codes.UNUSABLE)
     help="Print a GitHub Actions annotation for each failing trace.  [default: on if GITHUB_ACTIONS is set]",
 )
 @click.option(
-    "--coverage", "coverage_file", metavar="FILE", help="Write the traces' coverage of the specification to FILE."
+    "--coverage-out",
+    "--coverage",
+    "coverage_file",
+    metavar="FILE",
+    help="Write the traces' coverage of the specification to FILE.",
 )
 @click.option(
     "--min-coverage", type=click.FloatRange(0, 100), metavar="PERCENT", help="Exit with 2 if coverage is below PERCENT."

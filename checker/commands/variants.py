@@ -85,7 +85,7 @@ def request_options(command: Callable[..., Any]) -> Callable[..., Any]:
 
 def parse_request(given: dict[str, Any]) -> Request:
     """Parse the option values from click. Raise click.UsageError for an invalid combination."""
-    require_compatible({name: given[name] for name in ("simulate", "num", "depth", "max_states")})
+    require_compatible({name: given[name] for name in ("simulate", "count", "depth", "max_states")})
     simulation = parse_simulation(given)
     limits = Limits(given["max_states"])
     options = Options(vacuity=False, memory_bytes=given["memory"], spill=parse_spill(given))

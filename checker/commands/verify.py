@@ -12,6 +12,7 @@ from ..engine.interface import Interruption, Limits
 from ..engine.interrupts import STOP_REQUESTS, exit_code_of
 from ..report.progress import ProgressLine
 from .check_options import Amount
+from .conventions import json_option
 from .output import STANDARD_OUTPUT, require_distinct, require_report, write_json
 from .page_options import html_option, write_page
 
@@ -20,7 +21,7 @@ from .page_options import html_option, write_page
 @click.argument("target")
 @click.option("--save", metavar="FILE", help="Write the counterexample's steps to FILE, for --replay.")
 @click.option("--replay", type=click.Path(path_type=Path), metavar="FILE", help="Take saved steps, and do not search.")
-@click.option("--json", "json_file", metavar="FILE|-", help="Write the result as JSON. With `-`, print only that.")
+@json_option
 @html_option
 @click.option("--max-states", type=click.IntRange(min=1), metavar="N", help="Stop soon after N distinct states.")
 @click.option("--max-depth", type=click.IntRange(min=1), metavar="N", help="Do not explore states deeper than N.")

@@ -12,7 +12,7 @@ _SEARCHING = (
     "checkpoint checkpoint_minutes resume"
 )
 EXCLUDES = {
-    "engine=symbolic": f"{_SEARCHING} workers distributed fingerprint emit_cpp simulate show seed num depth",
+    "engine=symbolic": f"{_SEARCHING} workers distributed fingerprint emit_cpp simulate show seed count depth",
     "simulate": f"{_SEARCHING} max_depth",
     "engine=interpreted": "memory spill distributed",
     "search=depth-first": "max_depth checkpoint resume spill queue_megabytes distributed",
@@ -24,7 +24,7 @@ NEEDS = {
     "engine=symbolic": ("max_depth",),
     "cinit": ("engine=symbolic",),
     "checkpoint_minutes": ("checkpoint", "resume"),
-    **dict.fromkeys(("num", "depth", "show"), ("simulate",)),
+    **dict.fromkeys(("count", "depth", "show"), ("simulate",)),
 }
 """For an option, the others of which one must be given too."""
 

@@ -35,6 +35,11 @@ class NumberRange(click.FloatRange):
         return number
 
 
+def record(**fields: object) -> None:
+    """Add fields to the report that `--json` writes."""
+    click.get_current_context().meta.setdefault("report", {}).update(fields)
+
+
 @contextmanager
 def reporting_errors() -> Iterator[None]:
     """Turn service errors and a missing extra into a message and an exit code."""
@@ -47,6 +52,7 @@ def reporting_errors() -> Iterator[None]:
         yield
     except ServiceError as error:
         click.echo(f"Error: {error}", err=True)
+        record(verdict="error", error={"kind": type(error).__name__, "message": str(error)})
         raise click.exceptions.Exit(codes.get(type(error), FAILED)) from error
 
 

@@ -14,6 +14,7 @@ from .common import (
     machine_maker,
     machine_option,
     make_tls,
+    record,
     reporting_errors,
     run,
     tls_options,
@@ -41,6 +42,7 @@ def backup(
         from ..runtime import back_up
 
         saved = run(back_up(file, out, tls=make_tls(certificate, key, authority), timeout=timeout))
+    record(file=str(out), bytes=len(saved.state), cluster=saved.cluster["cluster"], taken=saved.taken)
     click.echo(f"{out}: {len(saved.state):,} bytes of state of {saved.cluster['cluster']}, taken at {saved.taken}")
 
 
@@ -82,6 +84,7 @@ def recover(ctx: click.Context, folders: tuple[Path, ...], file: Path, accept_lo
         from .. import runtime
 
         found = run(runtime.survey(file, None if machine is None else machine_maker(machine), folders))
+        record(positions={one.name: one.position for one in found.survivors}, chosen=found.chosen.name, text=str(found))
         click.echo(str(found))
         if not accept_loss:
             click.echo("Nothing has changed. To recover, run the command again with --accept-loss.")
@@ -120,12 +123,14 @@ def replace(
         tls = make_tls(certificate, key, authority)
         if name is None:
             silent = run(cancel_replacement(file, tls=tls, timeout=timeout))
+            record(unreachable=list(silent))
             click.echo(
                 f"No answer from {', '.join(silent)}; no other member is sealed." if silent else "No member is sealed."
             )
             return
         new = run(replace_member(file, name, address, tls=tls, timeout=timeout))
     if new.protocol == "raft":
+        record(file=str(file), cluster=new.cluster, nodes=dict(new.nodes))
         click.echo(f"{name} at {new.nodes[name]} has caught up and votes.")
         return
     if new.public_keys:
@@ -134,6 +139,7 @@ def replace(
 
 
 def _print_next_steps(file: Path, new: Cluster, start: str) -> None:
+    record(file=str(file), cluster=new.cluster, nodes=dict(new.nodes), backup=str(file.parent / new.backup))
     click.echo(f"{file} describes the new cluster {new.cluster}, with the members {', '.join(new.nodes)}.")
     click.echo(f"Give it and {file.parent / new.backup} to every member, and {start}.")
     click.echo("Clients need the new cluster file too.")

@@ -26,6 +26,7 @@ from .common import (
     machine_maker,
     machine_option,
     make_tls,
+    record,
     reporting_errors,
     run,
     showing_tls_hint,
@@ -47,7 +48,7 @@ Result = TypeVar("Result")
 # One member ----------------------------------------------------------------------------------------------------------
 
 
-@click.command()
+@click.command(short_help="Run one member of a cluster.")
 @click.argument("name")
 @cluster_option
 @click.option("--folder", type=click.Path(path_type=Path, file_okay=False), help="Its data.  [default: beside FILE]")
@@ -223,7 +224,7 @@ def cluster(protocol: str, nodes: int | None, folder: Path, trace: Path | None, 
             _merge([processes.trace_of(name) for name in processes.cluster.nodes], trace)
 
 
-@click.command()
+@click.command(short_help="Merge the traces of a cluster's members.")
 @click.argument("traces", type=click.Path(path_type=Path, dir_okay=False), nargs=-1, required=True)
 @click.option("--out", type=click.Path(path_type=Path, dir_okay=False), metavar="FILE", required=True)
 def merge(traces: tuple[Path, ...], out: Path) -> None:
@@ -376,6 +377,7 @@ def _answer(ctx: click.Context, is_yes: bool, no: str) -> None:
 def get(ctx: click.Context, key: str) -> None:
     """Print the value of KEY."""
     value = _store(ctx, lambda store: store.get(key), binary=True)
+    record(value=None if value is None else value.decode("utf-8", "surrogateescape"))
     _answer(ctx, value is not None, f"{key}: no such key")
     click.echo(value)
 
@@ -413,11 +415,20 @@ def cas(ctx: click.Context, key: str, values: tuple[str, ...]) -> None:
 
 @client.command()
 @click.argument("prefix", default="")
-@click.option("--limit", type=click.IntRange(min=1), help="Print only the first so many.  [default: all]")
+@click.option(
+    "--count",
+    "--limit",
+    "limit",
+    type=click.IntRange(min=1),
+    metavar="N",
+    help="Print only the first N.  [default: all]",
+)
 @click.pass_context
 def keys(ctx: click.Context, prefix: str, limit: int | None) -> None:
     """Print the keys that begin with PREFIX, in order."""
-    for key in _store(ctx, lambda store: store.keys(prefix, limit)):
+    found = _store(ctx, lambda store: store.keys(prefix, limit))
+    record(keys=found)
+    for key in found:
         click.echo(key)
 
 
@@ -488,7 +499,9 @@ def status(ctx: click.Context) -> None:
 
         return await statuses(one)
 
-    for found in ctx.obj(ask):
+    members = ctx.obj(ask)
+    record(members=members)
+    for found in members:
         click.echo(json.dumps(found, ensure_ascii=False))
 
 

@@ -5,11 +5,11 @@ from __future__ import annotations
 import time
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from contextlib import contextmanager
-from dataclasses import dataclass, field
+from dataclasses import asdict, dataclass, field
 from functools import partial
 from pathlib import Path
 from types import ModuleType
-from typing import BinaryIO
+from typing import Any, BinaryIO
 
 import click
 from rich.box import SIMPLE_HEAD
@@ -24,6 +24,7 @@ from ..simulator.latency import Latencies, MatrixError, measure_latencies, read_
 from ..simulator.measure import Measurement, measure_all
 from ..simulator.registry import SIMULATORS
 from ..simulator.simulation import Run
+from .common import record
 
 # TLC's exit codes for a safety violation and a liveness violation.
 SAFETY_VIOLATION = 12
@@ -96,8 +97,17 @@ def _told(path: Path | None) -> Iterator[None]:
         raise click.FileError(str(path), hint=error.strerror) from error
 
 
+class _Protocol(click.Choice):
+    """The name of a protocol. The error for a model names the command that simulates models."""
+
+    def convert(self, value: Any, param: click.Parameter | None, ctx: click.Context | None) -> Any:
+        if value.endswith(".tla") or "/" in value:
+            self.fail(f"for random behaviours of a model, use `comitia check {value} --simulate`.", param, ctx)
+        return super().convert(value, param, ctx)
+
+
 @click.command(short_help="Run a cluster in a simulated network with faults.")
-@click.argument("protocol", type=click.Choice(list(SIMULATORS)))
+@click.argument("protocol", type=_Protocol(list(SIMULATORS)))
 @click.option(
     "--seed", type=int, default=0, show_default=True, help="Seed of the run. The same seed gives the same run."
 )
@@ -125,6 +135,8 @@ def simulate_and_print(protocol: str, seed: int, scenario: str | None, out: Path
     _require_writable(out)
     with _told(out):
         outcome = run_simulation(protocol, seed, scenario or default, out)
+    events = len(outcome.trace_lines[1:])
+    record(protocol=protocol, seed=seed, scenario=scenario or default, events=events, text=outcome.text)
     click.echo(outcome.text, err=outcome.exit_code != 0)
     return outcome
 
@@ -132,7 +144,14 @@ def simulate_and_print(protocol: str, seed: int, scenario: str | None, out: Path
 @click.command(short_help="Attack simulated clusters and judge them.")
 @click.argument("protocol", type=click.Choice(list(_ATTACKS)), default="pbft")
 @click.option(
-    "--runs", type=click.IntRange(min=1), default=200, show_default=True, help="Number of runs, each with its own seed."
+    "--count",
+    "--runs",
+    "runs",
+    type=click.IntRange(min=1),
+    metavar="N",
+    default=200,
+    show_default=True,
+    help="Number of runs, each with its own seed.",
 )
 @click.option("--seed", type=int, default=0, show_default=True, help="Seed of the first run.")
 @click.option(
@@ -142,7 +161,9 @@ def simulate_and_print(protocol: str, seed: int, scenario: str | None, out: Path
     help="Use this attack in every run, instead of all in turn. " + _names_by_protocol(_ATTACKS),
 )
 @click.option(
+    "--out",
     "--traces",
+    "traces",
     type=click.Path(path_type=Path, file_okay=False),
     metavar="DIR",
     help="Write the trace of each run to DIR.",
@@ -169,6 +190,7 @@ def attack(ctx: click.Context, protocol: str, runs: int, seed: int, kind: str | 
     start = time.perf_counter()
     campaign = run_attacks(simulator, range(seed, seed + runs), kind, keep)
     seconds = time.perf_counter() - start
+    record(runs=runs, violations=list(map(str, campaign.violations)), counts=campaign.counts, seconds=round(seconds, 3))
     for violation in campaign.violations:
         click.echo(str(violation), err=True)
     click.echo(
@@ -210,6 +232,7 @@ def measure(ctx: click.Context, faults: int, latency: Path | None, leader: str |
         raise click.UsageError("--leader needs --latency")
     plots = None if plot is None else _load_plots(plot)
     measured = measure_all(faults)
+    record(measurements=list(map(asdict, measured)))
     console = Console()
     console.print(measurement_table(measured))
     console.print(bars(measured))
@@ -232,6 +255,11 @@ def _measure_latency(file: Path, leader: str | None, plot: Path | None) -> None:
         raise click.UsageError(f"--plot would overwrite {file}")
     plots = None if plot is None else _load_plots(plot)
     measured = measure_latencies(matrix, site)
+    record(
+        sites=matrix.sites,
+        leader=matrix.sites[site],
+        latencies=[{"protocol": one.protocol, "faults": one.faults, "means_ms": one.means_ms} for one in measured],
+    )
     table = latency_table(matrix.sites, measured, site)
     # The table keeps its width on a narrow terminal, where Rich would otherwise cut off digits.
     Console(width=_UNLIMITED_COLUMNS).print(table)

@@ -54,7 +54,7 @@ def report(*arguments: str) -> dict[str, object]:
     ("options", "message"),
     [
         (("--depth", "3"), "--depth cannot be used without --simulate"),
-        (("--num", "3"), "--num cannot be used without --simulate"),
+        (("--num", "3"), "--count cannot be used without --simulate"),
         (("--simulate", "--coverage"), "--coverage cannot be used with --simulate"),
         (("--simulate", "--continue"), "--continue cannot be used with --simulate"),
         (("--simulate", "--no-vacuity"), "--no-vacuity cannot be used with --simulate"),

@@ -48,6 +48,10 @@ def vscode(folder: Path | None, java: Path | None) -> None:
         launcher.chmod(0o755)
     click.echo(f"Wrote {launcher}. Add this to the settings of VS Code:\n")
     click.echo(f'    "tlaplus.java.home": {json.dumps(str(home), ensure_ascii=False)}\n')
+    click.get_current_context().meta["report"] = {
+        "files": [str(launcher)],
+        "settings": {"tlaplus.java.home": str(home)},
+    }
     others = "The debugger, the REPL, the formatter and the PDF export"
     click.echo(f"{others} run with {real}." if real else f"{others} need Java, which was not found.")
 

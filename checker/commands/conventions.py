@@ -1,0 +1,169 @@
+"""Gives every command the same manners: help in sections, suggestions, `--spec` and `--json`.
+
+Commands are declared as plain click commands, and `cli.py` passes each through `uniform`. A command that declares no
+`--json` gets one, which writes its exit code and the dictionary that it leaves in `ctx.meta["report"]`.
+"""
+
+from __future__ import annotations
+
+import io
+import os
+import sys
+from collections.abc import Iterator
+from contextlib import redirect_stdout
+from pathlib import Path
+from typing import Any
+
+import click
+
+from ...model.diagnostics import InputError, InternalError, MemoryExhausted, SpecError, did_you_mean
+from ..engine.interrupts import exit_code_of, keeping_interrupts
+from .output import HAS_PRINTED, STANDARD_OUTPUT, require_distinct, require_report, write_json
+
+WITHOUT_REPORT = ("repl", "explore", "cluster", "node", "lock", "merge", "scenarios", "watch")
+"""The commands without `--json`. They are interactive, keep running, or write lines of JSON."""
+SECTIONS = {
+    "The model": "spec config library mapping constant invariant property no-deadlock retranslate cinit",
+    "Random behaviours": "simulate count depth show",
+    "Limits": "max-states max-depth max-steps max-length max-size max-integer stop-after hint-seconds",
+    "Resources": "workers memory spill distributed queue-megabytes fingerprint checkpoint checkpoint-minutes resume",
+    "Diagnosis": "continue counterexamples difftrace watch why coverage no-vacuity",
+    "Output": "out json junit github html processes messages itf dump coverage-out emit-cpp smtlib write",
+    "TLS": "certificate key authority",
+}
+"""The sections of a long list of options. The options that are in none come first."""
+MAX_UNSORTED = 12
+_JSON: dict[str, Any] = {"metavar": "FILE|-", "help": "Write the result as JSON to FILE. With `-`, print only that."}
+
+json_option = click.option("--json", "json_file", **_JSON)
+"""Adds `--json` to a command that writes the file itself."""
+
+
+def as_spec_error(error: Exception) -> SpecError:
+    """Describe any failure of a command as an error with a message and an exit code."""
+    if isinstance(error, SpecError):
+        return error
+    if isinstance(error, MemoryError):
+        return MemoryExhausted()
+    if isinstance(error, click.FileError):
+        return InputError(f"cannot open {error.ui_filename}: {error.message}")
+    if isinstance(error, OSError):
+        name = "" if error.filename is None else f"{os.fsdecode(error.filename)}: "
+        return InputError(f"{name}{error.strerror or error}")
+    return InternalError(error)
+
+
+def uniform(command: click.Command) -> click.Command:
+    """Return a copy of a command or group that follows the conventions."""
+    names = ("name", "context_settings", "callback", "help", "epilog", "short_help")
+    settings = {name: getattr(command, name) for name in names}
+    if isinstance(command, click.Group):
+        commands = {name: uniform(one) for name, one in command.commands.items()}
+        return Group(commands=commands, params=command.params, **settings)
+    return Command(params=list(command.params), **settings)
+
+
+class Group(click.Group):
+    """A group that suggests a command for a mistyped name."""
+
+    def resolve_command(
+        self, ctx: click.Context, args: list[str]
+    ) -> tuple[str | None, click.Command | None, list[str]]:
+        name, known = args[0], self.list_commands(ctx)
+        if name not in known and not name.startswith("-") and not ctx.resilient_parsing:
+            is_model = name.endswith(".tla") and "check" in known
+            hint = f"did you mean `comitia check {name}`?" if is_model else did_you_mean(name, known)
+            ctx.fail(f"No such command {name!r}{f'; {hint}' if hint else '.'}")
+        return super().resolve_command(ctx, args)
+
+
+class Command(click.Command):
+    """A command that follows the conventions."""
+
+    def __init__(self, **settings: Any) -> None:
+        super().__init__(**settings)
+        declared = {name for one in self.params for name in one.opts}
+        self._adds_spec = "--library" in declared and not declared.isdisjoint({"target", "targets"})
+        self._adds_json = "--json" not in declared and self.name not in WITHOUT_REPORT
+        if self._adds_spec:
+            text = "The same as the argument TARGET."
+            self.params.insert(0, click.Option(["--spec"], metavar="TARGET", expose_value=False, help=text))
+        if self._adds_json:
+            self.params.append(click.Option(["--json", "json_file"], **_JSON))
+
+    def parse_args(self, ctx: click.Context, args: list[str]) -> list[str]:
+        targets: list[str] = []
+        for name, value in self._option_values(ctx, args):
+            if name == "--spec" and self._adds_spec:
+                targets.append(value)
+        return super().parse_args(ctx, [*targets, *args])
+
+    def _option_values(self, ctx: click.Context, args: list[str]) -> Iterator[tuple[str, str]]:
+        """Yield each option that takes a value, with the value. Unlike click, do not take the next option for it."""
+        options = (one for one in self.params if isinstance(one, click.Option) and not one.is_flag)
+        valued, rest = {name: one for one in options for name in one.opts}, iter(args)
+        while (argument := next(rest, "--")) != "--" and not ctx.resilient_parsing:
+            name, equals, value = argument.partition("=")
+            if name not in valued:
+                continue
+            if not equals and (value := next(rest, "--")).startswith("--"):
+                wanted = (valued[name].metavar or "").replace("|-", ", or `-` for standard output")
+                ctx.fail(f"Option {name!r} requires an argument{wanted and ': '}{wanted}.")
+            yield name, value
+
+    def format_options(self, ctx: click.Context, formatter: click.HelpFormatter) -> None:
+        options = [one for one in self.get_params(ctx) if isinstance(one, click.Option)]
+        titles = {f"--{name}": title for title, names in SECTIONS.items() for name in names.split()}
+        sections: dict[str, list[tuple[str, str]]] = {title: [] for title in ("Options", *SECTIONS)}
+        for option in options:
+            if record := option.get_help_record(ctx):
+                title = titles.get(option.opts[0]) if len(options) > MAX_UNSORTED else None
+                sections[title or "Options"].append(record)
+        for title, records in sections.items():
+            if records:
+                with formatter.section(title):
+                    formatter.write_dl(records)
+
+    def invoke(self, ctx: click.Context) -> None:
+        destination = ctx.params.pop("json_file") if self._adds_json else None
+        if destination is not None:
+            self._require_free(ctx, destination)
+        elif STANDARD_OUTPUT not in (ctx.params.get("json_file"), ctx.params.get("json")):
+            super().invoke(ctx)
+            return
+        HAS_PRINTED.set(False)
+        stream = io.TextIOWrapper(io.BytesIO(), "utf-8", "replace") if destination == STANDARD_OUTPUT else sys.stdout
+        ending: dict[str, object] | None = None
+        try:
+            with redirect_stdout(stream), keeping_interrupts():
+                super().invoke(ctx)
+            ending = {"exit_code": 0}
+        except (Exception, KeyboardInterrupt) as error:
+            ending = _ending(error)
+            raise
+        finally:
+            # A command with its own `--json -` may fail before it has printed its report.
+            if ending is not None and (destination is not None or ("error" in ending and not HAS_PRINTED.get())):
+                report = {"exit_code": ending["exit_code"], **ctx.meta.get("report", {}), **ending}
+                write_json(destination or STANDARD_OUTPUT, report)
+
+    def _require_free(self, ctx: click.Context, destination: str) -> None:
+        """Check that the report would replace neither a file of the user nor another output of the command."""
+        require_report(destination, [], None, has_any_name=True)
+        for name, value in ctx.params.items():
+            if isinstance(value, Path) or name in ("out", "html_file"):
+                require_distinct([destination, value])
+
+
+def _ending(error: Exception | KeyboardInterrupt) -> dict[str, object] | None:
+    """Describe how a command ended. Return None for wrong use of the command line, which gives no report."""
+    from ..report.json_report import error_object
+
+    if isinstance(error, click.UsageError):
+        return None
+    if isinstance(error, KeyboardInterrupt):
+        return {"exit_code": exit_code_of(error)}
+    if isinstance(error, click.exceptions.Exit):
+        return {"exit_code": error.exit_code}
+    failure = as_spec_error(error)
+    return {"exit_code": failure.exit_code, "verdict": "error", "error": error_object(failure)}

@@ -1,0 +1,36 @@
+"""`comitia parse`: reports the errors and warnings of modules."""
+
+from __future__ import annotations
+
+from pathlib import Path
+
+import click
+
+from ...model.diagnostics import SpecError
+from ...model.modules.loader import load_module
+from ..report.json_report import error_object
+from .target_options import library_option
+
+
+@click.command(short_help="Report the syntax and semantic errors of modules.")
+@click.argument("files", nargs=-1, required=True, type=click.Path(path_type=Path))
+@library_option
+@click.pass_context
+def parse(ctx: click.Context, files: tuple[Path, ...], library: tuple[Path, ...]) -> None:
+    """Parse and resolve each of FILES, without a configuration and without checking."""
+    code, results = 0, list[dict[str, object]]()
+    ctx.meta["report"] = {"files": results}
+    for file in files:
+        try:
+            module = load_module(file, library)
+        except SpecError as error:
+            click.echo(str(error), err=True)
+            code = code or error.exit_code
+            results.append({"file": str(file), "module": None, "error": error_object(error), "warnings": []})
+            continue
+        warnings = list(module.warnings)
+        for warning in warnings:
+            click.echo(f"warning: {warning}", err=True)
+        click.echo(f"{file}: module {module.name} is well formed")
+        results.append({"file": str(file), "module": module.name, "error": None, "warnings": warnings})
+    ctx.exit(code)
