@@ -21,8 +21,9 @@ from ...model.files import is_folder
 from ..engine.interrupts import POLL_SECONDS, STOP_REQUESTS
 from ..page.options import DiagramOptions
 from .follow import follow
+from .logs.folders import runs
 from .logs.live import live_run
-from .logs.runs import read_run, runs
+from .logs.runs import read_run
 from .logs.table import Log
 from .mapping import Mapping, mapping_beside, read_mapping
 from .mutation import mutation_score

@@ -35,6 +35,7 @@ PLACEHOLDER = re.compile(r"\$(node\b|\w+(?:\.\w+)*)")
 """Matches `$node`, or a field of the event, in an observed path such as `store[$key]`."""
 UNMISTAKABLE_KEYS = ("invariants", "properties", "unobserved", "node_is", "constants_from")
 """Top-level keys that are unlikely to be meant as an entry of a table."""
+FREE_TABLES = ("values", "log.defaults")
 
 
 class MappingError(TraceError):
@@ -160,6 +161,11 @@ class Mapping:
         return self.legacy if self.legacy is not None and self.legacy.observed == frozenset(observed or ()) else None
 
     @property
+    def collected(self) -> MappingType[str, list[str]]:
+        """Return the constants that are collected from the log, with their fields."""
+        return {} if self.log is None else self.log.collect
+
+    @property
     def begins_anywhere(self) -> bool:
         """Return True if a trace may begin in the middle of a run."""
         return self.init == OBSERVED
@@ -238,6 +244,10 @@ class _Reader:
             raise self._error("specification", "both a specification and init or next are given", "one of the two")
         values_of = self._table(data, "values_of")
         self.log = read_log(self._table(data, "log"), self._error) if "log" in data else None
+        for name, value in self._table(data, "constants").items():
+            is_set = isinstance(value, dict) and isinstance(value.get("#set"), list)
+            if self.log is not None and name in self.log.collect and not is_set:
+                raise self._error(name, f"`{name}` is collected from the log, but is no set", '{ "#set" = […] }')
         return Mapping(
             source=self.source,
             init=self._text(data.get("init", "Init"), "init"),
@@ -275,10 +285,10 @@ class _Reader:
         log, values_of = self._table(data, "log"), self._table(data, "values_of")
         tables = {name: data.get(name) for name in ("values", "history")}
         tables |= {f"values_of.{name}": table for name, table in values_of.items()}
-        tables |= {f"log.{name}": log.get(name) for name in ("patterns", "only", "observe", "before")}
+        tables |= {f"log.{name}": log.get(name) for name in ("patterns", "only", "observe", "before", "defaults")}
         for name, table in tables.items():
             for key, value in table.items() if isinstance(table, dict) else ():
-                is_of_log = key in ("ignore", "sending") and isinstance(value, list) and name.startswith("values")
+                is_of_log = key in ("ignore", "sending") and isinstance(value, list) and name.startswith(FREE_TABLES)
                 is_setting = is_of_log or key in UNMISTAKABLE_KEYS
                 if is_setting and re.search(rf"^[ \t]*{key}[ \t]*=", self.source.text, re.MULTILINE):
                     where = "under [log]" if is_of_log else "before the first table"

@@ -15,6 +15,7 @@ from typing import Any, NoReturn
 
 from ...model.diagnostics import TraceError, did_you_mean
 from ...model.source import Source, Span
+from .account import Account
 from .logs.files import Recording, cut_line, read_recording
 from .logs.ignored import NO_EVENT, line_place
 from .logs.json_lines import JsonLines, check_characters
@@ -130,6 +131,11 @@ class Trace:
     """True if the events are all the states of a behaviour from its start, so that no step is silent."""
     loop: range | None = None
     """For an infinite behaviour, the indices of the events that repeat for ever. The trace ends after a full round."""
+    account: Account = field(default_factory=Account, repr=False)
+    """The files, lines, nodes, fields and times read so far."""
+    has_log_per_node: bool = False
+    settled: int | None = None
+    """For a batch: so many first events of the run precede every event of later batches. None means all so far."""
 
     def place(self, path: Path = (), *, key: bool = False) -> Span:
         """Return the location of the JSON element at `path` in the header, or of its key if `key` is true.
@@ -182,7 +188,7 @@ class TraceReader:
         self._end: int | None = None
         """The number of events that the end marker states."""
         self._ignored = 0
-        self._warnings: list[str] = []
+        self._account = Account()
         self._first_error: TraceError | None = None
 
     @property
@@ -198,7 +204,7 @@ class TraceReader:
         """
         source = recording.source
         parser, events = _Parser(source), []
-        self._warnings += recording.warnings
+        self._account.add_damage(recording.warnings)
         lines = JsonLines(recording, TRACE_KEY.search, self._skip, is_log=False)
         for number, data in lines:
             recording.check_encoding(number)
@@ -213,12 +219,18 @@ class TraceReader:
                 events.append(self._in_order(parser.event(number, data)))
         self._first_error = self._first_error or lines.first_error
         if lines.is_cut:
-            self._warnings.append(cut_line(recording))
+            self._account.add_damage([cut_line(recording)])
         if self._header is None:
             return None
         names = {NO_EVENT: self._ignored} if self._ignored else {}
-        warnings = tuple(self._warnings)
-        return Trace(self._header_source, self._header, events, self._ignored, warnings, ignored_names=names)
+        account = self._account
+        account.use("files", source.name)
+        account.use("lines", "(events)", self._events)
+        account.exclude("lines", NO_EVENT, self._ignored)  # `seq` shows that they are no events
+        for node in filter(None, dict.fromkeys([event.node for event in events])):
+            account.use("nodes", node)
+        source, header = self._header_source, self._header
+        return Trace(source, header, events, self._ignored, account.warnings, ignored_names=names, account=account)
 
     def finish(self) -> None:
         """Raise TraceError unless the lines read make up a whole trace."""
@@ -241,7 +253,7 @@ class TraceReader:
     def _skip(self, number: int, text: str) -> None:
         self._ignored += 1
         if EVENT_PART.search(text):
-            self._warnings.append(f"line {number} looks like a part of an event, but was ignored")
+            self._account.add_damage([f"line {number} looks like a part of an event, but was ignored"])
 
     def _in_order(self, event: Event) -> Event:
         """Raise TraceError unless `event` has the next sequence number. A gap would leave part of the run unchecked."""

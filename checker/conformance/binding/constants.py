@@ -49,14 +49,14 @@ def constants_of(module: ResolvedModule, mapping: Mapping, trace: Trace) -> Cons
     """Collect a value for every constant of the module. Raises TraceError or MappingError."""
     header = trace.header
     for name in header.constants:
-        if name not in module.constants:
+        if name not in module.constants and name not in mapping.collected:
             raise TraceError(
                 f"module {module.name} has no constant `{name}`",
                 trace.place(("constants", name), key=True),
                 expected=", ".join(module.constants) or "none",
                 hint=did_you_mean(name, module.constants),
             )
-    for name in (*mapping.constants, *(mapping.legacy.constants if mapping.legacy else ())):
+    for name in (*mapping.constants, *mapping.collected, *(mapping.legacy.constants if mapping.legacy else ())):
         if name not in module.constants:
             raise MappingError(
                 f"module {module.name} has no constant `{name}`",

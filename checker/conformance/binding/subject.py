@@ -254,7 +254,7 @@ class Subject(OpenModel):
 
     def _check_fixed(self, name: str, value: Value, place: Span) -> None:
         """Raise TraceError if the trace and the mapping give different values to the constant `name`."""
-        if name not in self.mapping.constants:
+        if name not in self.mapping.constants or name in self.mapping.collected:
             return
         fixed_place = self.mapping.place(name)
         assert fixed_place is not None

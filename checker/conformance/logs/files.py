@@ -1,23 +1,31 @@
-"""Reads the text of a trace or log file, coping with gzip, truncation and the zero bytes that a crash leaves."""
+"""Reads the text of a trace or log file, coping with compression, truncation and the zero bytes that a crash leaves."""
 
 from __future__ import annotations
 
+import io
 import re
 import sys
 import zlib
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
+from contextlib import ExitStack
 from dataclasses import dataclass, field
 from functools import cached_property
+from importlib import import_module
 from pathlib import Path
+from typing import Any
 
 from ....model.diagnostics import InputError, TraceError
-from ....model.files import decode, read_data
+from ....model.files import decode
 from ....model.source import Source, Span
 
 STANDARD_INPUT = "-"
-GZIP = b"\x1f\x8b"
+COMPRESSION = re.compile(rb"(?P<gzip>\x1f\x8b)|(?P<bz2>BZh[1-9][1\x17])|(?P<lzma>\xfd7zXZ)")
+"""Matches the start of a compressed file. The group's name is the module that reads it."""
+WIDE_TEXT = re.compile(rb"\xff\xfe|\xfe\xff|.{0,3}\0", re.DOTALL)
+"""Matches the start of UTF-16 and UTF-32, which cannot be split into lines before they are decoded."""
 MAX_UNPACKED = 2**30
-"""Maximum decompressed size of a gzip file, in bytes."""
+"""Maximum number of bytes that are held in memory as one piece."""
+BLOCK_BYTES = 1 << 18
 ZEROS = re.compile("\0+")
 DECORATION = re.compile("\x1b\\[[0-9;:?]*[A-Za-z]|\x1b\\(B")
 """Matches a terminal's colour or cursor code."""
@@ -46,6 +54,11 @@ class Recording:
     source: Source
     warnings: list[str] = field(default_factory=list)
 
+    @property
+    def skipped(self) -> int:
+        """Return the number of lines of the file before this text."""
+        return self.source.skipped if isinstance(self.source, Chunk) else 0
+
     @cached_property
     def last_line(self) -> int | None:
         """Return the number of the last line if it has no newline and so may be truncated, else None."""
@@ -54,9 +67,10 @@ class Recording:
 
     def lines(self) -> Iterator[tuple[int, str]]:
         """Yield (line number, text) for each line that is not blank, without colour codes and byte order marks."""
-        first = self.source.skipped + 1 if isinstance(self.source, Chunk) else 1
-        for number, text in enumerate(self.source.lines, first):
-            text = uncoloured(text).lstrip(BYTE_ORDER_MARK)
+        is_decorated = "\x1b" in self.source.text or BYTE_ORDER_MARK in self.source.text
+        for number, text in enumerate(self.source.lines, self.skipped + 1):
+            if is_decorated:
+                text = uncoloured(text).lstrip(BYTE_ORDER_MARK)
             if text and not text.isspace():
                 yield number, text
 
@@ -84,24 +98,45 @@ def cut_line(recording: Recording) -> str:
 
 
 def read_recording(path: Path) -> Recording:
-    """Read the file at `path`, decompressing it if it is gzipped. `-` means standard input.
+    """Read a whole file, which may be compressed. `-` means standard input. Raises InputError."""
+    (recording,) = recordings(path, lambda _: True)
+    return recording
 
-    Raises InputError if the file cannot be read.
-    """
-    is_standard_input = str(path) == STANDARD_INPUT
-    data = sys.stdin.buffer.read() if is_standard_input else read_data(path)
-    name = "<stdin>" if is_standard_input else str(path)
+
+def recordings(path: Path, is_document: Callable[[bytes], object] = lambda _: False) -> Iterator[Recording]:
+    """Yield a file in pieces of whole lines, or in one piece if `is_document` accepts its start. Raises InputError."""
+    name, origin = ("<stdin>", None) if str(path) == STANDARD_INPUT else (str(path), path)
     warnings: list[str] = []
-    if data.startswith(GZIP):
-        data, is_whole = _unpacked(data, name)
-        if not is_whole:
-            warnings.append("the compressed file is truncated: its end is missing")
-    return recording_of(decode(data, name, None if is_standard_input else path), warnings)
+    held, skipped, is_whole = bytearray(), 0, None
+    for block in _blocks(origin, name, warnings):
+        if len(held) >= BLOCK_BYTES:
+            if is_whole is None:
+                is_whole = bool(WIDE_TEXT.match(held) or is_document(bytes(held)))
+            if not is_whole and (end := end_of_lines(block)):
+                recording = piece(bytes(held) + block[:end], name, origin, skipped, [])
+                held, block, skipped = bytearray(), block[end:], skipped + len(recording.source.lines) - 1
+                yield recording
+        held += block
+        if len(held) > MAX_UNPACKED:
+            raise InputError(f"{name} is too large", expected=f"at most {MAX_UNPACKED:,} bytes in one piece")
+    yield piece(bytes(held), name, origin, skipped, warnings)
+
+
+def end_of_lines(data: bytes) -> int:
+    """Return the offset after the last line end. A final carriage return may be only half of one."""
+    return max(data.rfind(b"\n"), data.rfind(b"\r", 0, -1)) + 1
+
+
+def piece(data: bytes, name: str, path: Path | None, skipped: int, warnings: list[str]) -> Recording:
+    """Decode the bytes that follow line `skipped` of a file."""
+    if skipped and WIDE_TEXT.match(data):
+        data = b"    " + data  # only the start of a file decides its encoding
+    return recording_of(decode(data, name, path), warnings, skipped)
 
 
 def recording_of(source: Source, warnings: list[str], skipped: int = 0) -> Recording:
     """Wrap decoded text, which starts after line `skipped` of its file. Zero bytes become spaces, with a warning."""
-    zeros = ZEROS.search(source.text)
+    zeros = ZEROS.search(source.text) if "\0" in source.text else None
     if zeros is not None:
         # After a power loss, blocks that were allocated but not yet written read as zeros.
         count, line = source.text.count("\0"), source.place(zeros.start()).line + skipped
@@ -110,20 +145,23 @@ def recording_of(source: Source, warnings: list[str], skipped: int = 0) -> Recor
     return Recording(Chunk(source, skipped) if skipped else source, warnings)
 
 
-def _unpacked(data: bytes, name: str) -> tuple[bytes, bool]:
-    """Decompress gzip data. Return the content, and False if the stream is truncated."""
-    parts: list[bytes] = []
-    left = MAX_UNPACKED
-    while data:
-        unpacker = zlib.decompressobj(wbits=31)
-        try:
-            parts.append(unpacker.decompress(data, left + 1))
-        except zlib.error as error:
-            raise InputError(f"cannot read {name}: the gzip file is damaged", hint=str(error)) from error
-        left -= len(parts[-1])
-        if left < 0:
-            raise InputError(f"{name} is too large", expected=f"at most {MAX_UNPACKED:,} bytes unpacked")
-        if not unpacker.eof:
-            return b"".join(parts), False
-        data = unpacker.unused_data.lstrip(b"\0")
-    return b"".join(parts), True
+def _blocks(path: Path | None, name: str, warnings: list[str]) -> Iterator[bytes]:
+    """Yield the decompressed bytes of a file, or of standard input. Add a warning if their end is missing."""
+    method, errors = None, (OSError, zlib.error)
+    try:
+        with ExitStack() as stack:
+            file: Any = sys.stdin.buffer if path is None else stack.enter_context(path.open("rb"))
+            file = io.BufferedReader(file)  # its `peek` waits for enough bytes, even from a pipe
+            stack.callback(file.detach)
+            if (start := COMPRESSION.match(file.peek())) and (method := start.lastgroup):
+                module = import_module(method)
+                errors = (*errors, getattr(module, "LZMAError", OSError))
+                file = stack.enter_context(module.open(file))
+            while block := file.read1(BLOCK_BYTES // 4):
+                yield block
+    except EOFError:
+        warnings.append("the compressed file is truncated: its end is missing")
+    except errors as error:
+        reason = getattr(error, "strerror", None)
+        message = f"cannot read {name}: {reason or f'the {method} file is damaged'}"
+        raise InputError(message, hint=None if reason else str(error)) from error

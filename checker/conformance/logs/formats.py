@@ -2,11 +2,8 @@
 
 from __future__ import annotations
 
-import json
-import math
 import re
-from collections.abc import Iterator
-from datetime import UTC, datetime, time
+from collections.abc import Iterator, Sequence, ValuesView
 from typing import Any
 
 from ....model.diagnostics import TraceError
@@ -20,12 +17,7 @@ PAIR = re.compile(r'([^\s="]+)=("(?:[^"\\]|\\.)*"|\S*)')
 QUOTED = re.compile(r'"(?:[^"\\]|\\.)*"')
 NUMBER = re.compile(r"-?(0|[1-9][0-9]*)(\.[0-9]+)?")
 WORDS: dict[str, bool | None] = {"true": True, "false": False, "null": None}
-UNITS = ((1e17, 1), (1e14, 1_000), (1e11, 1_000_000))
-"""Table for guessing the unit of a numeric timestamp: (least timestamp in that unit, nanoseconds per unit).
-
-Timestamps below 1e11 are in seconds. Larger ones cannot be, because they would lie centuries in the future.
-"""
-SECOND = 1_000_000_000
+EACH = "*"
 ABSENT = object()
 """A default for `field_at` that distinguishes a missing field from `null`."""
 
@@ -87,6 +79,8 @@ def joined_logfmt(
     Such a place is inside an unquoted word: before one of `keys`, as in `msg=hitag=trace`, or after a value that is
     `wanted` for its key, as in `tag=tracemsg=hi`. Longer keys such as `last_event`, and queries of URLs, do not count.
     """
+    if not wanted and all(text.count(f"{key}=") == f" {text}".count(f" {key}=") for key in keys) and '"' not in text:
+        return
     for pair in PAIR.finditer(text):
         key, value = pair.groups()
         cuts = [pair.end(1) - len(one) for one in keys if key.endswith(one) and key[: -len(one)][-1:].isalnum()]
@@ -132,6 +126,8 @@ def field_at(fields: dict[str, Any], name: str, default: Any = None) -> Any:
     """Look up a field, or a nested field such as `event.name`. Return `default` if it is missing."""
     if name in fields:
         return fields[name]
+    if "." not in name:
+        return default
     value: Any = fields
     for key in name.split("."):
         if isinstance(value, list) and key.isdecimal() and int(key) < len(value):
@@ -143,29 +139,19 @@ def field_at(fields: dict[str, Any], name: str, default: Any = None) -> Any:
     return value
 
 
-def nanoseconds(value: Any) -> int:
-    """Convert a timestamp (a number, an ISO 8601 date and time, or a time of day) to nanoseconds.
+def values_at(data: Any, keys: Sequence[str]) -> list[Any]:
+    """Return the values that the keys of a nested field lead to. The key `*` stands for each element."""
+    found = [data]
+    for key in keys:
+        if key == EACH:
+            groups = (one.get("#set", one.values()) if type(one) is dict else one for one in found)
+            found = [one for group in groups if isinstance(group, list | ValuesView) for one in group]
+        else:
+            found = [value for one in found if type(one) in (dict, list) and (value := _child(one, key)) is not None]
+    return found
 
-    Raises TraceError without a location if the value is not a time.
-    """
-    if isinstance(value, str) and NUMBER.fullmatch(value):
-        value = float(value) if "." in value else int(value)
-    if type(value) is int or (isinstance(value, float) and math.isfinite(value * SECOND)):
-        unit = next((unit for least, unit in UNITS if abs(value) >= least), SECOND)
-        return value * unit if isinstance(value, int) else round(value * unit)
-    if isinstance(value, str):
-        text = value.strip().replace("/", "-").replace(",", ".")
-        try:
-            moment = datetime.fromisoformat(text)
-        except ValueError:
-            try:
-                moment = datetime.combine(datetime(1970, 1, 1), time.fromisoformat(text))
-            except ValueError:
-                moment = None
-        if moment is not None:
-            since = (moment if moment.tzinfo else moment.replace(tzinfo=UTC)) - datetime(1970, 1, 1, tzinfo=UTC)
-            return ((since.days * 86_400 + since.seconds) * 1_000_000 + since.microseconds) * 1_000
-    raise TraceError(
-        f"{json.dumps(value, ensure_ascii=False)} is not a time",
-        expected="a number of seconds, or a time such as 2026-05-01T12:00:00.123Z",
-    )
+
+def _child(data: dict[str, Any] | list[Any], key: str) -> Any:
+    if isinstance(data, dict):
+        return data.get(key)
+    return data[int(key)] if key.isdecimal() and int(key) < len(data) else None

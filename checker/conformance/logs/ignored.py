@@ -11,6 +11,7 @@ from functools import lru_cache
 
 from ....model.diagnostics import TraceError
 from ....model.source import Source, Span
+from ..account import Account
 from .table import Log
 
 NO_EVENT = "(no event name)"
@@ -54,6 +55,10 @@ class IgnoredLines:
         self._listed = re.compile("|".join(map(translate, log.ignore))) if log.ignore else None
         self._suspects: dict[str, tuple[int, str]] = {}
         """Maps each event or action to the number of ignored lines that resemble it, and a description of the first."""
+        self._first: dict[str, str] = {}
+        """The location of the first line of each name, if the mapping has no `ignore`."""
+        self._resembled: dict[str, str] = {}
+        """Name → an event or action that one of its lines resembles."""
         self._second_event: str | None = None
         """The location of the first line that seems to hold two events."""
         self._lookalike = lru_cache(MAX_NAMES)(self._find_lookalike)
@@ -75,9 +80,10 @@ class IgnoredLines:
     def add_event(self, name: str, source: Source, number: int) -> None:
         """Count a line whose event is not mapped. Raises TraceError if the mapping's `ignore` list excludes it."""
         label = name if len(name) <= MAX_NAME_LENGTH else f"{name[: MAX_NAME_LENGTH - 1]}…"
-        self.counts[label if label in self.counts or len(self.counts) < MAX_NAMES else OTHERS] += 1
+        key = label if label in self.counts or len(self.counts) < MAX_NAMES else OTHERS
+        self.counts[key] += 1
         if not self._is_listed(name, f"the event `{label}` is neither mapped nor ignored", source, number):
-            self._suspect(self._lookalike(name), f"`{label}` in {source.name}:{number}")
+            self._suspect(key, self._lookalike(name), f"`{label}` in {source.name}:{number}")
 
     def add_line(self, text: str, source: Source, number: int) -> None:
         """Count a line that has no event name. Raises TraceError if the mapping's `ignore` list excludes it."""
@@ -86,7 +92,7 @@ class IgnoredLines:
             event = self.mentioned(text)
             is_torn = self.log.format == "json" and text.lstrip().startswith('{"') and not text.rstrip().endswith("}")
             resembled = f"the event `{event}`" if event else "a truncated event" if is_torn else None
-            self._suspect(resembled, f"{source.name}:{number}")
+            self._suspect(NO_EVENT, resembled, f"{source.name}:{number}")
 
     def _is_listed(self, text: str, message: str, source: Source, number: int) -> bool:
         if self.log.ignore is None:
@@ -104,16 +110,25 @@ class IgnoredLines:
             return f"the event `{event}`"
         return f"the action `{self._actions[squeezed]}`" if squeezed in self._actions else None
 
-    def _suspect(self, resembled: str | None, where: str) -> None:
+    def _suspect(self, key: str, resembled: str | None, where: str) -> None:
+        self._first.setdefault(key, where)
         if resembled is not None:
+            self._resembled.setdefault(key, resembled)
             count, first = self._suspects.get(resembled, (0, where))
             self._suspects[resembled] = (count + 1, first)
 
-    def warnings(self) -> list[str]:
-        """Return a warning for each event or action that an ignored line resembles, and for joined lines."""
-        joined = f"a line seems to hold two events ({self._second_event}), and only one was read"
-        return [joined] * bool(self._second_event) + [
-            f"{'1 ignored line looks' if count == 1 else f'{count} ignored lines look'} like {resembled}"
-            f" ({first}); map it, or list it in `ignore` under [log]"
-            for resembled, (count, first) in self._suspects.items()
-        ]
+    def enter(self, account: Account) -> None:
+        """Enter the lines in the account. Resemblance to an event only decides whether they also get a warning."""
+        if self._second_event:
+            account.add_damage([f"a line seems to hold two events ({self._second_event}), and only one was read"])
+        advice = "map it, or list it in `ignore` under [log]"
+        plain = next((where for key, where in self._first.items() if key not in self._resembled), None)
+        for key, count in self.counts.items():
+            if key not in self._first:
+                account.exclude("lines", key, count)
+            elif resembled := self._resembled.get(key):
+                alike, first = self._suspects[resembled]
+                words = "1 ignored line looks" if alike == 1 else f"{alike} ignored lines look"
+                account.expect("lines", key, f"{words} like {resembled} ({first}); {advice}", count)
+            else:
+                account.expect("lines", key, f"a line is no event ({plain}); {advice}", count, is_quiet=True)

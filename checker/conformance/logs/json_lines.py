@@ -41,7 +41,15 @@ class JsonLines:
 
     def __iter__(self) -> Iterator[tuple[int, dict[str, Any]]]:
         """Yield (line number, object) pairs. Raises TraceError if a line holds a damaged event."""
+        decode = (LOG_DECODER if self.is_log else _TRACE_DECODER).raw_decode
         for number, text in self.recording.lines():
+            try:
+                data, end = decode(text)
+            except (ValueError, DuplicateKey, RecursionError):
+                data, end = None, 0  # `_read` finds the object or the cause
+            if end == len(text) and type(data) is dict:
+                yield number, data
+                continue
             try:
                 data = self._read(number, text)
             except TraceError as error:
@@ -109,9 +117,11 @@ def check_characters(source: Source, line: int) -> None:
 
 def read_number(text: str) -> int | float:
     """Parse a number with a decimal point or an exponent. As in JSON Schema, `1.0` is an integer."""
+    if (rounded := float(text)) % 1 > 0:
+        return rounded
     number = Decimal(text)
     is_integer = number.adjusted() < PYTHON_DIGITS and number == number.to_integral_value()
-    return int(number) if is_integer else float(text)
+    return int(number) if is_integer else rounded
 
 
 class DuplicateKey(Exception):

@@ -13,19 +13,18 @@ from pathlib import Path
 from typing import cast
 
 from ....model.diagnostics import InputError
-from ....model.files import decode
 from ..mapping import Mapping
 from ..trace import Trace, TraceReader
-from .files import GZIP, STANDARD_INPUT, Recording, recording_of
+from .files import COMPRESSION, STANDARD_INPUT, Recording, end_of_lines, piece
+from .reader import LogReader
 from .rotation import has_skipped_file
-from .runs import LogReader
 
 POLL_SECONDS = 0.2
 """Seconds to wait before polling a file that has not grown."""
 CHUNK_BYTES = 1 << 20
 """Number of bytes per read. A line may span several reads."""
-UNSUPPORTED_STARTS = (GZIP, b"\xff\xfe", b"\xfe\xff")
-"""The first bytes of gzip and UTF-16, which cannot be split into lines before they are decoded."""
+UNSUPPORTED_STARTS = (b"\xff\xfe", b"\xfe\xff")
+"""The first bytes of UTF-16, which cannot be split into lines before it is decoded."""
 
 
 def live_run(path: Path, mapping: Mapping | None, spec: str = "", actions: Iterable[str] = ()) -> Iterator[Trace]:
@@ -35,8 +34,8 @@ def live_run(path: Path, mapping: Mapping | None, spec: str = "", actions: Itera
     InputError or TraceError.
     """
     log = None if mapping is None else mapping.log
-    if log is not None and (not log.is_in_line_order or log.sending):
-        expected = 'order = "file" in the mapping, and no `sending`'
+    if log is not None and (not log.is_in_line_order or log.sending or log.collect):
+        expected = 'order = "file" in the mapping, and no `sending` or `collect`'
         raise InputError(f"{path} cannot be validated while it is written", expected=expected)
     if mapping is None or log is None or log.format == "trace":
         traces = TraceReader()
@@ -62,24 +61,24 @@ def _recordings(path: Path, is_complete: Callable[[], bool]) -> Iterator[Recordi
         for chunks in [_piped()] if str(path) == STANDARD_INPUT else _files(path):
             skipped, rest = 0, b""
             for data in chunks:
-                if not skipped and (rest + data).startswith(UNSUPPORTED_STARTS):
+                if not skipped and ((rest + data).startswith(UNSUPPORTED_STARTS) or COMPRESSION.match(rest + data)):
                     raise InputError(f"{path} cannot be validated while it is written", expected="plain UTF-8 text")
                 whole, rest = _split(rest + data, is_idle=not data)
                 if whole:
-                    recording = recording_of(decode(whole, str(path), path), [], skipped)
+                    recording = piece(whole, str(path), path, skipped, [])
                     skipped += recording.source.text.count("\n")
                     yield recording
                 if is_complete() and not rest.strip():
                     return
             if rest:
-                yield recording_of(decode(rest, str(path), path), [], skipped)
+                yield piece(rest, str(path), path, skipped, [])
     except OSError as error:
         raise InputError(f"cannot read {path}: {error.strerror}") from error
 
 
 def _split(data: bytes, *, is_idle: bool) -> tuple[bytes, bytes]:
     """Split `data` after its last whole line. If no more data is available, a whole JSON object needs no line end."""
-    end = max(data.rfind(b"\n"), data.rfind(b"\r", 0, -1)) + 1
+    end = end_of_lines(data)
     if is_idle and data.rstrip().endswith(b"}"):
         with suppress(ValueError, RecursionError):
             json.loads(data[end:])

@@ -4,9 +4,9 @@ from __future__ import annotations
 
 import heapq
 from bisect import bisect_left, bisect_right
-from collections.abc import Hashable, Sequence
+from collections import deque
+from collections.abc import Hashable, Iterable, Iterator, Sequence
 from dataclasses import dataclass
-from itertools import accumulate
 from typing import Any
 
 from ....model.diagnostics import TraceError
@@ -29,8 +29,12 @@ class Line:
     fields: dict[str, Any]
     message: str | None = None
     time: int = 0
-    """Timestamp in nanoseconds, or 0 if the mapping names no time field."""
+    """Timestamp in nanoseconds, or 0 if there is none. Within a chain and a log, it never decreases."""
     clock: dict[str, int] | None = None
+
+    @property
+    def where(self) -> str:
+        return f"{self.source.name}:{self.number}"
 
     @property
     def place(self) -> Span:
@@ -76,8 +80,43 @@ def ordered(
     return _in_one_order(chains, before)
 
 
+def sorted_by_time(lines: Iterable[Line], disorder: int) -> Iterator[Line]:
+    """Sort a log in which no event is more than `disorder` nanoseconds older than one before it."""
+    held: list[tuple[int, int, Line]] = []
+    for index, line in enumerate(lines):
+        heapq.heappush(held, (line.time, index, line))
+        while held and held[0][0] <= line.time - disorder:
+            yield heapq.heappop(held)[2]
+    yield from (line for _, _, line in sorted(held))
+
+
+def after_by_time(lines: Iterable[Line], skew: int) -> Iterator[tuple[Line, tuple[int, ...] | None, int]]:
+    """Order events that are sorted by time, holding only those of the last `skew` nanoseconds.
+
+    Yield each with its predecessors, and with the number of first events that precede it and all later ones.
+    """
+    recent: deque[Line] = deque()
+    last_settled: dict[Hashable, int] = {}
+    previous: dict[Hashable, tuple[int, int]] = {}
+    settled = streak = 0
+    for index, line in enumerate(lines):
+        while recent and recent[0].time < line.time - skew:
+            last_settled[recent.popleft().chain] = settled
+            settled += 1
+        own, implied = previous.get(line.chain, (-1, 0))
+        if own != index - 1:
+            streak = index
+        after = None
+        if streak > settled:
+            needed = [last for chain, last in last_settled.items() if last >= implied and chain != line.chain]
+            after = tuple(sorted(needed if own < 0 else [own, *needed]))
+        previous[line.chain] = index, settled
+        recent.append(line)
+        yield line, after, settled
+
+
 def _chains(files: Sequence[Sequence[Line]]) -> list[list[Line]]:
-    """Group the events into one chain per node or file. Timestamps are adjusted so that they never decrease.
+    """Group the events into one chain per node or file.
 
     If a node's events are spread over several files, they are merged by timestamp.
     """
@@ -87,9 +126,6 @@ def _chains(files: Sequence[Sequence[Line]]) -> list[list[Line]]:
         for line in file:
             of_file.setdefault(line.chain, []).append(line)
         for chain, lines in of_file.items():
-            # If a node's clock was set back, the order in the file takes precedence.
-            for line, latest in zip(lines, accumulate((line.time for line in lines), max), strict=True):
-                line.time = latest
             parts.setdefault(chain, []).append(lines)
     return [list(heapq.merge(*lines, key=lambda line: line.time)) for lines in parts.values()]
 

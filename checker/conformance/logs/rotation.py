@@ -9,27 +9,43 @@ from pathlib import Path
 
 from ....model.diagnostics import TraceError
 
-ROTATED = re.compile(r"(?P<current>.+?)(?:\.(?P<age>\d{1,5})|[.-](?P<date>\d{4}-?\d\d-?\d\d[\dT_-]*))(?:\.gz)?")
+ROTATED = re.compile(r"(?P<current>.+?)(?:\.(?P<age>\d{1,5})|[.-](?P<date>\d{4}-?\d\d-?\d\d[\dT_-]*))")
 """Matches the names that logrotate and Python's logging give to old files. A higher number means an older file."""
+STAMPED = re.compile(r"(.+)-\d{4}-\d\d-\d\dT\d\d-\d\d-\d\d\.\d{3}(\.\w+)")
+"""Matches the names that Go's lumberjack gives to old files, such as `app-2026-05-01T12-00-00.000.log`."""
+COMPRESSED = (".gz", ".bz2", ".xz")
 DIGITS = re.compile(r"(\d+)")
+
+
+def uncompressed(path: Path) -> Path:
+    """Return the name that a file had before it was compressed."""
+    return path.with_suffix("") if path.suffix in COMPRESSED else path
 
 
 def origin_of(path: Path) -> Path | None:
     """Return the log that `path` was rotated out of, judging only by its name. That log may not exist."""
-    match = ROTATED.fullmatch(path.name)
+    if match := STAMPED.fullmatch(uncompressed(path).name):
+        return path.with_name(match[1] + match[2])
+    match = ROTATED.fullmatch(uncompressed(path).name)
     return None if match is None or not match["current"].strip(".") else path.with_name(match["current"])
 
 
 def current_of(path: Path) -> Path | None:
     """Return the log that `path` was rotated out of, or None if it has no such name or that log does not exist."""
     current = origin_of(path)
-    return current if current is not None and current.is_file() else None
+    names = () if current is None else (Path(f"{current}{suffix}") for suffix in ("", *COMPRESSED))
+    return next(filter(os.path.isfile, names), None)
+
+
+def _age(path: Path) -> int | None:
+    match = ROTATED.fullmatch(uncompressed(path).name)
+    return int(match["age"]) if match and match["age"] else None
 
 
 def has_skipped_file(current: Path, read: os.stat_result) -> bool:
     """Test whether another file was rotated out of the log `current` after the file that has the status `read`."""
     older = [path for path in sorted(current.parent.iterdir(), key=_natural) if current_of(path) == current]
-    numbered = [path for path in older if (match := ROTATED.fullmatch(path.name)) and match["age"]]
+    numbered = [path for path in older if _age(path) is not None]
     superseded = [*numbered[1:], *[path for path in older if path not in numbered][:-1]]
     return any(path.exists() and os.path.samestat(path.stat(), read) for path in superseded)
 
@@ -51,11 +67,11 @@ def rotations(paths: Iterable[Path]) -> list[list[Path]]:
 
 
 def _natural(path: Path) -> list[str | int]:
-    return [int(part) if index % 2 else part for index, part in enumerate(DIGITS.split(path.name))]
+    return [int(part) if index % 2 else part for index, part in enumerate(DIGITS.split(str(path)))]
 
 
 def _oldest_first(files: list[Path]) -> list[Path]:
-    ages = [int(match["age"]) for path in files if (match := ROTATED.fullmatch(path.name)) and match["age"]]
+    ages = [age for age in map(_age, files) if age is not None]
     if not ages:
         return files
     first = min(ages[0], 1)

@@ -2,16 +2,21 @@
 
 from __future__ import annotations
 
+import json
 import re
-from collections.abc import Callable
+from collections.abc import Callable, Iterator
 from collections.abc import Mapping as MappingType
 from dataclasses import dataclass, field, fields
+from fnmatch import fnmatchcase
 from typing import Any
 
 from ....model.diagnostics import TraceError, did_you_mean
+from .times import UNITS
 
 FILE = "$file"
 """With `node = "$file"`, the node of an event is the name of its log file, without the extension."""
+FOLDER = "$folder"
+"""With `node = "$folder"`, it is the name of the folder that holds the log."""
 FORMATS = ("json", "logfmt", "text", "trace")
 ORDERS = ("file", "time", "clocks", "nodes")
 RUNS = ("file", "folder")
@@ -63,6 +68,20 @@ class Log:
     """Glob pattern that selects the logs in a folder."""
     ignore: tuple[str, ...] | None = None
     """Glob patterns for the event names, or whole lines without one, to skip. If given, any other line is an error."""
+    ignore_files: tuple[str, ...] = ()
+    """Glob patterns for the files that are not read."""
+    idle_nodes: tuple[str, ...] = ()
+    """Glob patterns for the nodes that need not have events."""
+    time_format: str | None = None
+    """The unit of numeric times, or a format for `strptime`."""
+    wrapper: str | None = None
+    defaults: dict[str, Any] = field(default_factory=dict)
+    """Field → its value in a line that omits it or has `null`."""
+    collect: dict[str, list[str]] = field(default_factory=dict)
+    """Constant → the fields whose values in all events are its elements."""
+
+    def may_be_idle(self, node: str) -> bool:
+        return any(fnmatchcase(node, pattern) for pattern in self.idle_nodes)
 
     @property
     def is_in_line_order(self) -> bool:
@@ -71,7 +90,7 @@ class Log:
 
     @property
     def is_folder(self) -> bool:
-        return self.run == "folder" or (self.run is None and self.node == FILE)
+        return self.run == "folder" or (self.run is None and self.node in (FILE, FOLDER))
 
 
 def read_log(data: dict[str, Any], make_error: ErrorFactory) -> Log:
@@ -83,22 +102,22 @@ def read_log(data: dict[str, Any], make_error: ErrorFactory) -> Log:
             error.hint = did_you_mean(key, known)
             raise error
     made = dict(data)
-    for key, choices in (("format", FORMATS), ("order", ORDERS), ("run", RUNS)):
+    for key, choices in (("format", FORMATS), ("order", ORDERS), ("run", RUNS), ("wrapper", ("docker",))):
         if key in data and data[key] not in choices:
             raise make_error(key, f"`{key}` is malformed", f"one of {', '.join(choices)}")
     names = data.get("event", "event")
     made["event"] = tuple(names) if isinstance(names, list) else (names,)
     if not made["event"] or not all(isinstance(name, str) and name for name in made["event"]):
         raise make_error("event", "`event` is malformed", "a field, or a list of fields")
-    for key in ("sending", "ignore"):
+    for key in ("sending", "ignore", "ignore_files", "idle_nodes"):
         if key in data:
             if not isinstance(data[key], list) or not all(isinstance(name, str) for name in data[key]):
-                raise make_error(key, f"`{key}` is malformed", "a list of events")
+                raise make_error(key, f"`{key}` is malformed", "a list of names")
             made[key] = tuple(data[key])
-    for key in ("node", "time", "clock", "message", "files"):
+    for key in ("node", "time", "clock", "message", "files", "time_format"):
         if key in data and (not isinstance(data[key], str) or not data[key]):
             raise make_error(key, f"`{key}` is malformed", "a string")
-    for key in ("patterns", "only", "observe", "before"):
+    for key in ("patterns", "only", "observe", "before", "defaults", "collect"):
         if not isinstance(data.get(key, {}), dict):
             raise make_error(key, f"`{key}` is not a table", f"[log.{key}], or {{ … }}")
     for path, name in [*data.get("observe", {}).items(), *data.get("before", {}).items()]:
@@ -110,12 +129,40 @@ def read_log(data: dict[str, Any], make_error: ErrorFactory) -> Log:
     if "pattern" in data:
         made["pattern"] = _pattern("pattern", data["pattern"], make_error)
     made["patterns"] = {name: _pattern(name, text, make_error) for name, text in data.get("patterns", {}).items()}
+    made["defaults"] = dict(_flattened(data.get("defaults", {})))
+    made["collect"] = {key: one if isinstance(one, list) else [one] for key, one in data.get("collect", {}).items()}
+    for key, names in made["collect"].items():
+        if not names or not all(isinstance(name, str) and name for name in names):
+            raise make_error(key, f"the source of `{key}` is malformed", "a field, or a list of fields")
+    if data.get("node") == FOLDER:
+        made.setdefault("files", "*/*")
     log = Log(**made)
     _check(log, make_error)
     return log
 
 
+def _flattened(table: dict[str, Any], prefix: str = "") -> Iterator[tuple[str, Any]]:
+    """Yield the entries of a table, so that `msg.term = 0` means the same as `"msg.term" = 0`."""
+    for key, value in table.items():
+        if isinstance(value, dict) and value and not any(one.startswith("#") for one in value):
+            yield from _flattened(value, f"{prefix}{key}.")
+        else:
+            yield prefix + key, value
+
+
 def _check(log: Log, make_error: ErrorFactory) -> None:
+    if log.time_format is not None and log.time_format not in UNITS and "%" not in log.time_format:
+        raise make_error("time_format", "`time_format` is malformed", f"{', '.join(UNITS)}, or a format like %H:%M:%S")
+    if log.time_format is not None and log.time is None:
+        raise make_error("time_format", "`time_format` needs the field that holds the time", 'time = "…"')
+    for key in ("wrapper", "defaults", "collect") if log.format == "trace" else ():
+        if getattr(log, key):
+            raise make_error(key, f"the trace format does not support `{key}`", "json, logfmt or text")
+    for key, value in log.defaults.items():
+        try:
+            json.dumps(value)
+        except TypeError:
+            raise make_error(key, f"the default of `{key}` is malformed", "a value that JSON can hold") from None
     if log.pattern is not None and log.format != "text":
         raise make_error("pattern", f"`pattern` cannot be used with the format {log.format}", 'format = "text"')
     if log.format == "text" and log.pattern is None and not log.patterns:

@@ -179,9 +179,9 @@ def test_a_missing_part_of_a_rotated_log_is_refused(enter) -> None:
     enter("lock", {"rotated/app.log.3": GRANTED})
     assert "rotated files of a log are incomplete" in run(f"{L} rotated --mapping rotated.toml").output
     Path("m.toml").write_text(lock_mapping('run = "folder"\nfiles = "*.log"'))
-    Path("rotated/app.log").write_text(GRANTED)
+    Path("rotated/app.log.3").unlink()
     result = run(f"{L} rotated --mapping m.toml")
-    assert result.exit_code == 2 and "app.log.1 is an older part of a log" in result.output
+    assert result.exit_code == 0 and "conforms: 2 events" in result.output
 
 
 @pytest.mark.parametrize(("new", "code", "text"), [(GRANTED * 2, 1, "event 4"), (GRANTED, 130, "so far: 3 events")])

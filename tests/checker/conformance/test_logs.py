@@ -11,9 +11,10 @@ from typing import Any
 import pytest
 from click.testing import CliRunner
 from comitia.checker.commands.validate import validate
-from comitia.checker.conformance.logs.formats import SECOND, nanoseconds
+from comitia.checker.conformance.logs.folders import runs
 from comitia.checker.conformance.logs.merging import Line, ordered
-from comitia.checker.conformance.logs.runs import read_run, runs
+from comitia.checker.conformance.logs.runs import read_run
+from comitia.checker.conformance.logs.times import SECOND, Times
 from comitia.checker.conformance.trace import Trace
 from comitia.checker.conformance.validation import Result, Validator, Verdict
 from comitia.model.diagnostics import InputError, TraceError
@@ -164,15 +165,18 @@ def test_a_missing_field_is_named(tmp_path: Path) -> None:
         1777636800500000000,
         "2026-05-01T12:00:00.5Z",
         "2026-05-01 14:00:00,500+02:00",
+        "2026-05-01 14:00:00.5 +0200 CEST m=+0.000012",
+        "2026-05-01 12:00:00.5 +0000 UTC",
+        "1.7776368005e+09",
         "2026/05/01 12:00:00.500000",
     ],
 )
 def test_times(value: Any) -> None:
-    assert nanoseconds(value) == int(datetime(2026, 5, 1, 12, tzinfo=UTC).timestamp()) * SECOND + SECOND // 2
-    assert nanoseconds("12:00:00.5") == 12 * 3600 * SECOND + SECOND // 2
+    assert Times().read(value) == int(datetime(2026, 5, 1, 12, tzinfo=UTC).timestamp()) * SECOND + SECOND // 2
+    assert Times().read("12:00:00.5") == 12 * 3600 * SECOND + SECOND // 2
     for no_time in ("soon", None, True, [1], "2026-13-01"):
         with pytest.raises(TraceError, match="is not a time"):
-            nanoseconds(no_time)
+            Times().read(no_time)
 
 
 @pytest.mark.parametrize(

@@ -1,0 +1,91 @@
+"""Accounts for everything that a run and its mapping contain. This is all that `--strict` consults.
+
+Whoever finds a file, line, node, field or property enters it with `expect`, and whoever handles it enters that with
+`use` or `exclude`. The remainder is unaccounted for, so an item that no code handles fails the run.
+"""
+
+from __future__ import annotations
+
+from dataclasses import dataclass, field, replace
+from typing import Any, Literal, get_args
+
+Kind = Literal["files", "lines", "nodes", "fields", "times", "variables", "arguments", "properties"]
+UNACCOUNTED = "unaccounted"
+
+
+@dataclass(slots=True)
+class Entry:
+    """The items of one kind and name, such as the lines of the event `heartbeat`."""
+
+    expected: int = 0
+    used: int = 0
+    excluded: int = 0
+    reason: str = ""
+    """The message for the items that are neither used nor excluded."""
+    is_quiet: bool = False
+    """True if such items are too common for a warning without `--strict`."""
+
+    @property
+    def unaccounted(self) -> int:
+        return max(0, self.expected - self.used - self.excluded)
+
+
+@dataclass(slots=True)
+class Account:
+    """The entries of one run, in the order in which they were made."""
+
+    entries: dict[tuple[Kind, str], Entry] = field(default_factory=dict)
+    remarks: list[str] = field(default_factory=list)
+    """Warnings that leave nothing unchecked."""
+
+    def _entry(self, kind: Kind, name: str) -> Entry:
+        return self.entries.setdefault((kind, name), Entry())
+
+    def expect(self, kind: Kind, name: str, reason: str, count: int = 1, *, is_quiet: bool = False) -> None:
+        """Require `count` items of this name to be used or excluded. The first reason for a name is kept."""
+        entry = self._entry(kind, name)
+        entry.expected = max(entry.expected, count)
+        if not entry.reason:
+            entry.reason, entry.is_quiet = reason, is_quiet
+
+    def use(self, kind: Kind, name: str, count: int = 1) -> None:
+        self._entry(kind, name).used = count
+
+    def exclude(self, kind: Kind, name: str, count: int = 1) -> None:
+        self._entry(kind, name).excluded = count
+
+    def used(self, kind: Kind) -> list[str]:
+        return [name for (one, name), entry in self.entries.items() if one == kind and entry.used]
+
+    def __or__(self, other: Account) -> Account:
+        """Return a new account with the entries of both. One may settle what the other expects."""
+        joined = Account({key: replace(entry) for key, entry in self.entries.items()}, self.remarks + other.remarks)
+        for key, entry in other.entries.items():
+            joined.expect(*key, entry.reason, entry.expected, is_quiet=entry.is_quiet)
+            own = joined.entries[key]
+            own.used, own.excluded = max(own.used, entry.used), max(own.excluded, entry.excluded)
+        return joined
+
+    @property
+    def gaps(self) -> tuple[str, ...]:
+        """Return the reasons for which `--strict` refuses the run."""
+        return tuple(dict.fromkeys(entry.reason for entry in self.entries.values() if entry.unaccounted))
+
+    @property
+    def warnings(self) -> tuple[str, ...]:
+        gaps = (entry.reason for entry in self.entries.values() if entry.unaccounted and not entry.is_quiet)
+        return tuple(dict.fromkeys([*gaps, *self.remarks]))
+
+    def data(self) -> dict[str, list[dict[str, Any]]]:
+        """Return the entries of each kind as JSON data."""
+        found: dict[str, list[dict[str, Any]]] = {kind: [] for kind in get_args(Kind)}
+        for (kind, name), entry in self.entries.items():
+            counts = {"used": entry.used, "excluded": entry.excluded, UNACCOUNTED: entry.unaccounted}
+            if any(counts.values()):
+                found[kind].append({"name": name, **counts, "reason": entry.reason if entry.unaccounted else None})
+        return found
+
+    def add_damage(self, warnings: list[str]) -> None:
+        """Enter the parts of a file that cannot be read. No mapping can exclude them."""
+        for text in warnings:
+            self.expect("lines", f"({text.rpartition(': ')[0] or text})", text)

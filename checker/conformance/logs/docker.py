@@ -1,0 +1,48 @@
+"""Takes the lines of a container out of the JSON objects in which Docker's `json-file` driver stores them."""
+
+from __future__ import annotations
+
+import json
+from typing import Any
+
+from ....model.diagnostics import TraceError
+from ....model.source import LINE_END, Source
+from .files import Chunk, Recording, cut_line
+from .ignored import line_place
+from .json_lines import check_characters
+
+DOCKER = "docker"
+
+
+class DockerLines:
+    """Unwraps one log. Docker splits a long line into pieces, which may lie in two files."""
+
+    def __init__(self) -> None:
+        self.unfinished: dict[str, str] = {}
+        """Stream → the pieces of a line whose end has not been read."""
+        self.wrappers: dict[int, dict[str, Any]] = {}
+        """Line number → Docker's own fields, for the latest recording."""
+
+    def unwrapped(self, recording: Recording) -> Recording:
+        """Return the container's lines, each with the number of its last piece. Raises TraceError."""
+        source, warnings = recording.source, list(recording.warnings)
+        lines, self.wrappers = [""] * (len(source.lines) + 1), {}
+        for number, text in recording.lines():
+            try:
+                data = json.loads(text)
+                stream = data.get("stream", "")
+                line = self.unfinished.pop(stream, "") + data.pop("log")
+            except (ValueError, RecursionError, AttributeError, KeyError, TypeError):
+                if number == recording.last_line:
+                    warnings.append(cut_line(recording))
+                    break
+                expected = '{"log": "…", "stream": "stdout", "time": "…"}'
+                raise TraceError("not a line of Docker's log", line_place(source, number), expected=expected) from None
+            recording.check_encoding(number)
+            check_characters(source, number)
+            if line.endswith("\n"):
+                lines[number - recording.skipped - 1] = LINE_END.sub(" ", line.rstrip("\r\n"))
+                self.wrappers[number] = data
+            elif line:
+                self.unfinished[stream] = line
+        return Recording(Chunk(Source(source.name, "\n".join(lines), source.path), recording.skipped), warnings)

@@ -1,0 +1,344 @@
+"""Converts the lines of a system's own logs to events, and accounts for each line, node, field and time."""
+
+from __future__ import annotations
+
+import os
+from collections import Counter, defaultdict
+from collections.abc import Hashable, Iterable, Sequence
+from copy import deepcopy
+from dataclasses import dataclass, field, replace
+from pathlib import Path
+from typing import Any
+
+from ....model.diagnostics import TraceError, did_you_mean
+from ....model.source import Source
+from ..account import Account
+from ..mapping import OPEN, Mapping
+from ..trace import Event, Header, Trace
+from .docker import DOCKER, DockerLines
+from .files import Recording, cut_line, uncoloured
+from .formats import ABSENT, Lines, field_at, groups, is_torn, joined_logfmt, values_at
+from .ignored import EXCLUDED, NO_EVENT, IgnoredLines, line_place, unanchored
+from .json_lines import DuplicateKey, check_characters
+from .merging import Line
+from .rotation import uncompressed
+from .table import FILE, FOLDER
+from .times import SECOND, Times
+
+SEPARATOR = " "
+"""Joins the field values when several fields make up an event's name."""
+MAX_NAMES = 6
+"""Maximum number of event names listed in an error."""
+
+
+@dataclass(slots=True)
+class LogState:
+    """The progress of reading one log, which may consist of several rotated files."""
+
+    chains: dict[Hashable, int] = field(default_factory=dict)
+    """Each node with events → its latest time. The log's path stands for events without a node."""
+    latest: int | None = None
+    disorder: int = 0
+    """The most nanoseconds by which an event is older than one of another node before it."""
+    docker: DockerLines = field(default_factory=DockerLines)
+
+
+class LogReader:
+    """Reads the logs of one run, whole or in batches, and accounts for every line."""
+
+    def __init__(self, mapping: Mapping, spec: str, actions: Iterable[str], *, is_alone: bool = True) -> None:
+        assert mapping.log is not None
+        self.mapping = mapping
+        self.log = log = mapping.log
+        self.spec = spec
+        self.is_alone = is_alone
+        self.only = {name: value if isinstance(value, list) else [value] for name, value in log.only.items()}
+        self.ignored = IgnoredLines(log, mapping.events, actions)
+        self.order = "file"
+        self.constants: dict[str, Any] = {}
+        self.account = Account()
+        self.logs: defaultdict[Path, LogState] = defaultdict(LogState)
+        self._times = Times(log.time_format)
+        self._names: Counter[str] = Counter()
+        self._lacking: dict[tuple[str, str], str] = {}
+        """(field, event name) → the location of the first such event without that field."""
+        self._with_message: set[str] = set()
+        self._defaults = [(name, name.split("."), value) for name, value in sorted(log.defaults.items())]
+        self.events = 0
+        self._hint: str | None = None
+        self._latest: dict[str, dict[str, Any]] = {}
+        """Event name → the fields of its latest line."""
+
+    def trace(self, source: Source, lines: list[Line], after: Sequence[tuple[int, ...] | None]) -> Trace:
+        """Convert the next lines to a trace. Its warnings and counts cover all lines read so far.
+
+        The events have no arguments or observations yet. The function `mapped` adds them.
+        """
+        root = () if self.log.format == "json" else None
+        events = [
+            Event(one.source, one.number, seq, one.node, (one.name,), {}, {}, {}, one.message, one.fields, needed, root)
+            for seq, (one, needed) in enumerate(zip(lines, after, strict=True), self.events + 1)
+        ]
+        self.events += len(events)
+        counts, account = self.ignored.counts, self._balance()
+        header = Header(0, self.spec, self.constants, None, None)
+        trace = Trace(source, header, events, counts.total(), account.warnings, ignored_names=dict(counts))
+        return replace(trace, account=account, has_log_per_node=self._has_log_per_node())
+
+    def _balance(self) -> Account:
+        """Return the account as it would be if the run ended here."""
+        account, log = self.account | Account(), self.log
+        for name, count in self._names.items():
+            account.use("lines", name, count)
+        self.ignored.enter(account)
+        for path, state in self.logs.items():
+            if state.chains:
+                account.use("files", str(path))
+            if state.docker.unfinished:
+                account.add_damage([f"the last line of {path} has no end and was skipped"])
+            for node in state.chains:
+                if isinstance(node, str):
+                    account.use("nodes", node)
+        if log.time is not None:
+            is_excluded = self.order != "time" and (log.order or log.clock)
+            (account.exclude if is_excluded else account.use)("times", self._times.form, self._names.total())
+        self._enter_fields(account)
+        return account
+
+    def _enter_fields(self, account: Account) -> None:
+        """Enter the mapped fields. Only the node and message id can be missing without an error."""
+        log, rules = self.log, self.mapping.events
+        named = {name for event in self._names for name in rules[event].fields}
+        for name in filter(None, (*log.event, *log.only, log.time, log.clock, *sorted(named))):
+            account.use("fields", name)
+        for name, is_found in ((log.node, account.used("nodes")), (log.message, self._with_message)):
+            if name is not None and is_found:
+                account.use("fields", name)
+            elif name is not None and not all(name in rules[event].ignored for event in self._names):
+                account.expect("fields", name, f"no event has the field `{name}` that [log] names")
+        for (name, event), where in self._lacking.items():
+            is_needed = name == log.node or event in log.sending or event in self._with_message
+            if name in rules[event].ignored:
+                account.exclude("fields", f"{name} of {event}")
+            elif is_needed and name in account.used("fields"):
+                reason = f"`{event}` has no field `{name}` ({where}); list it in the event's `ignore` if it has none"
+                account.expect("fields", f"{name} of {event}", reason)
+        for event in log.sending:
+            if event not in rules:
+                account.expect("fields", f"{log.message} of {event}", f"`sending` names `{event}`, which is no event")
+        if log.node is None and self.mapping.node_is not in (None, (), (OPEN,)):
+            account.expect("fields", "node_is", "`node_is` has no effect without `node` under [log]")
+
+    def _has_log_per_node(self) -> bool:
+        """Test whether the nodes seem to log separately, so that a node without events means a missing log."""
+        log = self.log
+        if any(sum(isinstance(one, str) for one in state.chains) > 1 for state in self.logs.values()):
+            return False
+        if log.is_folder or log.run is not None:
+            return log.is_folder and log.order != "file" and bool(log.node or log.time)
+        return any(state.chains.keys() & {_stem(path), path.parent.name} for path, state in self.logs.items())
+
+    def lines(self, recording: Recording, path: Path) -> list[Line]:
+        """Return the events in `recording`, in file order. `path` is the log that it is a part of."""
+        log, state = self.log, self.logs[path]
+        if log.wrapper:
+            recording = state.docker.unwrapped(recording)
+        elif recording.source.text.startswith('{"log":'):
+            self._hint = 'for a log that Docker has wrapped, set `wrapper = "docker"` under [log]'
+        source, lines = recording.source, Lines(recording, log, self.ignored)
+        node = {FILE: _stem(path), FOLDER: Path(os.path.abspath(path)).parent.name}.get(log.node or "")
+        is_text, has_escapes = log.format == "text", log.format == "json" and "\\u" in source.text
+        found: list[Line] = []
+        is_cut, last = False, 0
+        for number, fields in lines:
+            last = number
+            if log.wrapper:
+                fields.setdefault(DOCKER, state.docker.wrappers[number])
+            if log.format == "logfmt" and self._hides_event(fields, source, number):
+                self.ignored.add_second_event(source, number)
+            # A last line of text that lacks a field may be truncated.
+            if self._defaults and (log.format == "json" or number != recording.last_line):
+                self._fill(fields)
+            if self.only and self._is_excluded(fields):
+                if is_text:
+                    self._check_rest(source, number)
+                self.ignored.add_excluded()
+                continue
+            name, fields = self._named(fields, source, number)
+            if is_text and name is not None:
+                self._check_rest(source, number)
+            if number == recording.last_line and self._is_cut(name, fields):
+                is_cut = True
+            elif name is None:
+                self.ignored.add_line(uncoloured(source.line(number)), source, number)
+            elif name not in self.mapping.events:
+                self.ignored.add_event(name, source, number)
+            else:
+                self._latest[name] = fields
+                if source.undecoded:
+                    recording.check_encoding(number)
+                if has_escapes:
+                    check_characters(source, number)
+                found.append(self._placed(Line(source, number, path, node, name, fields), state))
+        self._names.update([line.name for line in found])
+        if recording.last_line is not None and self.log.ignore is None:
+            # Unless it is an event or a whole JSON object, the last line may have lost the part that makes it an event.
+            whole = last if self.log.format == "json" else found[-1].number if found else 0
+            is_cut = whole != recording.last_line
+        prefix = "" if self.is_alone else f"{source.name}: "
+        warnings = [*recording.warnings, *([cut_line(recording)] if is_cut or lines.is_cut else [])]
+        if found and found[-1].number == recording.last_line and self.log.format == "logfmt" and is_torn(recording):
+            warnings.append(f"line {recording.last_line} seems to be truncated: later events may be missing")
+        self.account.add_damage([f"{prefix}{warning}" for warning in warnings])
+        return found
+
+    def _fill(self, fields: dict[str, Any]) -> None:
+        """Add the defaults of omitted fields. A nested field is added only to an object that exists."""
+        for name, keys, value in self._defaults:
+            if fields.get(name) is not None:
+                continue
+            if len(keys) == 1 or (self.log.format != "json" and keys[0] not in fields):
+                fields[name] = deepcopy(value) if type(value) is dict else value
+            elif keys[0] in fields:
+                for parent in values_at(fields, keys[:-1]):
+                    if type(parent) is dict and parent.get(keys[-1]) is None:
+                        parent[keys[-1]] = deepcopy(value) if type(value) is dict else value
+
+    def _is_excluded(self, fields: dict[str, Any]) -> bool:
+        return any(field_at(fields, name) not in values for name, values in self.only.items())
+
+    def _is_event(self, fields: dict[str, Any], source: Source, number: int) -> bool:
+        return not self._is_excluded(fields) and self._named(fields, source, number)[0] in self.mapping.events
+
+    def _hides_event(self, fields: dict[str, Any], source: Source, number: int) -> bool:
+        """Return True if a line of logfmt would hold another event with a line end inside one of its words."""
+        keys = (*self.only, *self.log.event)
+        for first, second in joined_logfmt(uncoloured(source.line(number)), keys, self.only):
+            if self._is_event(second, source, number):
+                return True
+            if self._is_event(first, source, number) and not self._is_event(fields, source, number):
+                return True
+        return False
+
+    def _named(self, fields: dict[str, Any], source: Source, number: int) -> tuple[str | None, dict[str, Any]]:
+        """Return the event name of a line, or None, and its fields together with those that a pattern captures."""
+        event = fields.get(self.log.event[0])
+        if type(event) is not str or len(self.log.event) > 1:
+            parts = [part for name in self.log.event if (part := field_at(fields, name)) is not None]
+            if not parts or not {dict, list}.isdisjoint(map(type, parts)):
+                return None, fields
+            event = SEPARATOR.join(map(str, parts))
+        event = uncoloured(event)
+        for name, pattern in self.log.patterns.items():
+            match = pattern.search(event)
+            if match is not None:
+                try:
+                    return name, {**fields, **groups(match)}
+                except DuplicateKey as error:
+                    raise TraceError(f"the key `{error}` occurs twice", line_place(source, number)) from error
+        return event, fields
+
+    def _check_rest(self, source: Source, number: int) -> None:
+        """Warn if a line of text holds a second event outside the part that was matched, as after a lost line end."""
+        text = uncoloured(source.line(number))
+        for pattern in filter(None, (self.log.pattern, *self.log.patterns.values())):
+            match = pattern.search(text)
+            for rest in filter(None, (text[: match.start()], text[match.end() :]) if match else ()):
+                if self._holds_event(rest, source, number):
+                    self.ignored.add_second_event(source, number)
+                    return
+
+    def _holds_event(self, text: str, source: Source, number: int) -> bool:
+        if self.log.pattern is not None and (match := unanchored(self.log.pattern).search(text)):
+            return self._named(groups(match), source, number)[0] in self.mapping.events
+        patterns = self.log.patterns.items()
+        return any(name in self.mapping.events and unanchored(one).search(text) for name, one in patterns)
+
+    def _is_cut(self, name: str | None, fields: dict[str, Any]) -> bool:
+        """Return True if an event in a last line without a line end is too incomplete to judge.
+
+        That is the case if it lacks a field that the mapping uses and that the previous line of the same event has. A
+        line of JSON that parses is always complete.
+        """
+        rule, log = self.mapping.events.get(name or ""), self.log
+        if log.format == "json" or name is None or rule is None:
+            return False
+        used = {*rule.fields, *(one for member in rule.members for one in member.names)}
+        used |= {one for one in (log.node, log.time, log.clock, log.message) if one is not None}
+        latest = self._latest.get(name, {})
+        return any(field_at(latest, one) is not None and field_at(fields, one, ABSENT) is ABSENT for one in used)
+
+    def _placed(self, line: Line, state: LogState) -> Line:
+        """Add the node, message id, time and clock, which place an event in its run."""
+        log = self.log
+        if line.node is None and log.node is not None:
+            line.node = self._text(line, log.node)
+        if line.node is not None:
+            line.chain = line.node
+        if log.message is not None:
+            line.message = self._text(line, log.message)
+            if line.message is not None:
+                self._with_message.add(line.name)
+        if log.time is not None:
+            line.time = self._time(line, log.time, state)
+        if log.clock is not None:
+            line.clock = self._clock(line, log.clock)
+        state.chains[line.chain] = line.time
+        return line
+
+    def _text(self, line: Line, name: str) -> str | None:
+        value = field_at(line.fields, name)
+        if value is None and (name, line.name) not in self._lacking:
+            self._lacking[name, line.name] = line.where
+        return None if value is None else str(value)
+
+    def _time(self, line: Line, name: str, state: LogState) -> int:
+        """Return the time of an event. If a node's clock was set back, the order in the file takes precedence."""
+        try:
+            logged = self._times.read(field_at(line.fields, name))
+        except TraceError as error:
+            raise TraceError(f"the field `{name}` does not hold a time", line.place, expected=error.expected) from None
+        time = max(logged, state.chains.get(line.chain, logged))
+        if state.latest is None or time > state.latest:
+            state.latest = time
+        state.disorder = max(state.disorder, state.latest - time)
+        if self.order == "time" or (self.order == "file" and self.log.order is None):
+            back = ((time if self.order == "time" else state.latest) - logged) / SECOND
+            if self._times.problem:
+                reason = f"the time in {line.where} {self._times.problem}; log one form, and state it as `time_format`"
+                self.account.expect("times", "(another form)", reason)
+            elif back > self.log.skew:
+                advice = "log full dates" if self.order == "time" else "set `order`"
+                reason = f"the time goes back by {back:g} s ({line.where}), so the order between nodes is unreliable"
+                self.account.expect("times", "(going back)", f"{reason}; {advice}, or raise `skew`")
+        return time
+
+    def _clock(self, line: Line, name: str) -> dict[str, int]:
+        clock = field_at(line.fields, name)
+        if not isinstance(clock, dict) or not all(type(tick) is int for tick in clock.values()):
+            raise TraceError(
+                f"the field `{name}` does not hold a vector clock",
+                line.place,
+                expected='an object such as {"n1": 3, "n2": 1}',
+            )
+        if line.node is None:
+            raise TraceError("the event has a vector clock but no node", line.place)
+        for node, tick in clock.items() if self.order == "clocks" else ():
+            if tick > 0 and ("nodes", node) not in self.account.entries and not self.log.may_be_idle(node):
+                self.account.expect("nodes", node, f"the vector clocks count events of `{node}`, but it has none")
+        return clock
+
+    def no_events(self, path: Path) -> TraceError:
+        """Build the error for logs that contain none of the mapping's events."""
+        names = [name for name, _ in self.ignored.counts.most_common() if name not in (NO_EVENT, EXCLUDED)]
+        nothing = "no line that passes `only`" if EXCLUDED in self.ignored.counts else None
+        return TraceError(
+            f"no line of {path} is an event that the mapping knows",
+            expected=", ".join(sorted(self.mapping.events)) or "events under [events]",
+            got=", ".join(names[:MAX_NAMES]) or nothing or f"no line with the field `{self.log.event[0]}`",
+            hint=did_you_mean(names[0], self.mapping.events) if names else self._hint,
+        )
+
+
+def _stem(path: Path) -> str:
+    return uncompressed(path).stem
