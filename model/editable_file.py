@@ -43,7 +43,14 @@ class EditableFile:
         """Write the file with `text` in place of the lines with these numbers, counted from 1. Raises OSError."""
         ends = list(LINE_END.finditer(self._text))
         starts = [int(self._text.startswith("\ufeff")), *(end.end() for end in ends)]
-        new = text.replace("\n", ends[0][0] if ends else "\n")
-        whole = self._text[: starts[lines.start - 1]] + new + self._text[starts[lines.stop - 1] :]
+        self._replace(starts[lines.start - 1], starts[lines.stop - 1], text)
+
+    def replace_text(self, text: str) -> None:
+        """Write the file with `text` in place of all its lines. Raises OSError."""
+        self._replace(int(self._text.startswith("\ufeff")), len(self._text), text)
+
+    def _replace(self, start: int, stop: int, text: str) -> None:
+        end = LINE_END.search(self._text)
+        whole = self._text[:start] + text.replace("\n", end[0] if end else "\n") + self._text[stop:]
         with open_output(self.path, is_durable=True) as file:
             file.write(whole.encode(self._encoding, "surrogateescape"))

@@ -33,14 +33,15 @@ from ...model.syntax.words import KEYWORDS
 from ...model.values import cardinality, is_set, model_value, show
 from ..interpreted.failures import constant_value
 from ..interpreted.program import Program
-from ..targets.catalog import Target, find_target
+from ..targets.catalog import Settings, Target, find_target
 from ..targets.loading import configuration, is_plain
 from ..targets.settings import expressions
 from .module_copies import module_copies
-from .output import naming_errors, write_output
+from .output import write_files
 from .proof_libraries import PROOF_LIBRARIES, stand_in
-from .target_options import target_options
+from .target_options import constant_option, target_options
 
+LEDGER = ".comitia-export"
 BLANK_LINES = re.compile(r"\A(?:[ \t]*\n)+")
 IDENTIFIER = re.compile(IDENTIFIER_PATTERN)
 WORD = re.compile(r'"(?:[^"\\\n]|\\.)*"|[0-9_]*[A-Za-z][A-Za-z0-9_]*')
@@ -353,17 +354,14 @@ def _names(config: ModelConfig) -> Iterator[str]:
 
 
 def write(export: Export, folder: Path, module: Path) -> None:
-    """Write the files into `folder`. Raise InputError if it holds the original module, or cannot be written."""
+    """Write the files into `folder`. Raise InputError if it holds the original module, or an edited copy."""
     if folder.resolve() == module.resolve().parent:
         raise InputError(
             f"{folder} holds the module itself",
             expected="another folder: copies of the modules are written into it",
             hint="the folder is created if it does not exist",
         )
-    with naming_errors(folder):
-        folder.mkdir(parents=True, exist_ok=True)
-    for name, text in export.texts.items():
-        write_output(folder / name, [text])
+    write_files(folder, export.texts, LEDGER)
 
 
 def files_for_tlc(target: Target, folder: Path) -> tuple[Path, Path]:
@@ -381,23 +379,27 @@ def files_for_tlc(target: Target, folder: Path) -> tuple[Path, Path]:
 
 @click.command(name="export", short_help="Write a model in the form that TLC reads.")
 @target_options
+@constant_option
 @click.option(
+    "--out",
     "--output",
+    "output",
     type=click.Path(path_type=Path, file_okay=False),
     required=True,
     metavar="DIR",
     help="The folder to write to. It is created if it does not exist.",
 )
-def export(target: str, config: Path | None, library: tuple[Path, ...], output: Path) -> None:
+def export(target: str, config: Path | None, library: tuple[Path, ...], constants: tuple[str, ...], output: Path) -> None:
     """Write TARGET, a .tla file or a name from `comitia list`, as a configuration and an MC module for TLC.
 
     Constants that a configuration of TLC cannot hold (negative numbers, tuples, ranges, expressions) become
     definitions of the MC module. CHECK_DEADLOCK, ALIAS and POSTCONDITION need a TLC of 2021 or later.
     """
-    found = find_target(target, config, library)
+    found = find_target(target, config, library, Settings(constants))
     result = exported(found)
     for warning in result.warnings:
         click.echo(f"warning: {warning}", err=True)
     write(result, output, found.module)
+    click.get_current_context().meta["report"] = {"files": [str(output / name) for name in result.texts]}
     for name in result.texts:
         click.echo(output / name)

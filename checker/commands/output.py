@@ -9,7 +9,7 @@ import json
 import os
 import re
 import sys
-from collections.abc import Iterable, Iterator, Sequence
+from collections.abc import Iterable, Iterator, Mapping, Sequence
 from contextlib import contextmanager
 from contextvars import ContextVar
 from pathlib import Path
@@ -111,17 +111,43 @@ def write_output(destination: str | Path, texts: Iterable[str]) -> None:
         write_text(Path(destination), texts)
 
 
+def write_files(folder: Path, texts: Mapping[str, str], ledger: str | None = None) -> None:
+    """Write files into a folder. Raise InputError, and write none, if that would change a file of the user's.
+
+    The file named `ledger` lists the hashes of the files written so far. One that still has its hash may be replaced.
+    """
+    from hashlib import sha256
+
+    def line_of(name: str, data: bytes) -> bytes:
+        return f"{sha256(data).hexdigest()}  {name}\n".encode()
+
+    with naming_errors(folder):
+        lines = {line_of(name, text.encode("utf-8", "backslashreplace")) for name, text in texts.items()}
+        if ledger is not None and (folder / ledger).exists():
+            lines.update((folder / ledger).read_bytes().splitlines(keepends=True))
+        existing = (name for name in texts if os.path.lexists(folder / name))
+        if edited := [name for name in existing if line_of(name, (folder / name).read_bytes()) not in lines]:
+            message = f"will not overwrite {', '.join(edited)} in {folder}, which may hold your edits"
+            raise InputError(message, hint="name another folder, or delete these files; nothing was written")
+        for name in texts:
+            (folder / name).parent.mkdir(parents=True, exist_ok=True)
+    if ledger is not None:
+        write_output(folder / ledger, (line.decode(errors="replace") for line in sorted(lines)))
+    for name, text in texts.items():
+        write_output(folder / name, [text])
+
+
 def write_json(destination: str, report: dict[str, object]) -> None:
     """Write an object as JSON."""
     write_output(destination, [json.dumps(report, ensure_ascii=False, indent=2) + "\n"])
 
 
 @contextmanager
-def naming_errors(destination: str | Path) -> Iterator[None]:
+def naming_errors(destination: str | Path, verb: str = "write") -> Iterator[None]:
     """Turn an OSError within a `with` block into an InputError that names the file."""
     try:
         yield
     except BrokenPipeError:
         raise
     except OSError as problem:
-        raise InputError(f"cannot write {destination}: {problem.strerror}") from problem
+        raise InputError(f"cannot {verb} {destination}: {problem.strerror}") from problem

@@ -2,8 +2,6 @@
 
 from __future__ import annotations
 
-import os
-import sys
 from dataclasses import replace
 from pathlib import Path
 from typing import Any
@@ -15,12 +13,13 @@ from ...model.diagnostics import SpecError
 from ..conformance.batch import MAX_PAGE_TRACES, Judge, Judgement, followed, judgements, traces_of
 from ..conformance.logs.files import STANDARD_INPUT
 from ..conformance.replay.coverage import coverage_object, merged, percentage
-from ..conformance.reports.github import workflow_commands
-from ..conformance.validation import HINT_SECONDS, MAX_STEPS
+from ..conformance.validation import HINT_SECONDS, MAX_STEPS, Verdict
 from ..engine import interrupts
+from ..results.outcome import Outcome
+from .ci_options import ci_options, write_ci_reports
 from .conventions import json_option
 from .coverage import is_too_low
-from .output import STANDARD_OUTPUT, require_distinct, require_report, write_json, write_output
+from .output import STANDARD_OUTPUT, require_distinct, require_report, write_json
 from .page_options import diagram_options, html_option, parse_diagram_options, write_page
 from .target_options import library_option
 from .validation_summary import Summary
@@ -43,12 +42,7 @@ MOST_SEVERE_FIRST = (exit_codes.REFUTED, exit_codes.UNUSABLE)
     "--strict", is_flag=True, help="Refuse traces that leave a variable, an argument or a suspicious line unchecked."
 )
 @json_option
-@click.option("--junit", "junit_file", metavar="FILE", help="Write the results as JUnit XML to FILE.")
-@click.option(
-    "--github/--no-github",
-    default=None,
-    help="Print a GitHub Actions annotation for each failing trace.  [default: on if GITHUB_ACTIONS is set]",
-)
+@ci_options
 @click.option(
     "--coverage-out",
     "--coverage",
@@ -182,14 +176,12 @@ def _write_reports(
 ) -> None:
     if json_file is not None:
         write_json(json_file, {"exit_code": code, "traces": [judgement.data for judgement in found]})
-    if junit_file is not None:
-        from ..conformance.reports.junit import junit_report
+    write_ci_reports("validate", list(map(_outcome, found)), junit_file, github)
 
-        write_output(junit_file, [junit_report(found)])
-    if github or (github is None and os.environ.get("GITHUB_ACTIONS")):
-        sys.stdout.flush()
-        for command in workflow_commands(found):
-            click.echo(command, err=True)
+
+def _outcome(one: Judgement) -> Outcome:
+    status = "passed" if one.verdict is Verdict.CONFORMS else "error" if one.verdict is Verdict.ERROR else "failure"
+    return Outcome(one.name, status, str(one.verdict), one.text, one.place, one.seconds, one.warnings)
 
 
 def exit_code_of(codes: list[int]) -> int:

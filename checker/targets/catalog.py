@@ -1,31 +1,36 @@
-"""Lists the models bundled with Comitia (the catalog), and finds the model or file that a user asks to check.
+"""Loads suites, and finds the model or file that a user asks to check.
 
-`specs/PROTOCOL/models.toml` lists the models and proofs of one protocol; CONTRIBUTING.md explains the fields.
+A suite is a folder with a `models.toml`, which docs/testing.md explains. The catalog is the set of bundled suites. An
+entry is named `SUITE/ENTRY`, where SUITE is a bundled protocol or the path of a user's folder.
 """
 
 from __future__ import annotations
 
+import os
 import re
 from collections import Counter
-from collections.abc import Iterator
+from collections.abc import Callable, Sequence
 from functools import cache
 from pathlib import Path
-from typing import Any
+from typing import TYPE_CHECKING, Any, TypeVar
 
 from ... import specs
 from ...model.config import holds_config
-from ...model.diagnostics import InputError, did_you_mean
-from ...model.files import is_file, is_folder, read_source
-from ...model.structs import Struct, field
+from ...model.diagnostics import ConfigError, InputError, did_you_mean
+from ...model.files import is_file, is_folder, read_data, read_source
+from ...model.structs import Struct, field, replace
+from ..engine.notices import warn
 from ..results.check_result import Verdict
-from ..results.explanation import DROPPED
 from .expected_warnings import Topic, read_topics
+
+if TYPE_CHECKING:
+    from ...model.toml_file import Address
 
 CONSTANT = re.compile(r"\s*([A-Za-z0-9_]+)\s*(?:=|<-)\s*(?=\S)")
 """Matches the `NAME =` or `NAME <-` that starts the assignment of a constant."""
 MODELS = "models.toml"
 SUFFIX = ".tla"
-"""The suffix of a TLA+ module's file. No bundled model's name ends with it, so such a target is always a file."""
+"""The suffix of a TLA+ module's file. No entry's name ends with it, so such a target is always a file."""
 
 
 class Settings(Struct, eq=True):
@@ -71,12 +76,13 @@ def assignment(name: str, value: str) -> str:
 
 
 class CatalogModel(Struct, eq=True):
-    """A model bundled with Comitia, with the expected result of checking it.
+    """A model of a suite, with the expected result of checking it.
 
-    Fields that its entry in `models.toml` omits are None. `module` and `config` are paths below specs/, and `name` is
-    `protocol/model`. `source` says where the expected state counts come from.
+    Fields that its entry in `models.toml` omits are None. `module` and `config` are relative to `root`, which is specs/
+    or the working directory. `source` says where the expected state counts come from.
     """
 
+    KIND = "model"
     name: str
     module: str
     config: str
@@ -108,10 +114,16 @@ class CatalogModel(Struct, eq=True):
     """A temporal or action property to check in addition to those of the configuration."""
     twin_of: str | None = None
     """The name of the seeded bug from which this model is derived, by restoring the guards that the bug drops."""
-    library: tuple[str, ...] = ()
-    """The other protocols whose modules this model uses."""
+    library: tuple[Path, ...] = ()
+    """The other folders whose modules this model uses."""
     warnings: Counter[Topic] = field(default_factory=Counter)
     """The number of warnings that checking this model gives on each topic."""
+    quick: bool | None = None
+    root: Path = Path()
+
+    def target(self) -> Target:
+        module, config = self.root / self.module, self.root / self.config
+        return Target(self.name, module, config, self.deadlock, self, self.library, self.settings)
 
     @property
     def settings(self) -> Settings:
@@ -129,7 +141,7 @@ class CatalogModel(Struct, eq=True):
 
     @property
     def protocol(self) -> str:
-        return self.name.partition("/")[0]
+        return self.name.rpartition("/")[0]
 
     def had_file(self, path: Path) -> bool:
         """Return whether `path` is the .cfg file that this model had in earlier releases, such as
@@ -144,20 +156,21 @@ class CatalogModel(Struct, eq=True):
 
 
 class CatalogProof(Struct, eq=True):
-    """A proof bundled with Comitia: `invariant` is inductive, and implies each property in `implies`.
+    """A proof of a suite: `invariant` is inductive, and implies each property in `implies`.
 
     `name`, `module`, `config`, `constants` and `library` are as in `CatalogModel`. Except for `scope` and `seconds`,
     the other fields are options of `comitia prove inductive`.
     """
 
+    KIND = "proof"
     name: str
     module: str
     config: str
     invariant: str
-    implies: tuple[str, ...]
-    scope: str
+    implies: tuple[str, ...] = ()
+    scope: str = ""
     """The clusters and bounds that the proof covers, as a phrase."""
-    seconds: int
+    seconds: int = 0
     """The approximate CPU time of the proof."""
     assume: tuple[str, ...] = ()
     any_size: bool = False
@@ -165,7 +178,13 @@ class CatalogProof(Struct, eq=True):
     max_size: int | None = None
     max_integer: int | None = None
     constants: dict[str, str] = field(default_factory=dict)
-    library: tuple[str, ...] = ()
+    library: tuple[Path, ...] = ()
+    quick: bool | None = None
+    root: Path = Path()
+
+    def target(self) -> Target:
+        module, config = self.root / self.module, self.root / self.config
+        return Target(self.name, module, config, False, None, self.library, self.settings, self)
 
     @property
     def settings(self) -> Settings:
@@ -174,11 +193,44 @@ class CatalogProof(Struct, eq=True):
 
     @property
     def protocol(self) -> str:
-        return self.name.partition("/")[0]
+        return self.name.rpartition("/")[0]
+
+
+class CatalogTrace(Struct, eq=True):
+    """Recorded runs that must conform, or be refused at `refused_line`. `files` are relative to the suite's folder."""
+
+    KIND = "trace"
+    name: str
+    spec: str
+    files: tuple[str, ...]
+    mapping: str | None = None
+    library: tuple[Path, ...] = ()
+    strict: bool = False
+    refused_line: int | None = None
+    quick: bool | None = None
+    root: Path = Path()
+
+
+class CatalogSearch(Struct, eq=True):
+    """A search of Python code. `system` is None for a bundled core, which the protocol's `code.toml` describes."""
+
+    KIND = "search"
+    name: str
+    system: str | None = None
+    verdict: Verdict = Verdict.PASS
+    violated: str | None = None
+    distinct: int | None = None
+    default: bool = False
+    quick: bool | None = None
+    root: Path = Path()
+
+
+Entry = CatalogModel | CatalogProof | CatalogTrace | CatalogSearch
+E = TypeVar("E", bound=Entry)
 
 
 class Target(Struct, eq=True):
-    """A model to check. `name` is used in reports, and `model` or `proof` is set if it is bundled with Comitia.
+    """A model to check. `name` is used in reports, and `model` or `proof` is set if it is an entry of a suite.
 
     `library` lists the folders in which modules are looked for, after the module's own. If the configuration file does
     not exist, a default applies; see `settings.default_configuration`.
@@ -199,67 +251,134 @@ class Target(Struct, eq=True):
     def expected_warnings(self) -> Counter[Topic]:
         """The warnings that the catalog expects. It expects none with another configuration or other constants."""
         model = self.model
-        if model is None or self.config != specs_folder() / model.config:
+        if model is None or self.config != model.root / model.config:
             return Counter()
         return model.warnings if self.settings.constants == model.settings.constants else Counter()
 
 
+class Suite:
+    """The entries of the folder `root / name`. Raises SpecError if its `models.toml` is invalid."""
+
+    def __init__(self, name: str, root: Path) -> None:
+        from .suite_file import SuiteFile
+
+        self.name, self.root, self.folder = name, root, root / name
+        self.is_bundled = root == specs_folder()
+        self.file = SuiteFile(read_source(self.folder / MODELS))
+        self.models = [CatalogModel(**fields) for fields in self._entries("model")]
+        self.proofs = [CatalogProof(**fields) for fields in self._entries("proof")]
+        self.traces = [CatalogTrace(**fields) for fields in self._entries("trace")]
+
+    @property
+    def searches(self) -> list[CatalogSearch]:
+        from .code_models import code_models
+
+        cores = [one for one in code_models() if one.protocol == self.name] if self.is_bundled else []
+        listed = [CatalogSearch(**fields) for fields in self._entries("search")]
+        return listed + [CatalogSearch(one.name, distinct=one.distinct, default=one.default) for one in cores]
+
+    def address(self, entry: Entry) -> Address | None:
+        """Return the position of an entry in `models.toml`."""
+        wanted = entry.KIND, entry.name.rpartition("/")[2]
+        return next((at for at, table in self.file.entries if (at[0], table["name"]) == wanted), None)
+
+    def _entries(self, kind: str) -> list[dict[str, Any]]:
+        return [self._fields(address, table) for address, table in self.file.entries if address[0] == kind]
+
+    def _fields(self, address: Address, table: dict[str, Any]) -> dict[str, Any]:
+        """Convert an entry to fields: add the defaults, qualify names and paths, and make lists tuples."""
+        fields: dict[str, Any] = {key: tuple(one) if isinstance(one, list) else one for key, one in table.items()}
+        if "module" in table and "config" not in table:
+            config = _config_of(self.folder / self._file(address, "module", table["module"]))
+            fields["config"] = table["module"].removesuffix(SUFFIX) + config.suffix
+        for key in ("module", "config", "mapping", "spec"):
+            if key in fields and (key != "spec" or fields[key].endswith(SUFFIX)):
+                fields[key] = os.path.join(self.name, self._file(address, key, fields[key]))
+        fields |= {key: f"{self.name}/{table[key]}" for key in ("name", "twin_of") if key in table}
+        if "library" in table:
+            fields["library"] = tuple(self._library(address, name) for name in table["library"])
+        if "warnings" in table:
+            fields["warnings"] = read_topics(table["warnings"])
+        if address[0] in ("model", "search"):
+            fields["verdict"] = Verdict(table.get("verdict", "incomplete" if "simulate" in table else "pass"))
+        return fields | {"root": self.root}
+
+    def _file(self, address: Address, key: str, name: str) -> str:
+        """Require a file. A model without its configuration would get the default one, and check too little."""
+        if not is_file(path := self.folder / name):
+            hint = _near(str(path), "*")
+            raise ConfigError(f"there is no file {path}", self.file.place(address, key), hint=hint)
+        return name
+
+    def _library(self, address: Address, name: str) -> Path:
+        if is_folder(self.folder / name):
+            return self.folder / name
+        if name not in bundled_protocols():
+            raise ConfigError(f"{name} is no folder and no bundled protocol", self.file.place(address, "library"))
+        return specs_folder() / name
+
+
 @cache
+def bundled_protocols() -> tuple[str, ...]:
+    return tuple(sorted(path.parent.name for path in specs_folder().glob(f"*/{MODELS}")))
+
+
+@cache
+def bundled_suite(protocol: str) -> Suite:
+    return Suite(protocol, specs_folder())
+
+
 def catalog() -> tuple[CatalogModel, ...]:
     """Return all models bundled with Comitia, ordered by protocol name and then as in their `models.toml`."""
-    return tuple(model for protocol, table in _tables().items() for model in _models(protocol, table))
+    return tuple(model for name in bundled_protocols() for model in bundled_suite(name).models)
 
 
-@cache
 def proofs() -> tuple[CatalogProof, ...]:
     """Return all proofs bundled with Comitia, in the same order as `catalog` returns the models."""
-    tables = _tables().items()
-    return tuple(CatalogProof(**_fields(name, entry)) for name, table in tables for entry in table.get("proof", ()))
+    return tuple(proof for name in bundled_protocols() for proof in bundled_suite(name).proofs)
 
 
-@cache
-def _tables() -> dict[str, dict[str, Any]]:
-    """Read the `models.toml` of each protocol. Its folder names the protocol."""
-    import tomllib
-
-    paths = sorted(specs_folder().glob(f"*/{MODELS}"))
-    return {path.parent.name: tomllib.loads(path.read_text(encoding="utf-8")) for path in paths}
-
-
-def _models(protocol: str, table: dict[str, Any]) -> Iterator[CatalogModel]:
-    defaults = {key: value for key, value in table.items() if key not in ("model", "proof")}
-    for entry in ({**defaults, **model} for model in table["model"]):
-        twin, warnings = entry.pop("twin", None), entry.pop("twin_warnings", {})
-        yield _model(protocol, entry)
-        if twin is not None:
-            yield _model(protocol, _twin_entry(entry, {"source": table.get("source"), "warnings": warnings, **twin}))
+def suite_folder(name: str) -> Path | None:
+    """Return the folder `name` if it has a `models.toml`, or else that of the bundled protocol of this name."""
+    if name and os.path.lexists(Path(name, MODELS)):
+        return Path(name)
+    if name not in bundled_protocols():
+        return None
+    bundled, copy = specs_folder() / name, Path("specs", name)
+    if os.path.isfile(copy / MODELS) and not copy.samefile(bundled):
+        pairs = ((path, copy / path.name) for path in bundled.glob("*.*") if path.suffix != ".md")
+        if any(is_file(other) and read_data(path) != read_data(other) for path, other in pairs):
+            warn(f"`{name}` names the installed copy, which differs from {copy}; write `{copy}` to use that folder")
+    return bundled
 
 
-def _model(protocol: str, entry: dict[str, Any]) -> CatalogModel:
-    parsed: dict[str, Any] = {"verdict": Verdict(entry["verdict"]), "warnings": read_topics(entry.get("warnings", {}))}
-    return CatalogModel(**(_fields(protocol, entry) | parsed))
+def find_suite(name: str) -> Suite | None:
+    """Load the suite in `suite_folder(name)`, if there is one. A user's is read again each time."""
+    if (folder := suite_folder(name)) is None:
+        return None
+    real = folder.resolve()
+    return bundled_suite(real.name) if real.parent == specs_folder().resolve() else Suite(str(folder), Path())
 
 
-def _fields(protocol: str, entry: dict[str, Any]) -> dict[str, Any]:
-    """Convert an entry to fields: add the default configuration, qualify names and paths, and make lists tuples."""
-    entry = {"config": str(Path(entry["module"]).with_suffix(".cfg")), **entry}
-    named = {key: f"{protocol}/{entry[key]}" for key in ("name", "module", "config", "twin_of") if key in entry}
-    return {key: tuple(value) if isinstance(value, list) else value for key, value in entry.items()} | named
+def find_entry(text: str, entries_of: Callable[[Suite], Sequence[E]]) -> E | None:
+    """Return the entry `SUITE/ENTRY`, or the default entry of the suite `text`."""
+    folder, _, name = text.rpartition("/")
+    if suite := find_suite(folder):
+        for entry in entries_of(suite):
+            if entry.name == f"{suite.name}/{name}":
+                return entry
+    suite = find_suite(text)
+    return suite and next((entry for entry in entries_of(suite) if getattr(entry, "default", False)), None)
 
 
-def _twin_entry(bug: dict[str, Any], given: dict[str, Any]) -> dict[str, Any]:
-    """Derive the entry of a seeded bug's twin: the same bounds with no guard dropped, named `with-` for `without-`.
+def names_near(text: str, entries_of: Callable[[Suite], Sequence[Entry]]) -> list[str]:
+    """List the names of the suites and entries that the mistyped name `text` may stand for."""
+    suites = [*map(bundled_suite, bundled_protocols()), find_suite(text) or find_suite(text.rpartition("/")[0] or ".")]
+    return [*bundled_protocols(), *(entry.name for suite in suites if suite for entry in entries_of(suite))]
 
-    The twin checks everything in its configuration, and the property that the bug violates. `given` holds its counts.
-    """
-    entry = {key: bug[key] for key in ("module", "config", "deadlock", "simulate", "library") if key in bug} | given
-    return entry | {
-        "name": bug["name"].replace("without-", "with-"),
-        "twin_of": bug["name"],
-        "constants": {name: "{}" if name in DROPPED else value for name, value in bug["constants"].items()},
-        "verdict": Verdict.INCOMPLETE if "simulate" in entry else Verdict.PASS,
-        "invariant" if bug["verdict"] == Verdict.INVARIANT else "temporal_property": bug.get("violated"),
-    }
+
+def _checkable(suite: Suite) -> list[CatalogModel | CatalogProof]:
+    return [*suite.models, *suite.proofs]
 
 
 def specs_folder() -> Path:
@@ -270,7 +389,7 @@ def specs_folder() -> Path:
 def find_target(
     text: str, config: Path | None = None, library: tuple[Path, ...] = (), settings: Settings = NO_SETTINGS
 ) -> Target:
-    """Find the model that a user names: a bundled model, proof or protocol, or a .tla file.
+    """Find the model that a user names: a suite, one of its models or proofs, or a .tla file.
 
     Without `config`, a file's configuration is the .cfg file of the same name, or else the one embedded in the file.
     Raise InputError if the model or `config` does not exist.
@@ -280,44 +399,29 @@ def find_target(
         for model in catalog():
             if model.had_file(config):
                 config, settings = specs_folder() / model.config, model.settings.combined_with(settings)
-    model = None if path.suffix == SUFFIX else _catalog_model(text)
-    proof = None if path.suffix == SUFFIX else next((one for one in proofs() if one.name == text), None)
-    if (entry := model or proof) is not None:
-        folder = specs_folder()
-        return Target(
-            entry.name,
-            folder / entry.module,
-            config or folder / entry.config,
-            model is not None and model.deadlock,
-            model,
-            (*library, *(folder / protocol for protocol in entry.library)),
-            settings if config is not None else entry.settings.combined_with(settings),
-            proof,
-        )
+    if path.suffix != SUFFIX and (entry := find_entry(text, _checkable)) is not None:
+        target = entry.target()
+        settings = settings if config is not None else target.settings.combined_with(settings)
+        return replace(target, config=config or target.config, library=(*library, *target.library), settings=settings)
     if path.suffix != SUFFIX and path.name and is_file(path.with_name(path.name + SUFFIX)):
         path = path.with_name(path.name + SUFFIX)
     if not is_file(path) or path.suffix == ".cfg":
         raise _unknown_target(text)
     if config is None:
-        config = path.with_suffix(".cfg")
-        if not is_file(config) and holds_config(read_source(path)):
-            config = path
+        config = _config_of(path)
     elif not is_file(config):
         raise InputError(f"no such configuration file: {config}", hint=_near(str(config), "*.cfg"))
     return Target(path.stem, path, config, library=library, settings=settings)
 
 
-def _catalog_model(name: str) -> CatalogModel | None:
-    """Return the bundled model with this name, or the default model of the protocol with this name."""
-    for model in catalog():
-        if model.name == name or (model.default and model.protocol == name):
-            return model
-    return None
+def _config_of(module: Path) -> Path:
+    config = module.with_suffix(".cfg")
+    return module if not is_file(config) and holds_config(read_source(module)) else config
 
 
 def seeded_bug(name: str) -> str | None:
-    """Return the description of the deliberate bug in the bundled model with this name, if it has one."""
-    model = _catalog_model(name) if "/" in name else None
+    """Return the description of the deliberate bug in the model with this name, if it has one."""
+    model = find_entry(name, lambda suite: suite.models) if "/" in name and not name.endswith(SUFFIX) else None
     return None if model is None else model.bug
 
 
@@ -333,14 +437,16 @@ def _unknown_target(text: str) -> InputError:
             hint = "the target is the module; its configuration is named by --config FILE"
             return InputError(f"{text} is a configuration", expected="the path of a .tla file", hint=hint)
         return InputError(f"no such module: {text}", hint=_near(text, "*.tla"))
+    if suite := find_suite(text):
+        names = ", ".join(entry.name for entry in _checkable(suite))
+        return InputError(f"{text} has no model with `default = true`", expected=names or None)
     if text and is_folder(Path(text)):
         models = sorted(str(path) for path in Path(text).glob("*.tla") if path.with_suffix(".cfg").exists())
         hint = f"did you mean `{models[0]}`?" if len(models) == 1 else None
         return InputError(f"{text} is a folder", expected="the path of a .tla file", hint=hint)
-    names = {entry.name for entry in (*catalog(), *proofs())} | {model.protocol for model in catalog()}
     return InputError(
         f"unknown target: {text}",
         expected="the path of a .tla file, or a name that `comitia list` shows",
         got=text,
-        hint=did_you_mean(text, names),
+        hint=did_you_mean(text, names_near(text, _checkable)),
     )

@@ -7,9 +7,10 @@ import tomllib
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
 from functools import cache
+from pathlib import Path
 from typing import Any
 
-from .catalog import specs_folder
+from ... import specs
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -60,6 +61,6 @@ def code_models() -> tuple[CodeModel, ...]:
     """Return all models, ordered by protocol and then as in their file."""
     return tuple(
         CodeModel(**entry | {"name": f"{path.parent.name}/{entry['name']}"})
-        for path in sorted(specs_folder().glob("*/code.toml"))
+        for path in sorted(Path(specs.__path__[0]).glob("*/code.toml"))
         for entry in tomllib.loads(path.read_text(encoding="utf-8"))["model"]
     )

@@ -1,4 +1,4 @@
-"""Matches the warnings of a check with those that a bundled model's entry in `models.toml` expects.
+"""Matches the warnings of a check with those that a model's entry in `models.toml` expects.
 
 An entry identifies warnings by their kind, the definition that they are about, and their number. It holds no positions,
 so it survives edits of the specification. A warning of no kind in `KINDS` cannot be expected.
@@ -40,12 +40,19 @@ def read_topics(table: Mapping[str, Sequence[str] | bool]) -> Counter[Topic]:
     """Read the field `warnings` of an entry, in which `Name*3` stands for three warnings about `Name`."""
     topics = Counter[Topic]()
     for kind, items in table.items():
-        if kind not in KINDS:
-            raise ValueError(f"`{kind}` is no kind of warning; the kinds are {', '.join(KINDS)}")
         for item in [""] * items if isinstance(items, bool) else items:
             name, _, count = item.partition("*")
             topics[kind, name] += int(count or 1)
     return topics
+
+
+def topics_table(topics: Counter[Topic]) -> dict[str, list[str] | bool]:
+    """Return the field `warnings` that expects these topics."""
+    table: dict[str, list[str] | bool] = {}
+    for kind in KINDS:
+        if names := sorted(name + f"*{count}" * (count > 1) for (of, name), count in topics.items() if of == kind):
+            table[kind] = True if names == [""] else names
+    return table
 
 
 def expected_among(warnings: Sequence[str], expected: Counter[Topic]) -> tuple[str, ...]:

@@ -12,7 +12,7 @@ from ...model.problem import Problem
 from ...model.semantics.resolved import ResolvedModule
 from ...model.source import Source
 from ..engine.interface import Simulation
-from .catalog import NO_SETTINGS, Target, find_target
+from .catalog import NO_SETTINGS, Target, specs_folder
 
 DEFAULT = "<default configuration>"
 
@@ -28,7 +28,7 @@ def load_problem(target: Target) -> Problem:
     problem.data_folder = target.data_folder
     if "Termination" in module.definitions and problem.next is not None:
         problem.warnings += _termination_warnings(problem, text)
-    if target.model is not None and target == find_target(target.model.name):
+    if target.model is not None and target.model.root == specs_folder() and target == target.model.target():
         problem.bundled = (target.model.name, target.model.generated)
     if not target.check_deadlock:
         problem.check_deadlock = False
@@ -36,7 +36,7 @@ def load_problem(target: Target) -> Problem:
 
 
 def catalog_simulation(target: Target, seed: int | None) -> Simulation | None:
-    """Return the simulation that the entry of a bundled model asks for, if any."""
+    """Return the simulation that the entry of a model asks for, if any."""
     if target.model is None or target.model.simulate is None:
         return None
     given = target.model.simulate

@@ -1,4 +1,4 @@
-"""Relates the seeded bugs of the catalog to the guards that they drop, and to the models that pass with those guards.
+"""Relates the seeded bugs of a suite to the guards that they drop, and to the models that pass with those guards.
 
 A violation proves that a guard is needed only if the same model passes once the guard is restored. That passing model
 is the bug's twin.
@@ -7,13 +7,13 @@ is the bug's twin.
 from __future__ import annotations
 
 import re
-from functools import cache
+from pathlib import Path
 
 from ...model.config import read_config
 from ...model.files import read_source
 from ..results.check_result import Verdict
 from ..results.explanation import DROPPED
-from .catalog import CatalogModel, catalog, specs_folder
+from .catalog import CatalogModel, find_suite, specs_folder
 
 PASSING = (Verdict.PASS, Verdict.INCOMPLETE)
 GUARD_SET = re.compile(r"^\w*(?:Guards|Rules) ==.*?(?=^\s*$)", re.MULTILINE | re.DOTALL)
@@ -31,7 +31,11 @@ def guards(protocol: str) -> list[str]:
 
 def seeded_bugs(protocol: str) -> list[CatalogModel]:
     """Return the models of a protocol that drop a guard and are expected to violate a property."""
-    return [model for model in catalog() if model.protocol == protocol and model.bug and model.verdict not in PASSING]
+    return [model for model in _models(protocol) if model.bug and model.verdict not in PASSING]
+
+
+def _models(protocol: str) -> list[CatalogModel]:
+    return suite.models if (suite := find_suite(protocol)) else []
 
 
 def dropped_guards(model: CatalogModel) -> frozenset[str]:
@@ -44,7 +48,7 @@ def twin(bug: CatalogModel, dropped: frozenset[str] = frozenset()) -> CatalogMod
 
     The model drops exactly the guards in `dropped`.
     """
-    for model in catalog():
+    for model in _models(bug.protocol):
         is_candidate = model.verdict in PASSING and model.module == bug.module and dropped_guards(model) == dropped
         if is_candidate and _bounds(model) == _bounds(bug) and _checks(model, bug.violated):
             return model
@@ -53,7 +57,7 @@ def twin(bug: CatalogModel, dropped: frozenset[str] = frozenset()) -> CatalogMod
 
 def _bounds(model: CatalogModel) -> tuple[object, ...]:
     """Return everything that determines the states of a model, except the dropped guards."""
-    constants, statements, _ = _configuration(model.config)
+    constants, statements, _ = _configuration(model.root / model.config)
     values = {name: "".join(text.split()) for name, text in {**constants, **model.constants}.items()}
     return {name: text for name, text in values.items() if name not in DROPPED}, statements
 
@@ -62,13 +66,12 @@ def _checks(model: CatalogModel, name: str | None) -> bool:
     """Return whether a passing model checks the invariant or property `name`. None stands for deadlock."""
     if name is None:
         return model.deadlock
-    return name in (model.invariant, model.temporal_property, *_configuration(model.config)[2])
+    return name in (model.invariant, model.temporal_property, *_configuration(model.root / model.config)[2])
 
 
-@cache
-def _configuration(path: str) -> tuple[dict[str, str], tuple[str, ...], tuple[str, ...]]:
-    """Read a bundled configuration. Return its constants, the formulas that select its states, and those it checks."""
-    source = read_source(specs_folder() / path)
+def _configuration(path: Path) -> tuple[dict[str, str], tuple[str, ...], tuple[str, ...]]:
+    """Read a configuration. Return its constants, the formulas that select its states, and those it checks."""
+    source = read_source(path)
     config = read_config(source)
     constants = {one.name: f"<- {one.definition}" for one in config.replacements}
     constants |= {one.name: one.value_span.text for one in config.assignments if one.value_span is not None}

@@ -302,9 +302,7 @@ def test_a_model_with_an_expected_violation_checks_only_that_property() -> None:
     assert ([one.name for one in problem.invariants], len(problem.action_properties)) == ([], 1)
 
 
-def test_a_misspelt_model_is_recognised(monkeypatch: pytest.MonkeyPatch) -> None:
-    model = catalog_module.CatalogModel("raft/small", "raft/R.tla", "raft/R.cfg", catalog_module.Verdict.PASS)
-    monkeypatch.setattr(catalog_module, "catalog", lambda: (model,))
+def test_a_misspelt_model_is_recognised() -> None:
     with pytest.raises(InputError) as caught:
         find_target("raft/smal")
     assert caught.value.hint == "did you mean `raft/small`?"

@@ -1,8 +1,6 @@
 """A bundled model prints only the warnings that its entry does not expect."""
 
 import json
-import tomllib
-from collections import Counter
 from pathlib import Path
 
 import comitia
@@ -12,8 +10,6 @@ from comitia.checker.commands.cli import main
 from comitia.checker.interpreted import vacuity
 from comitia.checker.targets.catalog import find_target
 from comitia.checker.targets.expected_warnings import KINDS, count_topics, expected_among, read_topics
-
-from ..tools.record_catalog import with_warnings
 
 MODEL = "multipaxos/with-refuse-old-accept"
 VACUOUS = r"""---- MODULE Vacuous ----
@@ -68,16 +64,3 @@ def test_each_kind_matches_its_warning(tmp_path: Path) -> None:
     results = [comitia.check(module, invariants=more, engine="interpreted") for more in ([], ["TypeOK"])]
     names = ["Off", "Blocked", "Same", "Partly", "Premise", "Fixed", "Weak", ""]
     assert set(count_topics(results[0].warnings + results[1].warnings)) == set(zip(KINDS, names, strict=True))
-
-
-def test_an_unknown_kind_is_refused() -> None:
-    with pytest.raises(ValueError, match="`never` is no kind"):
-        read_topics({"never": ["A"]})
-
-
-def test_recording_replaces_only_the_warnings_of_the_model() -> None:
-    text = '\nname = "without-refuse-old-accept"\nwarnings.constant = ["A"]\ntwin_warnings.constant = ["B"]\n'
-    model, topics = find_target(MODEL).model, Counter({("never_true", "C"): 2, ("no_types", ""): 1})
-    assert model is not None
-    entry = tomllib.loads(with_warnings(text, model, topics))
-    assert read_topics(entry["twin_warnings"]) == topics and entry["warnings"] == {"constant": ["A"]}

@@ -1,0 +1,40 @@
+"""The options `--junit` and `--github`, and the reports that they ask for."""
+
+from __future__ import annotations
+
+import os
+import sys
+from collections.abc import Sequence
+from typing import TYPE_CHECKING
+
+import click
+
+from .output import write_output
+
+if TYPE_CHECKING:
+    from ..results.outcome import Outcome
+
+
+def ci_options(command: click.decorators.FC) -> click.decorators.FC:
+    """Add the parameters `junit_file` and `github` to a command."""
+    junit = click.option("--junit", "junit_file", metavar="FILE", help="Write the results as JUnit XML to FILE.")
+    github = click.option(
+        "--github/--no-github",
+        default=None,
+        help="Print a GitHub Actions annotation for each failure.  [default: on if GITHUB_ACTIONS is set]",
+    )
+    return junit(github(command))
+
+
+def write_ci_reports(command: str, outcomes: Sequence[Outcome], junit_file: str | None, github: bool | None) -> None:
+    """Write the JUnit file and print the annotations, if they are asked for."""
+    if junit_file is not None:
+        from ..report.ci import junit_report
+
+        write_output(junit_file, [junit_report(f"comitia {command}", outcomes)])
+    if github or (github is None and os.environ.get("GITHUB_ACTIONS")):
+        from ..report.ci import workflow_commands
+
+        sys.stdout.flush()
+        for line in workflow_commands(outcomes):
+            click.echo(line, err=True)

@@ -1,0 +1,141 @@
+"""`comitia test`: runs the models, proofs, traces and searches of a folder against their expected results."""
+
+from __future__ import annotations
+
+from collections import Counter
+from dataclasses import dataclass, field
+from typing import Any
+
+import click
+
+from ...model import exit_codes
+from ...model.diagnostics import InputError, SpecError
+from ...model.structs import values_of
+from ..api import ENGINES
+from ..engine.interrupts import exit_code_of
+from ..engine.workers import AUTO
+from ..results.outcome import Outcome
+from ..suite.cases import Collection
+from ..suite.recording import record
+from ..suite.running import COUNTS, RunOptions, Tested, error_outcome, run_cases
+from ..targets.catalog import MODELS
+from .ci_options import ci_options, write_ci_reports
+from .output import STANDARD_OUTPUT, naming_errors, require_distinct, require_report, write_json
+from .workers_option import workers_option_with
+
+MARKS = {"passed": "ok", "failure": "FAILED", "error": "ERROR"}
+
+
+@click.command(short_help="Run a folder's models, proofs, traces and searches.")
+@click.argument("folders", metavar="[FOLDER]...", nargs=-1)
+@click.option("--only", multiple=True, metavar="PATTERN", help="Run the tests of this name; * is a wildcard.")
+@click.option("--quick", is_flag=True, help="Run the small tests, the defaults, and those with `quick = true`.")
+@click.option("--record", "records", is_flag=True, help=f"Write counts and warnings into {MODELS}; never verdicts.")
+@click.option("--strict", is_flag=True, help="Treat unexpected warnings as errors.")
+@click.option("--engine", type=click.Choice(ENGINES), default=AUTO, show_default=True, help="The engine for models.")
+@workers_option_with("Number of tests that run at the same time.", AUTO)
+@click.option("--json", "json_file", metavar="FILE|-", help="Write the results as JSON. With `-`, print only that.")
+@ci_options
+@click.pass_context
+def test(
+    ctx: click.Context,
+    folders: tuple[str, ...],
+    only: tuple[str, ...],
+    quick: bool,
+    records: bool,
+    strict: bool,
+    engine: str,
+    workers: int,
+    json_file: str | None,
+    junit_file: str | None,
+    github: bool | None,
+) -> None:
+    """Run everything that the models.toml of FOLDER lists, and compare the results with the expected ones.
+
+    FOLDER is by default the current one, and includes its subfolders. It may also be a bundled protocol, or one test
+    such as `raft/small`. In a folder without models.toml, each .cfg file must pass.
+
+    The exit code is 0 if every selected test gives its expected result, and 1 if one does not.
+    """
+    require_distinct([json_file, junit_file])
+    for file in (json_file, junit_file):
+        require_report(file, [], None)
+    run, code = _Run(is_quiet=STANDARD_OUTPUT in (json_file, junit_file)), exit_codes.SUCCESS
+    try:
+        with naming_errors(", ".join(folders) or ".", "read"):
+            for text in folders or ["."]:
+                run.collection.add(text)
+        run.run(run.collection.select(only, is_quick=quick), RunOptions(engine, workers, strict, records))
+    except SpecError as error:
+        click.echo(str(error), err=True)
+        run.results.append((error_outcome("suite", error, (MODELS, 1)), {}))
+        code = error.exit_code
+    except KeyboardInterrupt as interrupt:
+        code = exit_code_of(interrupt)
+        run.summarise()
+    else:
+        run.summarise()
+    outcomes = [outcome for outcome, _ in run.results]
+    code = code or (exit_codes.REFUTED if any(one.has_failed for one in outcomes) else exit_codes.SUCCESS)
+    if json_file is not None:
+        tests, unlisted = [_test_object(*one) for one in run.results], list(map(str, run.collection.unlisted))
+        write_json(json_file, {"exit_code": code, "tests": tests, "unlisted": unlisted})
+    write_ci_reports("test", outcomes, junit_file, github)
+    ctx.exit(code)
+
+
+def _test_object(outcome: Outcome, measured: dict[str, Any]) -> dict[str, Any]:
+    return values_of(outcome) | {name: measured.get(name) for name in COUNTS}
+
+
+@dataclass
+class _Run:
+    is_quiet: bool
+    collection: Collection = field(default_factory=Collection)
+    results: list[Tested] = field(default_factory=list)
+    """A result for each test. A selected test counts as an error until it has ended."""
+
+    def run(self, indices: list[int], options: RunOptions) -> None:
+        selected = {index: self.collection.cases[index] for index in indices}
+        for case in selected.values():
+            if options.records and (case.suite is None or case.suite.is_bundled):
+                hint = "`comitia new FOLDER` creates one, and --from copies that of a bundled protocol"
+                raise InputError(f"cannot record {case.entry.name}: it is in no {MODELS} of your own", hint=hint)
+        for index, case in enumerate(self.collection.cases):
+            status, text = ("error", "not finished") if index in selected else ("skipped", "not selected")
+            self.results.append((Outcome(case.label, status, text, text, case.place), {}))
+        for index, (outcome, measured) in run_cases(selected, options):
+            self.results[index], case = (outcome, measured), selected[index]
+            states = f", {measured['distinct']:,} states" if measured else ""
+            self._print_line(outcome, f"{outcome.title or outcome.verdict + states} ({outcome.seconds:.1f} s)")
+            for warning in outcome.warnings:
+                self._print(f"         warning: {warning}")
+            if options.records and measured and case.suite is not None:
+                with naming_errors(path := case.suite.folder / MODELS):
+                    lines = record(path, case.entry, measured)
+                for line in lines:
+                    self._print(f"         recorded: {line}")
+
+    def summarise(self) -> None:
+        """Print each different report of a failure once, then those failures again, and the totals."""
+        detailed = [one for one, measured in self.results if not measured and "\n" in one.text]
+        for outcome in {one.text: one for one in detailed}.values():
+            self._print(f"\n--- {outcome.name} ({outcome.place[0]}:{outcome.place[1]})\n{outcome.text}")
+        self._print("")
+        for outcome in detailed:
+            self._print_line(outcome, outcome.title)
+        if self.collection.unlisted:
+            self._print(f"not run, because no entry uses them: {', '.join(map(str, self.collection.unlisted))}")
+        counts = Counter(
+            one.verdict if one.text == one.verdict else "failed" if one.has_failed else "passed"
+            for one, _ in self.results
+        )
+        self._print(", ".join(f"{count} {word}" for word, count in sorted(counts.items())))
+
+    def _print_line(self, outcome: Outcome, text: str) -> None:
+        mark = click.style(f"{MARKS[outcome.status]:6}", fg="red" if outcome.has_failed else "green")
+        self._print(f"{mark} {outcome.name}: {text}")
+
+    def _print(self, text: str) -> None:
+        if not self.is_quiet:
+            click.echo(text)

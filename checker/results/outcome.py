@@ -1,0 +1,30 @@
+"""The outcome of one test, such as a model or a trace, in the form that CI servers show."""
+
+from __future__ import annotations
+
+from typing import Literal
+
+from ...model.structs import Struct
+
+Status = Literal["passed", "failure", "error", "skipped"]
+
+
+class Outcome(Struct, eq=True):
+    """A test's result. `text` is its report, and `place` the file and line to look at first."""
+
+    name: str
+    status: Status
+    verdict: str
+    text: str
+    place: tuple[str, int]
+    seconds: float = 0.0
+    warnings: tuple[str, ...] = ()
+
+    @property
+    def has_failed(self) -> bool:
+        return self.status in ("failure", "error")
+
+    @property
+    def title(self) -> str:
+        """The first line of the report."""
+        return self.text.partition("\n")[0]

@@ -1,0 +1,66 @@
+"""Writes measured counts and warnings into a `models.toml`, and keeps its comments and its other lines."""
+
+from __future__ import annotations
+
+import json
+from pathlib import Path
+from typing import Any
+
+from ...model.diagnostics import InputError
+from ...model.editable_file import EditableFile
+from ...model.files import read_data
+from ...model.source import Source
+from ...model.toml_file import Address, statements
+from ..targets.catalog import Entry
+from ..targets.suite_file import SuiteFile
+
+
+def record(path: Path, entry: Entry, measured: dict[str, Any]) -> list[str]:
+    """Update an entry, and return its new lines. The file is read again, as it may have been edited during the test."""
+    file = EditableFile(path, read_data(path))
+    text, lines = with_results(file.source, entry, measured)
+    if lines:
+        file.replace_text(text)
+    return lines
+
+
+def with_results(source: Source, entry: Entry, measured: dict[str, Any]) -> tuple[str, list[str]]:
+    """Return the text in which an entry has the measured fields, and the assignments that have changed."""
+    suite, name = SuiteFile(source), entry.name.rpartition("/")[2]
+    found = [(at, table) for at, table in suite.entries if (at[0], table["name"]) == (entry.KIND, name)]
+    if not found:
+        raise InputError(f"{source.name} no longer has the entry {name}")
+    ((address, table),) = found
+    changes = {key: value for key, value in measured.items() if table.get(key, {}) != value}
+    warnings = changes.pop("warnings", None)
+    if changes and "source" not in measured and table.get("source") not in (None, "Comitia"):
+        changes["source"] = "Comitia"
+    if changes and "twin_of" in table:
+        changes = {"twin": suite.document["model"][address[1]]["twin"] | changes}
+    assignments = {key: [f"{key} = {_toml(value)}"] for key, value in changes.items()}
+    if warnings is not None:
+        key = "twin_warnings" if "twin_of" in table else "warnings"
+        assignments[key] = [f"{key}.{kind} = {_toml(names)}" for kind, names in warnings.items()]
+    text = source.text
+    for key, lines in assignments.items():
+        text = _with_field(text, address, key, lines)
+    return text, [line for key, lines in assignments.items() for line in lines or [f"no {key}"]]
+
+
+def _with_field(text: str, address: Address, key: str, new: list[str]) -> str:
+    """Replace all statements of a field, or add the field to the end of its entry."""
+    lines, own = text.split("\n"), [one for one in statements(text) if one.table == address]
+    if not own:
+        raise InputError(f"cannot record into an inline table; start each entry with [[{address[0]}]]")
+    direct = [one for one in own if not one.is_nested]
+    position = next((one.lines.start for one in direct if one.key == key), direct[-1].lines.stop)
+    old = [index for one in own if one.key == key for index in one.lines]
+    comments = [lines[index][lines[index].index("#") :] for index in old if "#" in lines[index]]
+    after = [line for index, line in enumerate(lines) if index >= position and index not in old]
+    return "\n".join([*lines[:position], *comments, *new, *after])
+
+
+def _toml(value: object) -> str:
+    if isinstance(value, dict):
+        return f"{{ {', '.join(f'{key} = {_toml(item)}' for key, item in value.items())} }}"
+    return json.dumps(value, ensure_ascii=False)

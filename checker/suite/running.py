@@ -1,0 +1,195 @@
+"""Runs tests, each in a process of its own, and compares their results with the expected ones."""
+
+from __future__ import annotations
+
+import glob
+import io
+import os
+import time
+from collections.abc import Iterator, Mapping
+from contextlib import redirect_stdout
+from dataclasses import dataclass, field
+from functools import partial
+from pathlib import Path
+from typing import Any
+
+from ...model.diagnostics import InputError, InternalError, SpecError
+from ...model.files import is_file
+from ...model.problem import Problem
+from ...model.structs import replace
+from ..api import Request, run_check
+from ..engine.forks import run_each
+from ..engine.interface import Limits
+from ..report.terminal import print_result
+from ..results.check_result import CheckResult, Verdict
+from ..results.outcome import Outcome
+from ..targets.catalog import MODELS, CatalogModel, CatalogProof, CatalogSearch, CatalogTrace
+from ..targets.expected_warnings import count_topics, topic_of, topics_table
+from .cases import Case
+
+COUNTS = ("generated", "distinct", "depth")
+
+
+@dataclass(frozen=True)
+class RunOptions:
+    engine: str
+    workers: int
+    is_strict: bool
+    records: bool
+
+
+@dataclass(frozen=True)
+class Finding:
+    """The result of running an entry. `failure` says how the verdict differs from the expected one, with a report."""
+
+    verdict: str
+    failure: str = ""
+    warnings: tuple[str, ...] = ()
+    measured: dict[str, Any] = field(default_factory=dict)
+    """The values of the entry's fields that can be recorded."""
+    place: tuple[str, int] | None = None
+
+
+Tested = tuple[Outcome, dict[str, Any]]
+"""The outcome of a test, and its measured fields. It has none if its verdict is not the expected one."""
+
+
+def run_cases(cases: Mapping[int, Case], options: RunOptions) -> Iterator[tuple[int, Tested]]:
+    """Yield each test's key and result as soon as it ends."""
+    threads = max(1, options.workers // len(cases))
+    checks = {key: partial(_test, case, options, threads) for key, case in cases.items()}
+    for key, (result, _) in run_each(checks, options.workers, None):
+        text = "its process ended without a result; it may have run out of memory"
+        yield key, result or (Outcome(cases[key].label, "error", "error", text, cases[key].place), {})
+
+
+def error_outcome(name: str, error: SpecError, place: tuple[str, int]) -> Outcome:
+    """Return the outcome of a test that could not run. `place` applies unless the error has one in a file."""
+    if error.span is not None and error.span.source.path is not None:
+        place = error.span.source.name, error.span.line
+    return Outcome(name, "error", "error", str(error), place)
+
+
+def _test(case: Case, options: RunOptions, threads: int) -> Tested:
+    start = time.monotonic()
+    try:
+        with open(os.devnull, "w", encoding="utf-8") as null, redirect_stdout(null):
+            os.dup2(null.fileno(), 1)  # what a test prints must not mix with the report
+            found = _run(case, options, threads)
+    except SpecError as error:
+        return error_outcome(case.label, error, case.place), {}
+    except (OSError, MemoryError) as error:
+        return error_outcome(case.label, InputError(str(error) or "out of memory"), case.place), {}
+    except Exception as error:
+        return error_outcome(case.label, InternalError(error), case.place), {}
+    seconds = time.monotonic() - start
+    outcome = Outcome(case.label, "passed", found.verdict, "", found.place or case.place, seconds, found.warnings)
+    if found.failure:
+        return replace(outcome, status="failure", text=found.failure.rstrip()), {}
+    changes = [
+        f"{name} is {found.measured[name]:,}, not {expected:,}"
+        for name in COUNTS
+        if (expected := getattr(case.entry, name, None)) is not None and expected != found.measured[name]
+    ]
+    if changes and not options.records:
+        outcome = replace(outcome, status="failure", text=f"{'; '.join(changes)} (--record accepts this)")
+    elif found.warnings and options.is_strict:
+        outcome = replace(outcome, status="failure", text="\n".join(["--strict allows no warning", *found.warnings]))
+    return outcome, found.measured
+
+
+def _run(case: Case, options: RunOptions, threads: int) -> Finding:
+    match entry := case.entry:
+        case CatalogModel():
+            if case.suite is None and not is_file(Path(entry.module)):
+                raise InputError(f"cannot tell which module {entry.config} belongs to", hint=f"list it in a {MODELS}")
+            return _check(entry, Request(options.engine, 1 if entry.simulate else threads), records=options.records)
+        case CatalogProof():
+            return _prove(entry, threads)
+        case CatalogTrace():
+            return _validate(entry)
+        case CatalogSearch():
+            return _search(entry)
+
+
+def _phrase(one: CatalogModel | CatalogSearch | CheckResult) -> str:
+    return f"{one.verdict} {one.violated} violated" if one.violated else str(one.verdict)
+
+
+def _difference(expected: CatalogModel | CatalogSearch, result: CheckResult, report: io.StringIO) -> str:
+    if (expected.verdict, expected.violated) == (result.verdict, result.violated):
+        return ""
+    return f"{_phrase(result)}; expected: {_phrase(expected)}\n{report.getvalue()}"
+
+
+def _check(model: CatalogModel, request: Request, *, records: bool) -> Finding:
+    problems: list[Problem] = []
+    result, report = run_check(model.target(), request, loaded=problems.append), io.StringIO()
+    if result.error is not None:
+        raise result.error
+    print_result(report, result, model.name)
+    stats, verdict = result.stats, _phrase(result)
+    if failure := _difference(model, result, report):
+        return Finding(verdict, failure)
+    if result.unchecked:
+        return Finding(verdict, "\n".join(result.unchecked))
+    if model.verdict is Verdict.PASS and problems[0].next is not None and not stats.distinct:
+        return Finding(verdict, "the model has no state, so nothing was checked", result.warnings)
+    if model.verdict is Verdict.INCOMPLETE and model.simulate:
+        verdict = f"no violation in {stats.behaviours or 0:,} behaviours"
+        if (stats.behaviours or 0) < model.simulate["num"]:
+            return Finding(verdict, f"{verdict}, but {model.simulate['num']:,} were asked for", result.warnings)
+    topics = count_topics(result.warnings)
+    gone = [f"the expected warning `{' '.join(topic).strip()}` is gone" for topic in model.warnings - topics]
+    warnings = [one for one in result.warnings if not topic_of(one)] if records else [*result.unexpected_warnings, *gone]
+    measured = {name: getattr(stats, name) for name in COUNTS} | {"warnings": topics_table(topics)}
+    return Finding(verdict, "", tuple(warnings), measured)
+
+
+def _prove(entry: CatalogProof, workers: int) -> Finding:
+    from ..report.proof import print_proof
+    from ..symbolic.checks.requests import ProofRequest, run_proof
+
+    proof, report = run_proof(entry.target(), ProofRequest((), workers=workers)), io.StringIO()
+    print_proof(report, proof, entry.name)
+    failure = f"{entry.invariant} is {proof.answer}; expected: proved\n{report.getvalue()}" if proof.exit_code else ""
+    return Finding(str(proof.answer), failure, proof.warnings)
+
+
+def _validate(entry: CatalogTrace) -> Finding:
+    from ..conformance.batch import Judge, traces_of
+    from ..conformance.validation import Verdict as TraceVerdict
+
+    mapping = None if entry.mapping is None else entry.root / entry.mapping
+    spec = str(entry.root / entry.spec) if entry.spec.endswith(".tla") else entry.spec
+    judge = Judge(spec, mapping, entry.library, is_strict=entry.strict)
+    expected = "conforms" if entry.refused_line is None else f"refused at line {entry.refused_line}"
+    warnings: list[str] = []
+    paths: list[Path] = []
+    for pattern in entry.files:
+        folder = entry.root / entry.name.rpartition("/")[0]
+        if not (names := sorted(glob.glob(pattern, root_dir=folder, recursive=True))):
+            raise InputError(f"no trace matches {folder / pattern}")
+        paths += [folder / name for name in names]
+    if not (runs := list(traces_of(map(str, paths), judge.log()))):
+        raise InputError(f"there is no run in {', '.join(entry.files)}")
+    for found in map(judge, runs):
+        is_refused = found.verdict is TraceVerdict.DOES_NOT_CONFORM
+        verdict = f"refused at line {found.place[1]}" if is_refused else str(found.verdict)
+        if verdict != expected or (found.exit_code and not is_refused):
+            return Finding(verdict, f"{found.name}: {verdict}; expected: {expected}\n{found.text}", place=found.place)
+        warnings += [] if is_refused else [*found.warnings, *found.unread]
+    return Finding(f"{expected}, {len(runs)} run{'s' * (len(runs) > 1)}", warnings=tuple(dict.fromkeys(warnings)))
+
+
+def _search(entry: CatalogSearch) -> Finding:
+    from ..verify.targets import system_of_entry
+    from ..verify.verification import Verification
+
+    verification, report = Verification(system_of_entry(entry)), io.StringIO()
+    verification.name = entry.name
+    verification.run(Limits(), None)
+    verification.print(report)
+    result = verification.result
+    measured = {"distinct": result.stats.distinct}
+    return Finding(_phrase(result), _difference(entry, result, report), result.warnings, measured)

@@ -1,0 +1,227 @@
+"""Reads and checks a `models.toml`. docs/testing.md describes its fields.
+
+A field that is misspelt, or that would have no effect, is an error: it may be an expectation that is never compared.
+"""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Callable, Iterator, Mapping
+from functools import cached_property
+from typing import Any, NamedTuple
+
+from ...model.diagnostics import ConfigError, did_you_mean
+from ...model.source import Source, Span
+from ...model.toml_file import Address, parse_toml, statements
+from ..results.explanation import DROPPED
+from .expected_warnings import KINDS
+
+Table = dict[str, Any]
+
+
+class Shape(NamedTuple):
+    """The values that a field accepts."""
+
+    description: str
+    accepts: Callable[[Any], object]
+
+
+def _matches(pattern: str, value: object) -> bool:
+    return isinstance(value, str) and re.fullmatch(pattern, value) is not None
+
+
+def _one_of(*words: str) -> Shape:
+    return Shape(", ".join(f'"{word}"' for word in words), words.__contains__)
+
+
+def _are_constants(table: object) -> bool:
+    return isinstance(table, dict) and all(
+        _matches("[A-Za-z0-9_]+", name) and (isinstance(value, int) or TEXT.accepts(value))
+        for name, value in table.items()
+    )
+
+
+def _are_topics(value: object) -> bool:
+    return value is True or (isinstance(value, list) and all(_matches(r"[^*]+(\*\d+)?", one) for one in value))
+
+
+TEXT = Shape("a string that is not empty", lambda value: isinstance(value, str) and value.strip() and "\0" not in value)
+TEXTS = Shape("a list of strings", lambda value: isinstance(value, list) and all(map(TEXT.accepts, value)))
+FLAG = Shape("true or false", lambda value: isinstance(value, bool))
+COUNT = Shape("a natural number", lambda value: type(value) is int and value >= 0)
+POSITIVE = Shape("a positive integer", lambda value: COUNT.accepts(value) and value > 0)
+NAMED_VERDICTS = ("invariant", "action", "property")
+"""The verdicts that name a violated formula."""
+
+ENTRY = {"name": Shape("letters, digits, `-` and `_`", lambda value: _matches(r"[\w-]+", value)), "quick": FLAG}
+CONFIGURED = ENTRY | {
+    "module": Shape("the path of a .tla file", lambda value: _matches(r"[^\0]*\w\.tla", value)),
+    "config": TEXT,
+    "library": TEXTS,
+    "constants": Shape('a table of TLA+ texts, such as { Node = "{a, b}" }', _are_constants),
+}
+RUN = dict.fromkeys(("generated", "distinct", "depth"), COUNT) | {
+    "source": TEXT,
+    "simulate": {"num": POSITIVE, "depth": POSITIVE, "seed": COUNT},
+    "quick": FLAG,
+}
+WARNINGS = dict.fromkeys(KINDS, Shape('a list such as ["Send", "Receive*2"]', _are_topics))
+FIELDS: dict[str, Mapping[str, Any]] = {
+    "model": {
+        **CONFIGURED,
+        **RUN,
+        **dict.fromkeys(("violated", "invariant", "temporal_property", "bug", "file"), TEXT),
+        "verdict": _one_of("pass", *NAMED_VERDICTS, "deadlock", "assert", "assumption", "incomplete"),
+        "default": FLAG,
+        "deadlock": FLAG,
+        "twin": RUN,
+        "warnings": WARNINGS,
+        "twin_warnings": WARNINGS,
+    },
+    "proof": {
+        **CONFIGURED,
+        **dict.fromkeys(("seconds", "max_length", "max_size", "max_integer"), COUNT),
+        "invariant": TEXT,
+        "implies": TEXTS,
+        "assume": TEXTS,
+        "scope": TEXT,
+        "any_size": FLAG,
+    },
+    "trace": {
+        **ENTRY,
+        "spec": TEXT,
+        "files": Shape("a list of files, folders or patterns", lambda value: value and TEXTS.accepts(value)),
+        "mapping": TEXT,
+        "library": TEXTS,
+        "strict": FLAG,
+        "refused_line": POSITIVE,
+    },
+    "search": {
+        **ENTRY,
+        "system": Shape("FILE.py:NAME or MODULE:NAME", lambda value: _matches(r"[^\0]+:\w+", value)),
+        "verdict": _one_of("pass", "invariant", "action", "assert"),
+        "violated": TEXT,
+        "distinct": COUNT,
+        "default": FLAG,
+    },
+}
+"""For each kind of entry, the shape of each field. A dictionary stands for a nested table."""
+REQUIRED = {
+    "model": ("name", "module"),
+    "proof": ("name", "module", "invariant"),
+    "trace": ("name", "spec", "files"),
+    "search": ("name", "system"),
+    "simulate": ("num", "depth", "seed"),
+}
+DEFAULTS = ("module", "config", "library", "constants", "deadlock", "source")
+"""The fields that may stand above the first entry, as defaults for the models."""
+
+
+class SuiteFile:
+    """The entries of a file, with defaults applied and twins derived. Raises ConfigError if it is invalid."""
+
+    def __init__(self, source: Source) -> None:
+        self.source = source
+        self.document = parse_toml(source, ConfigError)
+        self.entries: list[tuple[Address, Table]] = []
+        arrays = {kind: Shape(f"tables that start with [[{kind}]]", _is_array) for kind in FIELDS}
+        self._check(self.document, arrays | {key: FIELDS["model"][key] for key in DEFAULTS}, (), None)
+        for kind in FIELDS:
+            for index, table in enumerate(self.document.get(kind, ())):
+                self.entries += [((kind, index), entry) for entry in self._read((kind, index), table)]
+        self._require_unique()
+
+    def line(self, address: Address | None, key: str = "") -> int:
+        """Return the number of the line of a field, or else that of its entry."""
+        return self._lines.get((address, key)) or self._lines.get((address, ""), 1)
+
+    @cached_property
+    def _lines(self) -> dict[tuple[Address | None, str], int]:
+        found = list(statements(self.source.text))[::-1]
+        arrays = {(None, one.table[0]): one.lines.start + 1 for one in found if one.table}
+        return {**arrays, **{(one.table, one.key): one.lines.start + 1 for one in found}}
+
+    def place(self, address: Address | None, key: str) -> Span:
+        line = self.line(address, key)
+        return Span(self.source, line, 1, line, max(1, len(self.source.line(line))))
+
+    def _check(
+        self, table: Table, shapes: Mapping[str, Any], required: tuple[str, ...], at: Address | None, outer: str = ""
+    ) -> None:
+        for key, value in table.items():
+            shape = shapes.get(key)
+            if shape is None:
+                place, hint = self.place(at, outer or key), did_you_mean(key, shapes)
+                raise ConfigError(f"unknown field `{key}`", place, expected=", ".join(shapes), hint=hint)
+            if isinstance(shape, dict) and isinstance(value, dict):
+                self._check(value, shape, REQUIRED.get(key, ()), at, outer or key)
+            elif isinstance(shape, dict) or not shape.accepts(value):
+                expected = f"a table with {', '.join(shape)}" if isinstance(shape, dict) else shape.description
+                raise ConfigError(f"`{key}` has an invalid value", self.place(at, outer or key), expected=expected)
+        for key in required:
+            if key not in table:
+                raise ConfigError(f"the field `{key}` is missing", self.place(at, outer))
+
+    def _read(self, address: Address, table: Table) -> Iterator[Table]:
+        kind = address[0]
+        defaults = {key: self.document[key] for key in DEFAULTS if kind == "model" and key in self.document}
+        entry = defaults | table
+        self._check(entry, FIELDS[kind], REQUIRED[kind], address)
+        if "constants" in entry:
+            items = (defaults.get("constants", {}) | entry["constants"]).items()
+            entry["constants"] = {name: one.strip() if TEXT.accepts(one) else str(one).upper() for name, one in items}
+        for key, message in _conflicts(kind, entry):
+            raise ConfigError(message, self.place(address, key))
+        twin, warnings = entry.pop("twin", None), entry.pop("twin_warnings", {})
+        yield entry
+        if twin is not None:
+            yield _twin_entry(entry, {"source": defaults.get("source"), "warnings": warnings, **twin})
+
+    def _require_unique(self) -> None:
+        seen: set[tuple[str, str]] = set()
+        for address, entry in self.entries:
+            kind = "model" if address[0] == "proof" else address[0]  # the same commands take both
+            for key, claim in (("name", f"named {entry['name']}"), ("default", "the default")):
+                if entry.get(key):
+                    if (kind, claim) in seen:
+                        raise ConfigError(f"another entry is {claim}", self.place(address, key))
+                    seen.add((kind, claim))
+
+
+def _is_array(value: object) -> bool:
+    return isinstance(value, list) and all(isinstance(one, dict) for one in value)
+
+
+def _conflicts(kind: str, entry: Table) -> Iterator[tuple[str, str]]:
+    """Yield each field that contradicts the others, with a message."""
+    verdict, violated = entry.get("verdict"), entry.get("violated")
+    is_named = verdict in NAMED_VERDICTS or (kind, verdict) == ("search", "assert")
+    if is_named and not violated:
+        yield "verdict", f'the verdict "{verdict}" needs `violated`, the name of what is violated'
+    if violated and not is_named:
+        yield "violated", '`violated` needs a verdict such as "invariant"'
+    if verdict == ("pass" if "simulate" in entry else "incomplete"):
+        yield "verdict", 'without a violation, the verdict is "incomplete" with `simulate`, and otherwise "pass"'
+    if "bug" in entry and not verdict:
+        yield "bug", "a seeded bug needs a verdict"
+    for key in ("invariant", "temporal_property"):
+        if violated and entry.get(key, violated) != violated:
+            yield key, f"`{key}` would not be checked, because an entry with `violated` checks only that formula"
+    if "twin" in entry and not ("without-" in entry["name"] and entry.get("constants", {}).keys() & DROPPED):
+        yield "twin", f"only a model that is named `without-RULE` and sets the constant {DROPPED[0]} can have a twin"
+    if "twin_warnings" in entry and "twin" not in entry:
+        yield "twin_warnings", "`twin_warnings` needs `twin`"
+
+
+def _twin_entry(bug: Table, given: Table) -> Table:
+    """Derive the entry of a seeded bug's twin: the same bounds with no guard dropped, named `with-` for `without-`.
+
+    The twin checks everything in its configuration, and the property that the bug violates. `given` holds its counts.
+    """
+    entry = {key: bug[key] for key in ("module", "config", "deadlock", "simulate", "library") if key in bug} | given
+    return entry | {
+        "name": bug["name"].replace("without-", "with-"),
+        "twin_of": bug["name"],
+        "constants": {name: "{}" if name in DROPPED else value for name, value in bug["constants"].items()},
+        "invariant" if bug.get("verdict") == "invariant" else "temporal_property": bug.get("violated"),
+    }
