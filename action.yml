@@ -1,8 +1,11 @@
 name: Comitia
-description: Install Comitia, and check a TLA+ or PlusCal specification or validate traces against one.
+description: Install Comitia, and run the suite of a folder or another of its commands.
 inputs:
+  test:
+    description: The arguments of `comitia test`, such as `specs --strict`.
+    default: ""
   arguments:
-    description: The arguments of `comitia`, such as `check specs/Lock.tla`. Without them, Comitia is only installed.
+    description: The arguments of `comitia`, such as `check specs/Lock.tla`. Without any input, Comitia is only installed.
     default: ""
 runs:
   using: composite
@@ -44,6 +47,14 @@ runs:
           ln -s "$folder"/bin/comitia* "$folder/commands"
         fi
         echo "$folder/commands" >>"$GITHUB_PATH"
+    - name: Run the suite
+      if: inputs.test != ''
+      shell: bash
+      env:
+        ARGUMENTS: ${{ inputs.test }}
+      run: >-
+        "$RUNNER_TEMP/comitia/bin/python" -c
+        'import os, shlex; os.execvp("comitia", ["comitia", "test", *shlex.split(os.environ["ARGUMENTS"])])'
     - name: Run Comitia
       if: inputs.arguments != ''
       shell: bash

@@ -16,7 +16,7 @@ Address = tuple[str, int]
 
 
 class Statement(NamedTuple):
-    """A header or an assignment. `key` is the field of `table` that it contributes to, or empty for its `[[header]]`."""
+    """A header or an assignment. `key` is the field of `table` that it sets, or empty for its `[[header]]`."""
 
     lines: range
     """The indices of its lines, from 0."""

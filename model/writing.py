@@ -17,6 +17,7 @@ from pathlib import Path
 from typing import BinaryIO
 
 DRAFT_PREFIX = ".comitia-"
+SOURCE_SUFFIXES = (".tla", ".cfg", ".checkpoint", ".toml", ".py", ".md", ".yml", ".yaml", ".launch", ".pem", ".key")
 STANDARD_STREAMS = (1, 2)
 
 _protected: set[str] = set()
@@ -30,6 +31,13 @@ def protect(path: Path) -> None:
 def is_protected(path: Path) -> bool:
     """Test whether `path` is an existing file that a specification has read."""
     return os.path.realpath(path) in _protected and os.path.isfile(path)
+
+
+def is_source(path: Path) -> bool:
+    """Test whether `path` is, or links to, an existing file of a kind that no report or trace may replace."""
+    if (status := _status(path)) is None or _open_descriptor(path, status) is not None:
+        return False
+    return any(name.lower().endswith(SOURCE_SUFFIXES) for name in (path.name, os.path.realpath(path)))
 
 
 def write_text(path: Path, texts: Iterable[str], *, is_durable: bool = False) -> None:

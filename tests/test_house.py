@@ -76,6 +76,7 @@ They get time, randomness and I/O from their callers. These are the layers below
 """
 IMPURE_MODULES = frozenset({"time", "random", "asyncio", "socket", "os", "threading", "secrets", "subprocess"})
 IMPL_EXCEPTIONS = (
+    ("impl/commands/outputs", "model/writing"),
     ("impl/commands/simulation", "model/writing"),
     ("checker/commands/simulate", "impl/commands"),
     ("checker/commands/simulate", "impl/commands/simulation"),

@@ -21,6 +21,8 @@ from .tlc_flags import refuse_tlc_flags
 
 SUBCOMMANDS = {
     "check": ".check:check",
+    "new": ".new:new",
+    "test": ".test:test",
     "eval": ".trying:evaluate",
     "repl": ".trying:repl",
     "parse": ".parse:parse",

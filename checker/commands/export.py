@@ -389,7 +389,9 @@ def files_for_tlc(target: Target, folder: Path) -> tuple[Path, Path]:
     metavar="DIR",
     help="The folder to write to. It is created if it does not exist.",
 )
-def export(target: str, config: Path | None, library: tuple[Path, ...], constants: tuple[str, ...], output: Path) -> None:
+def export(
+    target: str, config: Path | None, library: tuple[Path, ...], constants: tuple[str, ...], output: Path
+) -> None:
     """Write TARGET, a .tla file or a name from `comitia list`, as a configuration and an MC module for TLC.
 
     Constants that a configuration of TLC cannot hold (negative numbers, tuples, ranges, expressions) become

@@ -21,7 +21,7 @@ import click
 
 from ...model.diagnostics import InputError, did_you_mean
 from ..report.summary import NOTHING_VIOLATED, Summary
-from ..targets.catalog import CatalogModel, catalog, find_target
+from ..targets.catalog import CatalogModel, Suite, bundled_protocols, find_suite, find_target
 from ..targets.seeded_bugs import dropped_guards, seeded_bugs, twin
 from .output import require_output, write_output
 from .target_options import settings_options, target_options
@@ -29,7 +29,7 @@ from .variant_checks import Checks, run_checks
 from .variants import combinations, parse_request, request_options, settings_of
 
 AS_EXPECTED, NOT_AS_EXPECTED = 0, 1
-SEEDED = re.compile(r"/(?:.+-)?without-")
+SEEDED = re.compile(r"/(?:[^/]+-)?without-[^/]*$")
 END = "<!-- end of kills -->"
 RESULT_COLUMNS = ("verdict", "killed by", "depth", "seconds")
 
@@ -51,9 +51,9 @@ class Table:
 
 
 def specification_rows(protocol: str, checks: Checks) -> Iterator[Row]:
-    """Check each bundled model of a protocol that has a deliberate bug, and yield its table row."""
-    models = [model for model in catalog() if model.protocol == protocol and SEEDED.search(model.name)]
-    return map(specification_row, models, checks(find_target(model.name) for model in models))
+    """Check each model of a suite that has a deliberate bug, and yield its table row."""
+    models = [model for model in _suite(protocol).models if model.bug or SEEDED.search(model.name)]
+    return map(specification_row, models, checks(model.target() for model in models))
 
 
 def guard_rows(protocol: str, _checks: Checks) -> Iterator[Row]:
@@ -68,7 +68,7 @@ def guard_rows(protocol: str, _checks: Checks) -> Iterator[Row]:
 
 def _label(model: CatalogModel) -> str:
     note = " (default)" if model.default else " (simulated)" if model.simulate else ""
-    return f"`{model.name.partition('/')[2]}`{note}"
+    return f"`{model.name.rpartition('/')[2]}`{note}"
 
 
 def specification_row(model: CatalogModel, result: Summary) -> Row:
@@ -76,7 +76,7 @@ def specification_row(model: CatalogModel, result: Summary) -> Row:
 
     If no property is violated, the row says that the bug survives, even if that is the expected result.
     """
-    cells = (f"`{model.name.partition('/')[2]}`", model.bug or "", *result_cells(result))
+    cells = (f"`{model.name.rpartition('/')[2]}`", model.bug or "", *result_cells(result))
     return Row(cells, (result.verdict, result.violated) == (model.verdict, model.violated))
 
 
@@ -154,7 +154,8 @@ def kills(
 ) -> None:
     """Check models that each leave out one rule, and print the results as a Markdown table.
 
-    TARGET is a protocol of `comitia list`. With --constant it is any model, and each value is a bug:
+    TARGET is a bundled protocol or a folder with a models.toml.
+    With --constant it is any model, and each value is a bug:
     `--constant 'Dropped={"Lock"},{"Quorum"}'`.
 
     The exit code is 0 if every model gives the result that `comitia list` shows or, with --constant, if every value
@@ -163,7 +164,8 @@ def kills(
 
     def lead(checks: Checks) -> int:
         if not constants:
-            _require_protocol(target)
+            if not any(model.bug or SEEDED.search(model.name) for model in _suite(target).models):
+                raise InputError(f"{target} has no seeded bug", hint="such a model has the field `bug`")
             return _report(TABLES[kind].columns, TABLES[kind].rows(target, checks), kind, file)
         variants = list(combinations(constants))
         settings = [settings_of(values, invariants, properties) for values in variants]
@@ -175,35 +177,33 @@ def kills(
 
 def _report(columns: tuple[str, ...], found: Iterator[Row], kind: str, file: Path | None) -> int:
     """Print the table, update it in `file`, and return the exit code."""
-    require_output(file)
-    text = _text_of(file)
+    require_output(file, is_edit=True)
     if file is not None:
         # Try inserting an empty table. If the Markdown file lacks the comments that mark the table's place, the command
         # then fails now, before the slow model checking.
-        with_table(text, kind, [], file)
+        with_table(_text_of(file), kind, [], file)
     rows = list(found)
     lines = table_lines(columns, rows)
     if file is not None:
-        write_output(file, [with_table(text, kind, lines, file)])
+        write_output(file, [with_table(_text_of(file), kind, lines, file)])  # with the edits made meanwhile
     click.echo("\n".join(lines))
     return AS_EXPECTED if all(row.as_expected for row in rows) else NOT_AS_EXPECTED
 
 
-def _require_protocol(name: str) -> None:
-    """Raise InputError if Comitia bundles no protocol with this name."""
-    protocols = sorted({model.protocol for model in catalog()})
-    if name not in protocols:
+def _suite(name: str) -> Suite:
+    """Return the suite of a bundled protocol or a folder. Raise InputError if there is none."""
+    protocols = bundled_protocols()
+    if (suite := find_suite(name)) is None:
         hint = (
             did_you_mean(name, protocols)
             or "for another module, --constant gives the values that each leave out a rule"
         )
         raise InputError(f"no such protocol: {name}", expected=", ".join(protocols), hint=hint)
+    return suite
 
 
-def _text_of(file: Path | None) -> str:
-    """Read the file that the table goes into, or return "" if `file` is None. Raise InputError if reading fails."""
-    if file is None:
-        return ""
+def _text_of(file: Path) -> str:
+    """Read the file that the table goes into. Raise InputError if reading fails."""
     try:
         return file.read_text(encoding="utf-8")
     except (OSError, UnicodeDecodeError) as error:

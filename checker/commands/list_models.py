@@ -1,4 +1,4 @@
-"""`comitia list`: lists the models and proofs bundled with Comitia."""
+"""`comitia list`: lists the models and proofs of the bundled suites, or of a user's."""
 
 from __future__ import annotations
 
@@ -10,8 +10,7 @@ from typing import NamedTuple
 import click
 
 from ...model.diagnostics import InputError, did_you_mean
-from ..targets.catalog import catalog, proofs
-from ..targets.code_models import code_models
+from ..targets.catalog import Suite, suites_for
 
 
 class Entry(NamedTuple):
@@ -25,19 +24,24 @@ class Entry(NamedTuple):
     default: bool
 
 
-def _entries() -> Iterator[Entry]:
-    for model in catalog():
+def _entries(suites: list[Suite]) -> Iterator[Entry]:
+    for model in (one for suite in suites for one in suite.models):
         yield Entry(model.name, str(model.verdict), model.violated, model.distinct, model.module, model.default)
-    for proof in proofs():
-        yield Entry(proof.name, "proved", proof.implies[0], None, proof.module, False)
-    for one in code_models():
-        yield Entry(one.name, "verified", None, one.distinct, f"comitia.impl.{one.protocol}", one.default)
+    for proof in (one for suite in suites for one in suite.proofs):
+        yield Entry(proof.name, "proved", (*proof.implies, proof.invariant)[0], None, proof.module, False)
+    for suite in suites:
+        for trace in suite.traces:
+            yield Entry(trace.name, "refused" if trace.refused_line else "conforms", None, None, trace.spec, False)
+        for one in suite.searches:
+            verdict, code = str(one.verdict) if one.violated else "verified", one.system or f"comitia.impl.{suite.name}"
+            yield Entry(one.name, verdict, one.violated, one.distinct, code, one.default)
 
 
 def _matching(pattern: str) -> list[Entry]:
-    """Return the entries whose name or protocol matches a pattern. Raise InputError if there is none."""
-    names = {one: (one.name, one.name.rpartition("/")[0]) for one in _entries()}
-    found = [one for one in names if any(fnmatchcase(name, pattern.rstrip("/")) for name in names[one])]
+    """Return the entries whose name or suite matches a pattern. Raise InputError if there is none."""
+    suites, wanted = suites_for(pattern)
+    names = {one: (one.name, one.name.rpartition("/")[0]) for one in _entries(suites)}
+    found = [one for one in names if any(fnmatchcase(name, wanted) for name in names[one])]
     if not found:
         raise InputError(f"no model matches {pattern}", hint=did_you_mean(pattern, chain(*names.values())))
     return found
@@ -49,7 +53,8 @@ def _matching(pattern: str) -> list[Entry]:
 def list_models(ctx: click.Context, patterns: tuple[str, ...]) -> None:
     """List the models that come with Comitia, with their expected verdict and number of distinct states.
 
-    A PATTERN selects some: a protocol such as raft, a name, or a quoted pattern such as '*/without-*'.
+    A PATTERN selects some: a protocol such as raft, a name, or a quoted pattern such as '*/without-*'. It may
+    also name a folder of yours that has a models.toml.
 
     `*` marks the default model of a protocol. The verdict `proved` marks a proof, which `comitia prove inductive` runs.
     The verdict `verified` marks a model of the Python code, which `comitia verify` searches.

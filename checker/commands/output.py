@@ -15,10 +15,9 @@ from contextvars import ContextVar
 from pathlib import Path
 
 from ...model.diagnostics import InputError
-from ...model.writing import is_protected, protect, require_writable, require_writable_folder, write_text
+from ...model.writing import is_protected, is_source, protect, require_writable, require_writable_folder, write_text
 
 STANDARD_OUTPUT = "-"
-INPUT_SUFFIXES = (".tla", ".cfg", ".checkpoint")
 RECORDING_SUFFIXES = (".ndjson", ".jsonl", ".edn", ".gz", ".itf.json", ".log", ".txt", ".toml")
 """The suffixes of traces, histories, logs and mappings."""
 REPORT_START = rb'\s*(?:<\?xml|<!doctype html>|\{\s*"(?:exit_code|format)"\s*:|\Z)'
@@ -27,18 +26,17 @@ HAS_PRINTED = ContextVar("has_printed", default=False)
 """True once `write_output` has written to standard output."""
 
 
-def require_output(destination: str | Path | None, inputs: Iterable[str | Path] = ()) -> None:
+def require_output(destination: str | Path | None, inputs: Iterable[str | Path] = (), *, is_edit: bool = False) -> None:
     """Check that an output file can be written, and that writing it would not overwrite an input.
 
-    The inputs are all modules, configurations and checkpoints, and the files in `inputs`. Nothing is checked if
-    `destination` is None or `-` (standard output).
+    The inputs are all source files and checkpoints, and the files in `inputs`. With `is_edit`, the command changes only
+    a part of the file, which may then be a source file. Nothing is checked if `destination` is None or `-`.
     """
     if destination is not None and destination != STANDARD_OUTPUT:
         path = Path(destination)
         with naming_errors(destination):
             require_writable(path)
-            is_input = path.suffix in INPUT_SUFFIXES or is_protected(path) or any(_is_same(path, one) for one in inputs)
-            if path.exists() and is_input:
+            if (is_source(path) and not is_edit) or is_protected(path) or any(_is_same(path, one) for one in inputs):
                 raise InputError(f"will not overwrite {destination}, which is an input file")
 
 
@@ -143,11 +141,11 @@ def write_json(destination: str, report: dict[str, object]) -> None:
 
 
 @contextmanager
-def naming_errors(destination: str | Path, verb: str = "write") -> Iterator[None]:
+def naming_errors(destination: str | Path) -> Iterator[None]:
     """Turn an OSError within a `with` block into an InputError that names the file."""
     try:
         yield
     except BrokenPipeError:
         raise
     except OSError as problem:
-        raise InputError(f"cannot {verb} {destination}: {problem.strerror}") from problem
+        raise InputError(f"cannot write {destination}: {problem.strerror}") from problem

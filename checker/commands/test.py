@@ -9,7 +9,7 @@ from typing import Any
 import click
 
 from ...model import exit_codes
-from ...model.diagnostics import InputError, SpecError
+from ...model.diagnostics import InputError
 from ...model.structs import values_of
 from ..api import ENGINES
 from ..engine.interrupts import exit_code_of
@@ -20,6 +20,7 @@ from ..suite.recording import record
 from ..suite.running import COUNTS, RunOptions, Tested, error_outcome, run_cases
 from ..targets.catalog import MODELS
 from .ci_options import ci_options, write_ci_reports
+from .conventions import as_spec_error, json_option
 from .output import STANDARD_OUTPUT, naming_errors, require_distinct, require_report, write_json
 from .workers_option import workers_option_with
 
@@ -34,7 +35,7 @@ MARKS = {"passed": "ok", "failure": "FAILED", "error": "ERROR"}
 @click.option("--strict", is_flag=True, help="Treat unexpected warnings as errors.")
 @click.option("--engine", type=click.Choice(ENGINES), default=AUTO, show_default=True, help="The engine for models.")
 @workers_option_with("Number of tests that run at the same time.", AUTO)
-@click.option("--json", "json_file", metavar="FILE|-", help="Write the results as JSON. With `-`, print only that.")
+@json_option
 @ci_options
 @click.pass_context
 def test(
@@ -62,11 +63,13 @@ def test(
         require_report(file, [], None)
     run, code = _Run(is_quiet=STANDARD_OUTPUT in (json_file, junit_file)), exit_codes.SUCCESS
     try:
-        with naming_errors(", ".join(folders) or ".", "read"):
-            for text in folders or ["."]:
-                run.collection.add(text)
+        for text in folders or ["."]:
+            run.collection.add(text)
         run.run(run.collection.select(only, is_quick=quick), RunOptions(engine, workers, strict, records))
-    except SpecError as error:
+    except BrokenPipeError:
+        raise
+    except Exception as cause:
+        error = as_spec_error(cause)
         click.echo(str(error), err=True)
         run.results.append((error_outcome("suite", error, (MODELS, 1)), {}))
         code = error.exit_code

@@ -8,7 +8,6 @@ from __future__ import annotations
 
 import json
 import re
-import tomllib
 from collections.abc import Iterable
 from collections.abc import Mapping as MappingType
 from dataclasses import dataclass, field
@@ -19,6 +18,7 @@ from typing import Any
 from ...model.diagnostics import TraceError, did_you_mean
 from ...model.files import is_file, read_source
 from ...model.source import Source, Span
+from ...model.toml_file import parse_toml
 from .conditions import Selections, references
 from .logs.table import Log, read_log
 
@@ -193,10 +193,7 @@ def read_mapping(path: Path) -> Mapping:
         InputError: the file cannot be read.
         MappingError: the mapping is malformed.
     """
-    source = read_source(path)
-    if source.undecoded:
-        raise MappingError("this is not UTF-8, which TOML requires", source.place(source.undecoded[0]))
-    return parse_mapping(source)
+    return parse_mapping(read_source(path))
 
 
 def mapping_beside(module: Path) -> Path | None:
@@ -205,20 +202,9 @@ def mapping_beside(module: Path) -> Path | None:
     return path if is_file(path) else None
 
 
-_TOML_PLACE = re.compile(r"\(at line (\d+), column (\d+)\)$")
-
-
 def parse_mapping(source: Source) -> Mapping:
     """Parse a mapping from TOML text. Raises MappingError."""
-    try:
-        data = tomllib.loads(source.text)
-    except tomllib.TOMLDecodeError as error:
-        found = _TOML_PLACE.search(str(error))
-        place = source.place(max(0, len(source.text.rstrip()) - 1))
-        if found is not None:
-            line, column = int(found[1]), int(found[2])
-            place = Span(source, line, column, line, column)
-        raise MappingError(f"this is not TOML: {str(error).partition(' (at ')[0]}", place) from error
+    data = parse_toml(source, MappingError)
     return _Reader(source).read(data)
 
 

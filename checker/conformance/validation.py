@@ -17,13 +17,14 @@ from typing import Any
 from ... import specs
 from ...model import exit_codes
 from ...model.diagnostics import InputError, SpecError, did_you_mean
-from ...model.files import is_file
+from ...model.files import is_file, is_folder
 from ...model.modules.loader import load_module
 from ...model.semantics.ir import Level
 from ...model.semantics.resolved import ResolvedModule
 from ...model.values.order import ORDER_LOCK
 from ..interpreted.failures import prepared_interpreter
 from ..interpreted.program import State
+from ..targets.catalog import suite_folder
 from .binding.events import Binder
 from .binding.initial_state import start_mid_run
 from .binding.subject import Checks, Subject
@@ -396,23 +397,30 @@ def load_validator(
 
 
 def names_protocol(target: str, specs: Path) -> bool:
-    """Return True if `target` names a protocol folder in `specs` rather than a single module."""
-    return not target.endswith(".tla") and (specs / target.partition("/")[0]).is_dir()
+    """Return True if `target` names a folder in which each trace selects its module."""
+    folder = _protocol(target, specs)[0]
+    return folder is not None and (folder.parent == specs or len(list(folder.glob(f"*{SUFFIX}"))) != 1)
+
+
+def _protocol(target: str, specs: Path) -> tuple[Path | None, str]:
+    """Split `target` into the folder of a suite or a bundled protocol, if it names one, and the name after it."""
+    head, _, tail = target.rpartition("/")
+    for name, rest in () if target.endswith(".tla") else ((target, ""), (head, tail)):
+        folder = suite_folder(name) or (specs / name if name.isalnum() and is_folder(specs / name) else None)
+        if folder is not None and (folder.parent == specs or not is_file(Path(f"{target}.tla"))):
+            return folder, rest
+    return None, ""
 
 
 def find_module(target: str, spec: str, specs: Path) -> Path:
     """Return the path of the TLA+ module that `target`, from the command line, refers to.
 
-    `target` may name a protocol folder in the directory `specs`. Then `spec` is the name of the module in that folder.
+    `target` may name a protocol in `specs`, or a user's suite. Then `spec` is the name of the module in its folder.
     A log names none, and gets the module in the target (`raft/RaftExtended`) or the one named like the protocol. Raises
     InputError if there is no such module.
     """
-    protocol, _, wanted = target.partition("/")
-    if not spec and names_protocol(target, specs):
-        modules = {path.stem.lower(): path.stem for path in (specs / protocol).glob("*.tla")}
-        spec = modules.get((wanted or protocol).lower(), wanted or protocol)
-    in_catalog = specs / protocol / f"{spec}.tla"
-    if not names_protocol(target, specs):
+    folder, wanted = _protocol(target, specs)
+    if folder is None:
         path = Path(target)
         if path.suffix != ".tla" and path.name:
             path = path.with_name(path.name + ".tla")
@@ -424,8 +432,14 @@ def find_module(target: str, spec: str, specs: Path) -> Path:
             expected=f"the path of a .tla file, or one of: {', '.join(known)}",
             hint=did_you_mean(target, known),
         )
+    protocol, known = folder.resolve().name, sorted(one.name.removesuffix(SUFFIX) for one in folder.glob(f"*{SUFFIX}"))
+    if not names_protocol(target, specs):
+        spec = wanted or known[0]  # the only module that has a mapping
+    elif not spec:
+        modules = {path.stem.lower(): path.stem for path in folder.glob("*.tla")}
+        spec = modules.get((wanted or protocol).lower(), wanted or protocol)
+    in_catalog = folder / f"{spec}.tla"
     if not in_catalog.is_file():
-        known = sorted(path.name.removesuffix(SUFFIX) for path in (specs / protocol).glob(f"*{SUFFIX}"))
         raise InputError(
             f"the protocol {protocol} has no module {spec}"
             + ("" if spec in (wanted, protocol) else ", which the trace names"),

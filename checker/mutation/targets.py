@@ -5,7 +5,6 @@ from __future__ import annotations
 from collections import Counter
 from collections.abc import Iterator, Sequence
 from fnmatch import fnmatchcase
-from glob import escape
 from pathlib import Path
 from typing import NamedTuple
 
@@ -15,7 +14,7 @@ from ...model.semantics import ir
 from ...model.semantics.resolved import ResolvedModule
 from ...model.structs import replace
 from ..report.summary import NOTHING_VIOLATED
-from ..targets.catalog import SUFFIX, Target, catalog, find_suite, find_target
+from ..targets.catalog import SUFFIX, Target, find_target, suites_for
 from ..targets.loading import load_problem, load_root_module
 from .mutants import reached
 
@@ -45,12 +44,12 @@ def find_models(texts: Sequence[str], library: tuple[Path, ...]) -> list[Named]:
 
 
 def _matches(pattern: str, library: tuple[Path, ...]) -> Iterator[Named]:
-    folder, _, name = pattern.rpartition("/")
-    known, wanted = (suite.models, f"{escape(suite.name)}/{name}") if (suite := find_suite(folder)) else (catalog(), pattern)
+    suites, wanted = suites_for(pattern)
+    known = (model for suite in suites for model in suite.models)
     models = [one for one in known if fnmatchcase(one.name, wanted) and one.verdict in NOTHING_VIOLATED]
     if not models:
         raise InputError(f"no passing model of `comitia list` matches {pattern}")
-    return (Named(find_target(one.name, None, library), is_matched=True) for one in models)
+    return (Named(replace(one.target(), library=(*library, *one.library)), is_matched=True) for one in models)
 
 
 def find_module(targets: Sequence[Target], name: str) -> ResolvedModule:

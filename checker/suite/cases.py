@@ -111,7 +111,9 @@ class Collection:
                 self.unlisted.append(config)
             else:
                 cases.append(_plain_case(config))
-        self.unlisted += [path for one in suites.values() if not one.is_bundled for path in one.folder.glob("code.toml")]
+        self.unlisted += [
+            path for one in suites.values() if not one.is_bundled for path in one.folder.glob("code.toml")
+        ]
         return cases
 
 

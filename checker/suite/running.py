@@ -141,7 +141,9 @@ def _check(model: CatalogModel, request: Request, *, records: bool) -> Finding:
             return Finding(verdict, f"{verdict}, but {model.simulate['num']:,} were asked for", result.warnings)
     topics = count_topics(result.warnings)
     gone = [f"the expected warning `{' '.join(topic).strip()}` is gone" for topic in model.warnings - topics]
-    warnings = [one for one in result.warnings if not topic_of(one)] if records else [*result.unexpected_warnings, *gone]
+    warnings = (
+        [one for one in result.warnings if not topic_of(one)] if records else [*result.unexpected_warnings, *gone]
+    )
     measured = {name: getattr(stats, name) for name in COUNTS} | {"warnings": topics_table(topics)}
     return Finding(verdict, "", tuple(warnings), measured)
 

@@ -371,6 +371,17 @@ def find_entry(text: str, entries_of: Callable[[Suite], Sequence[E]]) -> E | Non
     return suite and next((entry for entry in entries_of(suite) if getattr(entry, "default", False)), None)
 
 
+def suites_for(pattern: str) -> tuple[list[Suite], str]:
+    """Return the suites in which a pattern may match, and the pattern with the suite's name spelt as in its entries."""
+    from glob import escape
+
+    folder, _, name = pattern.rpartition("/")
+    for text, rest in ((pattern, ""), (folder, name and f"/{name}")):
+        if suite := find_suite(text):
+            return [suite], escape(suite.name) + rest
+    return list(map(bundled_suite, bundled_protocols())), pattern.rstrip("/")
+
+
 def names_near(text: str, entries_of: Callable[[Suite], Sequence[Entry]]) -> list[str]:
     """List the names of the suites and entries that the mistyped name `text` may stand for."""
     suites = [*map(bundled_suite, bundled_protocols()), find_suite(text) or find_suite(text.rpartition("/")[0] or ".")]

@@ -1,14 +1,16 @@
-"""Finds the system that a user names: `module:name`, `file.py:name`, or a bundled model."""
+"""Finds the system that a user names: `module:name`, `file.py:name`, or an entry of a suite."""
 
 from __future__ import annotations
 
 import importlib
 import os
 import sys
+from dataclasses import replace
 from pathlib import Path
 from types import ModuleType
 
 from ...model.diagnostics import InputError, did_you_mean
+from ..targets.catalog import CatalogSearch, find_entry, names_near
 from ..targets.code_models import code_models
 from .errors import called
 from .system import System
@@ -16,26 +18,41 @@ from .system import System
 
 def find_system(target: str) -> tuple[str, System]:
     """Return the full name of a target, and its system. Raise SpecError if there is none."""
-    place, colon, name = target.rpartition(":")
-    if not colon:
-        for model in code_models():
-            if target == model.name or (model.default and target == model.protocol):
-                from .cores import system_of
-
-                return model.name, system_of(model)
-        known = [name for model in code_models() for name in (model.name, model.protocol)]
+    if ":" in target:
+        return target, _named_system(target, Path())
+    if (entry := find_entry(target, lambda suite: suite.searches)) is None:
+        known = names_near(target, lambda suite: suite.searches)
         expected = "MODULE:NAME, FILE.py:NAME, or a model of the code that `comitia list` shows"
         raise InputError(f"unknown target: {target}", expected=expected, hint=did_you_mean(target, known))
-    variables = vars(called(f"importing {place}", _imported, place))
+    return entry.name, system_of_entry(entry)
+
+
+def system_of_entry(entry: CatalogSearch) -> System:
+    """Build the system of a suite's entry. Its relative paths start in the suite's folder."""
+    if entry.system is None:
+        from .cores import system_of
+
+        return system_of(next(model for model in code_models() if model.name == entry.name))
+    folder = (entry.root / entry.name).parent
+    system = _named_system(entry.system, folder)
+    if (spec := system.spec) is None:
+        return system
+    mapping = spec.mapping and folder / spec.mapping
+    return replace(system, spec=replace(spec, module=folder / spec.module, mapping=mapping))
+
+
+def _named_system(target: str, base: Path) -> System:
+    place, _, name = target.rpartition(":")
+    variables = vars(called(f"importing {place}", _imported, place, base))
     if not isinstance(variables.get(name), System):
         systems = [key for key, value in variables.items() if isinstance(value, System)]
         raise InputError(f"{place} has no comitia.System named `{name}`", expected=", ".join(systems) or None)
-    return target, variables[name]
+    return variables[name]
 
 
-def _imported(place: str) -> ModuleType:
-    is_file, path = place.endswith(".py"), Path(place)
-    folder, name = (str(path.resolve().parent), path.stem) if is_file else (os.getcwd(), place)
+def _imported(place: str, base: Path) -> ModuleType:
+    is_file, path = place.endswith(".py"), base / place
+    folder, name = (str(path.resolve().parent), path.stem) if is_file else (os.path.abspath(base), place)
     if is_file and not path.is_file():
         raise InputError(f"no such file: {place}")
     if folder not in sys.path:

@@ -32,6 +32,7 @@ from .common import (
     showing_tls_hint,
     tls_options,
 )
+from .outputs import require_output
 
 if TYPE_CHECKING:
     from ..runtime import Replica
@@ -203,7 +204,7 @@ async def _await_successor(replica: Replica, file: Path) -> None:
 def cluster(protocol: str, nodes: int | None, folder: Path, trace: Path | None, machine: str | None) -> None:
     """Run a cluster of PROTOCOL with the key-value store, or the class of --machine, on this machine, until Ctrl-C."""
     if trace is not None:
-        _require_writable(trace)
+        require_output(trace)
     with reporting_errors():
         from ..runtime.processes import Processes
 
@@ -229,17 +230,9 @@ def cluster(protocol: str, nodes: int | None, folder: Path, trace: Path | None, 
 @click.option("--out", type=click.Path(path_type=Path, dir_okay=False), metavar="FILE", required=True)
 def merge(traces: tuple[Path, ...], out: Path) -> None:
     """Merge the TRACES of all members of a cluster into one, for `comitia validate`."""
-    _require_writable(out)
+    require_output(out, traces)
     with reporting_errors():
         _merge(traces, out)
-
-
-def _require_writable(file: Path) -> None:
-    """Refuse a file that cannot be written before the work begins."""
-    try:
-        file.open("ab").close()
-    except OSError as error:
-        raise click.FileError(str(file), hint=error.strerror) from error
 
 
 def _merge(traces: Sequence[Path], out: Path) -> None:

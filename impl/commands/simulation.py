@@ -3,8 +3,7 @@
 from __future__ import annotations
 
 import time
-from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
-from contextlib import contextmanager
+from collections.abc import Callable, Iterable, Mapping, Sequence
 from dataclasses import asdict, dataclass, field
 from functools import partial
 from pathlib import Path
@@ -17,7 +16,7 @@ from rich.console import Console
 from rich.table import Table
 from rich.text import Text
 
-from ...model.writing import open_output, require_writable, write_text
+from ...model.writing import open_output, write_text
 from ..simulator import OracleViolation
 from ..simulator.campaign import run_attacks
 from ..simulator.latency import Latencies, MatrixError, measure_latencies, read_matrix
@@ -25,6 +24,7 @@ from ..simulator.measure import Measurement, measure_all
 from ..simulator.registry import SIMULATORS
 from ..simulator.simulation import Run
 from .common import record
+from .outputs import naming_errors, require_output
 
 # TLC's exit codes for a safety violation and a liveness violation.
 SAFETY_VIOLATION = 12
@@ -79,24 +79,6 @@ def run_simulation(protocol: str, seed: int, scenario: str, out: Path | None = N
     )
 
 
-def _require_writable(path: Path | None) -> None:
-    """Refuse a file that cannot be written before the work begins."""
-    if path is not None:
-        with _told(path):
-            require_writable(path)
-
-
-@contextmanager
-def _told(path: Path | None) -> Iterator[None]:
-    """Turn an OSError into a message that names the file."""
-    try:
-        yield
-    except BrokenPipeError:
-        raise
-    except OSError as error:
-        raise click.FileError(str(path), hint=error.strerror) from error
-
-
 class _Protocol(click.Choice):
     """The name of a protocol. The error for a model names the command that simulates models."""
 
@@ -132,8 +114,8 @@ def simulate_and_print(protocol: str, seed: int, scenario: str | None, out: Path
     scenarios, default = SIMULATORS[protocol].scenario_names, SIMULATORS[protocol].default
     if scenario is not None and scenario not in scenarios:
         raise click.BadParameter(f"{scenario!r} is not one of {', '.join(scenarios)}.", param_hint="--scenario")
-    _require_writable(out)
-    with _told(out):
+    require_output(out)
+    with naming_errors(out):
         outcome = run_simulation(protocol, seed, scenario or default, out)
     events = len(outcome.trace_lines[1:])
     record(protocol=protocol, seed=seed, scenario=scenario or default, events=events, text=outcome.text)
@@ -179,12 +161,12 @@ def attack(ctx: click.Context, protocol: str, runs: int, seed: int, kind: str | 
     if kind is not None and kind not in attacks:
         raise click.BadParameter(f"{kind!r} is not one of {', '.join(attacks)}.", param_hint="--attack")
     if traces is not None:
-        with _told(traces):
+        with naming_errors(traces):
             traces.mkdir(parents=True, exist_ok=True)
 
     def keep(run: Run) -> None:
         if traces is not None:
-            with _told(traces):
+            with naming_errors(traces):
                 write_trace(traces / f"{run.scenario.name}-{run.seed}.ndjson", run.trace_lines)
 
     start = time.perf_counter()
@@ -275,12 +257,12 @@ def _load_plots(file: Path) -> ModuleType:
         from ..simulator import plots
     except ImportError as error:
         raise click.UsageError("drawing needs matplotlib: pip install 'comitia[plot]'") from error
-    _require_writable(file)
+    require_output(file)
     return plots
 
 
 def _write_plot(file: Path, draw: Callable[[BinaryIO, str], None]) -> None:
-    with _told(file), open_output(file) as stream:
+    with naming_errors(file), open_output(file) as stream:
         draw(stream, file.suffix.removeprefix("."))
 
 

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import json
 import os
+import re
 import shlex
 import sys
 from pathlib import Path
@@ -37,6 +38,8 @@ def vscode(folder: Path | None, java: Path | None) -> None:
     launcher = home / "bin/java"
     if os.path.lexists(launcher) and not _is_launcher(launcher):
         raise InputError(f"will not overwrite {launcher}, which Comitia did not write", hint="name another --folder")
+    if os.path.lexists(launcher) and not re.fullmatch(rb'exec .* "\$@"\n', launcher.read_bytes()[len(HEADER) :]):
+        raise InputError(f"will not overwrite {launcher}, which has been edited", hint="delete it first")
     if java is not None and _is_launcher(java):
         raise InputError(f"{java} is Comitia's launcher, not Java")
     real = os.path.abspath(java) if java else _find_java()

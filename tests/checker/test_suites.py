@@ -1,0 +1,297 @@
+"""Tests `comitia test` and `comitia new`. Above all, a suite must not pass if something was not run or not compared."""
+
+import json
+import shutil
+import subprocess
+import sys
+import tomllib
+from pathlib import Path
+from xml.etree import ElementTree
+
+import pytest
+from click.testing import CliRunner, Result
+from comitia.checker.commands import kills
+from comitia.checker.commands import test as command
+from comitia.checker.commands.cli import main
+from comitia.checker.suite.cases import Collection
+from comitia.checker.targets.catalog import bundled_protocols, catalog, find_target, proofs, specs_folder
+from comitia.checker.targets.code_models import code_models
+
+COUNTER = r"""---- MODULE C ----
+EXTENDS Naturals, TLC
+CONSTANTS N, DroppedGuards
+VARIABLE x
+Init == x = 0 /\ N > 0
+Up == (x < N \/ "Limit" \in DroppedGuards) /\ x' = x + 1
+Reset == x = 2 /\ x' = 0
+Next == Up \/ Reset
+Small == x \in 0..N
+NotTwo == x # 2
+Loud == PrintT(x)
+Exits == TLCSet("exit", x = 1)
+Returns == []<>(x = 0)
+===="""
+CONFIG = "INIT Init NEXT Next CONSTANTS N = 2 DroppedGuards = {} INVARIANT Small"
+MODEL = '[[model]]\nname = "m"\nmodule = "C.tla"\n'
+PROOF = '[[proof]]\nname = "p"\nmodule = "C.tla"\n'
+TRACE = '[[trace]]\nname = "t"\nspec = "C.tla"\n'
+SEARCH = '[[search]]\nname = "s"\n'
+HEADER = '{"kind": "header", "format": 1, "spec": "C", "constants": {"N": 2, "DroppedGuards": {"#set": []}}}\n'
+SYSTEMS = """import os, comitia
+class Idle:
+    def on_start(self, ctx): ctx.set_timer("t")
+    def on_timer(self, ctx, name): self.fired = True
+def never(nodes): return False
+def always(nodes): return True
+good = comitia.System(nodes={"a": Idle}, invariants=[always])
+bad = comitia.System(nodes={"a": Idle}, invariants=[never])
+"""
+
+
+@pytest.fixture(autouse=True)
+def project(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.chdir(tmp_path)
+    monkeypatch.delenv("GITHUB_ACTIONS", raising=False)
+    files = {"C.tla": COUNTER, "C.cfg": CONFIG, "suite_systems.py": SYSTEMS, "dies.py": "import os; os._exit(0)"}
+    for name, value in (("good", 1), ("bad", 2)):
+        files[f"{name}.ndjson"] = HEADER + json.dumps({"seq": 1, "action": "Up", "obs": {"x": value}}) + "\n"
+    Path("mine/empty").mkdir(parents=True)
+    for name, text in files.items():
+        Path("mine", name).write_text(text)
+
+
+def run(*arguments: str) -> Result:
+    return CliRunner().invoke(main, arguments, catch_exceptions=False)
+
+
+def run_suite(text: str, *options: str) -> Result:
+    Path("mine/models.toml").write_bytes(text.encode())
+    return run("test", "mine", "--engine", "interpreted", *options)
+
+
+def edit(path: str, old: str, new: str) -> None:
+    text = Path(path).read_text()
+    assert old in text
+    Path(path).write_text(text.replace(old, new))
+
+
+@pytest.mark.slow
+def test_entries_of_each_kind_pass() -> None:
+    entries = [
+        MODEL + "distinct = 3\ninvariant = 'Loud'",
+        MODEL.replace('"m"', '"walks"') + "simulate = { num = 3, depth = 5, seed = 1 }",
+        MODEL.replace('"m"', '"witness"') + "verdict = 'invariant'\nviolated = 'x < 1'",
+        PROOF + "invariant = 'Small'",
+        TRACE + "files = ['bad.*']\nrefused_line = 2",
+        SEARCH + "system = 'suite_systems:bad'\nverdict = 'invariant'\nviolated = 'never'",
+    ]
+    result = run_suite("\n".join(entries), "--json", "-", "--workers", "2")
+    assert [one["status"] for one in json.loads(result.stdout)["tests"]] == ["passed"] * 6, result.stdout
+    assert result.exit_code == run("prove", "inductive", "mine/p").exit_code == 0
+
+
+@pytest.mark.slow(quick=4)
+@pytest.mark.parametrize(
+    ("text", "message"),
+    [
+        (MODEL + "invariant = 'NotTwo'", "invariant NotTwo violated; expected: pass"),
+        (MODEL + "verdict = 'invariant'\nviolated = 'Small'", "pass; expected: invariant Small violated"),
+        (MODEL + "verdict = 'invariant'\nviolated = 'Smal'", "Smal"),
+        (MODEL + "generated = 0", "generated is 4, not 0"),
+        (MODEL + "depth = 9", "depth is 3, not 9"),
+        (MODEL + "constants = { N = 0 }", "the model has no state"),
+        (MODEL + "constants = { N = 1 }", "deadlock; expected: pass"),
+        (MODEL + "constants = { M = 1 }", "`M`"),
+        (MODEL + "invariant = 'Exits'", "incomplete; expected: pass"),
+        (MODEL + "invariant = 'Exits'\nsimulate = { num = 3, depth = 5, seed = 1 }", "3 were asked for"),
+        (MODEL + "temporal_property = 'Returns'\nsimulate = { num = 3, depth = 5, seed = 1 }", "Returns"),
+        (PROOF + "invariant = 'Small'\nimplies = ['NotTwo']", "expected: proved"),
+        (TRACE + "files = ['good.ndjson', 'bad.ndjson']", "bad.ndjson: refused at line 2; expected: conforms"),
+        (TRACE + "files = ['good.ndjson', 'runs/*']", "no trace matches mine/runs/*"),
+        (TRACE + "files = ['empty']", "there are no traces"),
+        (TRACE + "files = ['good.ndjson']\nrefused_line = 2", "conforms; expected: refused at line 2"),
+        (TRACE + "files = ['C.cfg']\nrefused_line = 1", "malformed; expected"),
+        (SEARCH + "system = 'suite_systems.py:bad'", "invariant never violated; expected: pass"),
+        (SEARCH + "system = 'suite_systems.py:good'\ndistinct = 7", "distinct is 2, not 7"),
+        (SEARCH + "system = 'dies.py:system'", "ended without a result"),
+    ],
+    ids=lambda text: text.splitlines()[-1],
+)
+def test_an_unexpected_result_fails(text: str, message: str) -> None:
+    result = run_suite(text)
+    assert (result.exit_code, result.stdout.splitlines()[-1]) == (1, "1 failed"), result.output
+    assert message in result.stdout
+
+
+@pytest.mark.parametrize(
+    ("text", "line", "message"),
+    [
+        (MODEL + "distnct = 3", 4, "did you mean `distinct`?"),
+        (MODEL + "[[models]]\nname = 'n'", 4, "did you mean `model`?"),
+        (MODEL + "distinct = '3'", 4, "a natural number"),
+        (MODEL + "distinct = ", 4, "this is not TOML"),
+        (MODEL + "config = 'D.cfg'", 4, "there is no file mine/D.cfg"),
+        (MODEL + "library = ['nowhere']", 4, "no folder"),
+        (MODEL + "violated = 'Small'", 4, "needs a verdict"),
+        (MODEL + "bug = 'No limit'", 4, "needs a verdict"),
+        (MODEL + "verdict = 'invariant'", 4, "needs `violated`"),
+        (MODEL + "verdict = 'incomplete'", 4, "with `simulate`"),
+        (MODEL + "verdict = 'error'", 4, "invalid value"),
+        (MODEL + "invariant = 'Small'\nverdict = 'invariant'\nviolated = 'NotTwo'", 4, "would not be checked"),
+        (MODEL + "twin = {}", 4, "can have a twin"),
+        (MODEL + "[model.warnings]\nnever = ['A']", 4, "unknown field `never`"),
+        (MODEL + "simulate = { num = 3 }", 4, "`depth` is missing"),
+        (MODEL + MODEL, 5, "another entry is named m"),
+        (TRACE + "files = []", 4, "invalid value"),
+        ("[model]\nname = 'm'", 1, "[[model]]"),
+    ],
+    ids=lambda text: str(text).splitlines()[-1],
+)
+def test_an_invalid_file_is_refused(text: str, line: int, message: str) -> None:
+    result = run_suite(text, "--junit", "report.xml")
+    assert result.exit_code == 151 and result.stderr.startswith(f"mine/models.toml:{line}:")
+    assert message in result.stderr and 'errors="1"' in Path("report.xml").read_text()
+
+
+def test_a_run_of_nothing_fails() -> None:
+    assert "lists no test" in run_suite("").stderr
+    assert "no test matches n" in run_suite(MODEL, "--only", "m", "--only", "n").stderr
+    assert "no quick test" in run_suite(MODEL + "quick = false", "--quick").stderr
+    assert run("test", "mine/empty").exit_code == run("test", "mine/n").exit_code == 255
+    Path("mine/C.cfg").unlink()
+    assert "there is no file mine/C.cfg" in run_suite(MODEL).stderr
+
+
+def test_reports_account_for_every_test() -> None:
+    Path("mine/Other.cfg").write_text(CONFIG)
+    text = MODEL + "generated = 900000\n" + MODEL.replace('"m"', '"n"') + "invariant = 'NotTwo'"
+    result = run_suite(text, "--quick", "--junit", "report.xml", "--github")
+    assert result.stdout.endswith("no entry uses them: mine/Other.cfg\n1 failed, 1 not selected\n")
+    assert result.stderr.startswith("::error file=mine/models.toml,line=5,title=model mine/n%3A invariant NotTwo")
+    assert [case[0].tag for case in ElementTree.parse("report.xml").iter("testcase")] == ["skipped", "failure"]
+
+
+def test_an_interrupted_suite_is_not_green(monkeypatch: pytest.MonkeyPatch) -> None:
+    def interrupt(*_: object) -> None:
+        raise KeyboardInterrupt
+
+    monkeypatch.setattr(command, "run_cases", interrupt)
+    result = run_suite(MODEL, "--junit", "report.xml")
+    assert result.exit_code and "1 not finished" in result.stdout and 'errors="1"' in Path("report.xml").read_text()
+
+
+@pytest.mark.slow
+def test_recording_keeps_the_rest_of_the_file_and_never_accepts_a_verdict() -> None:
+    first = MODEL + "distinct = 9 # by hand\n[model.warnings]\nconstant = [\n'Gone',\n]\n\n# the bug\n"
+    bug = "constants.DroppedGuards = '{\"Limit\"}'\nverdict = 'invariant'\nviolated = 'Small'\ntwin.quick = true\n"
+    wrong = MODEL.replace('"m"', '"wrong"') + "invariant = 'x < 1'\ndistinct = 7"
+    text = "deadlock = false\nsource = 'TLC'\nconstants.N = 1\n" + first + MODEL.replace('"m"', '"without-it"') + bug
+    assert run_suite(f"\ufeff{text}{wrong}".replace("\n", "\r\n"), "--record").exit_code == 1
+    data = Path("mine/models.toml").read_bytes()
+    assert data.startswith(b"\xef\xbb\xbf") and data.count(b"\n") == data.count(b"\r\n")
+    assert b"# by hand\r\ndistinct = 2" in data and b"\r\n\r\n# the bug\r\n[[model]]" in data
+    passing, seeded, failing = tomllib.loads(data.decode("utf-8-sig"))["model"]
+    assert passing["warnings"] == seeded["twin_warnings"] == {"never_enabled": ["Reset"]}
+    assert seeded["twin"] == {"quick": True, "generated": 2, "distinct": 2, "depth": 2, "source": "Comitia"}
+    assert failing == tomllib.loads(wrong)["model"][0]
+    assert run_suite(data.decode(), "--strict").stdout.endswith("1 failed, 3 passed\n")
+    assert "cannot record" in run("test", "raft/single", "--record").stderr
+
+
+@pytest.mark.parametrize("fields", ["deadlock = false\nconstants.N = 1", "warnings.never_enabled = ['Reset']"])
+def test_a_new_or_missing_warning_is_an_error_if_strict(fields: str) -> None:
+    result = run_suite(MODEL + fields)
+    assert result.exit_code == 0 and "Reset" in result.stdout
+    assert run_suite(MODEL + fields, "--strict").exit_code == 1
+
+
+def test_without_a_suite_each_configuration_must_pass() -> None:
+    Path("setup.cfg").write_text("[metadata]")
+    Path("mine/Bad.cfg").write_text(CONFIG + " NotTwo")
+    Path("mine/empty/Lost.cfg").write_text(CONFIG)
+    tests = json.loads(run("test", "--engine", "interpreted", "--json", "-").stdout)["tests"]
+    statuses = {Path(one["name"]).stem: one["status"] for one in tests}
+    assert statuses == {"Bad": "failure", "C": "passed", "Lost": "error"}
+
+
+def test_the_catalog_is_a_folder_of_suites() -> None:
+    (found := Collection()).add(str(specs_folder()))
+    names = [one.name for one in (*catalog(), *proofs(), *code_models())]
+    assert sorted(case.entry.name for case in found.cases if case.suite and case.entry.KIND != "trace") == sorted(names)
+
+
+@pytest.mark.parametrize("protocol", bundled_protocols())
+def test_a_copy_has_the_models_of_its_protocol_and_hides_them(protocol: str) -> None:
+    assert run("new", protocol, "--from", protocol).exit_code == 0
+    (found := Collection()).add(protocol)
+    names = [one.name for one in (*catalog(), *proofs()) if one.protocol == protocol]
+    assert [case.entry.name for case in found.cases if case.entry.KIND != "trace"] == names
+    assert find_target(names[0]).module.parent == Path(protocol)
+
+
+def test_an_edited_checkout_is_pointed_out() -> None:
+    shutil.copytree(specs_folder() / "paxos", "specs/paxos", copy_function=shutil.copyfile)
+    assert not run("list", "paxos").stderr
+    edit("specs/paxos/Paxos.tla", "EXTENDS", "EXTENDS TLC,")
+    assert "names the installed copy, which differs from specs/paxos" in run("list", "paxos").stderr
+
+
+@pytest.mark.slow
+def test_a_new_project_passes_until_it_is_broken() -> None:
+    assert run("new", "a/p").exit_code == 0
+    assert run("test", "a", "--strict").stdout.endswith("\n5 passed\n")
+    for line in (
+        "check a/p",
+        "eval Node --spec ./a/p/small",
+        "list a/p/w*",
+        "kills a/p/",
+        "kills a/p --kind guards",
+        "validate a/p/election.ndjson --spec a/p",
+    ):
+        result = run(*line.split())
+        assert result.exit_code == 0, result.output
+    assert "did you mean `a/p/small`" in run("check", "a/p/smal").stderr
+    edit("a/p/election.py", '"request" and not self.voted_for', '"request"')
+    assert "a step that Election does not allow" in run("test", "a/p/code").stdout
+    Path("a/p/Election.cfg").unlink()
+    assert "will not overwrite election.py" in run("new", "a/p").stderr and not Path("a/p/Election.cfg").exists()
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("arguments", [("pytest", "-p", "no:hypothesispytest"), ("comitia", "verify", "./code")])
+def test_the_code_of_a_new_project_passes(arguments: tuple[str, ...]) -> None:
+    run("new", "p")
+    done = subprocess.run([sys.executable, "-m", *arguments], cwd="p", capture_output=True, text=True, check=False)
+    assert done.returncode == 0, done.stdout + done.stderr
+
+
+def test_an_export_replaces_only_its_own_files() -> None:
+    for size in "12":
+        assert run("export", "mine/C.tla", "--constant", f"N={size}", "--out", "out").exit_code == 0
+    edit("out/C.tla", "NotTwo", "Mine")
+    assert "will not overwrite C.tla" in run("export", "mine/C.tla", "--constant", "N=3", "--out", "out").stderr
+    assert "Mine" in Path("out/C.tla").read_text() and "N=2" in Path("out/MCC.cfg").read_text()
+
+
+@pytest.mark.parametrize(
+    "line",
+    ["check mine --json", "test mine --junit", "scenarios mine --out", "simulate raft --out", "merge mine/C.cfg --out"],
+)
+def test_no_output_replaces_a_source_file(line: str) -> None:
+    Path("link").symlink_to("mine/suite_systems.py")
+    for name in ("mine/suite_systems.py", "link"):
+        assert "will not overwrite" in run(*line.split(), name).stderr
+    assert Path("link").read_text() == SYSTEMS
+
+
+def test_an_edited_launcher_is_kept() -> None:
+    assert run("vscode", "--folder", "v").exit_code == run("vscode", "--folder", "v").exit_code == 0
+    edit("v/bin/java", "exec ", "export CXX=clang++\nexec ")
+    assert "has been edited" in run("vscode", "--folder", "v").stderr
+
+
+def test_a_table_keeps_the_edits_made_during_its_checks(monkeypatch: pytest.MonkeyPatch) -> None:
+    Path("README.md").write_text("old\n<!-- kills: guards -->\n<!-- end of kills -->\n")
+    monkeypatch.setattr(kills, "seeded_bugs", lambda _: edit("README.md", "old", "new") or [])
+    assert run("kills", "raft", "--kind", "guards", "--write", "README.md").exit_code == 0
+    assert Path("README.md").read_text().startswith("new\n<!-- kills: guards -->\n| dropped")
