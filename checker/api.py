@@ -11,23 +11,28 @@ from __future__ import annotations
 import io
 import itertools
 import os
-from collections.abc import Callable, Iterable, Iterator, Mapping
+from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence, Set
 from contextlib import ExitStack
+from functools import partial
 from pathlib import Path
+from typing import TYPE_CHECKING, Any, TypedDict, Unpack
 
 from ..model.diagnostics import InputError
 from ..model.files import is_folder
 from ..model.problem import Problem
 from ..model.structs import Struct, replace
+from ..model.values import show
 from ..model.values.order import ORDER_LOCK, isolated
 from .engine.combinations import conflict
 from .engine.interface import BREADTH_FIRST, SEARCHES, SYMBOLIC, Interrupted, Limits, Observer, Options, Simulation
 from .engine.interrupts import keeping_interrupts
+from .engine.notices import is_delivered
 from .engine.workers import AUTO, processors
+from .report.checked import checked_by
 from .results.api_result import InferredProof, Proof, Result, Sweep, Validation, plain_result, plain_step
 from .results.check_result import CheckResult
 from .results.plain_values import Converter
-from .targets.catalog import CONSTANT, Settings, Target, assignment, find_target
+from .targets.catalog import CONSTANT, Settings, Target, assignment, find_target, specs_folder
 from .targets.expected_warnings import expected_among
 
 __all__ = [
@@ -47,10 +52,7 @@ __all__ = [
     "validate",
 ]
 
-TYPE_CHECKING = False  # replaces `typing.TYPE_CHECKING`, because importing `typing` would slow down start-up
 if TYPE_CHECKING:
-    from typing import Any
-
     from .histories.checking import HistoryResult
     from .interactive.model import Model
     from .mutation.results import MutationResult
@@ -64,6 +66,25 @@ DEFAULT_SAMPLE = 100
 MAX_RANDOM_SEED = 1 << 31
 
 AnyPath = str | os.PathLike[str]
+ConstantValue = int | bool | str | Set[object] | Sequence[object] | Mapping[Any, object]
+
+
+class SweepOptions(TypedDict, total=False):
+    """The parameters that `sweep` passes on to `check`."""
+
+    config: AnyPath | None
+    invariants: Iterable[str]
+    properties: Iterable[str]
+    library: Iterable[AnyPath]
+    engine: str
+    workers: int | str
+    deadlock: bool
+    max_states: int | None
+    max_depth: int | None
+    watch: Iterable[str]
+    cinit: str | None
+    seed: int | None
+    search: str
 
 
 class Request(Struct, eq=True):
@@ -83,7 +104,7 @@ def check(
     target: AnyPath,
     *,
     config: AnyPath | None = None,
-    constants: Mapping[str, int | bool | str] | None = None,
+    constants: Mapping[str, ConstantValue] | None = None,
     invariants: Iterable[str] = (),
     properties: Iterable[str] = (),
     library: Iterable[AnyPath] = (),
@@ -120,7 +141,7 @@ def simulate(
     target: AnyPath,
     *,
     config: AnyPath | None = None,
-    constants: Mapping[str, int | bool | str] | None = None,
+    constants: Mapping[str, ConstantValue] | None = None,
     invariants: Iterable[str] = (),
     properties: Iterable[str] = (),
     library: Iterable[AnyPath] = (),
@@ -154,7 +175,7 @@ def prove_inductive(
     implies: Iterable[str] = (),
     assume: Iterable[str] = (),
     config: AnyPath | None = None,
-    constants: Mapping[str, int | bool | str] | None = None,
+    constants: Mapping[str, ConstantValue] | None = None,
     library: Iterable[AnyPath] = (),
     cinit: str | None = None,
     max_length: int | None = None,
@@ -197,7 +218,7 @@ def prove_inductive(
         trace = tuple(plain_step(step, Converter(problems[-1].model_values)) for step in steps)
         details = proof_object(proof, found.name)
     return Proof(
-        str(proof.answer),
+        proof.answer.value,
         proof.bounds,
         proof.assumptions,
         trace,
@@ -215,7 +236,7 @@ def prove_infer(
     atoms: Iterable[str] = (),
     quantifiers: Iterable[str] = (),
     config: AnyPath | None = None,
-    constants: Mapping[str, int | bool | str] | None = None,
+    constants: Mapping[str, ConstantValue] | None = None,
     library: Iterable[AnyPath] = (),
     max_length: int | None = None,
     max_size: int | None = None,
@@ -248,7 +269,7 @@ def prove_infer(
         trace = tuple(plain_step(step, Converter(problems[0].model_values)) for step in steps)
         details = inference_object(result, found.name)
     rests_on = (result.proof.bounds, result.proof.assumptions) if result.proof else ((), ())
-    report, verdict = text.getvalue(), str(result.answer)
+    report, verdict = text.getvalue(), result.answer.value
     return InferredProof(verdict, *rests_on, trace, report, result.warnings, details, result.exit_code, result.text)
 
 
@@ -264,7 +285,7 @@ def load(
     target: AnyPath,
     *,
     config: AnyPath | None = None,
-    constants: Mapping[str, int | bool | str] | None = None,
+    constants: Mapping[str, ConstantValue] | None = None,
     invariants: Iterable[str] = (),
     library: Iterable[AnyPath] = (),
 ) -> Model:
@@ -280,11 +301,11 @@ def load(
     return Model(session)
 
 
-def sweep(target: AnyPath, constants: Mapping[str, Iterable[int | bool | str]], **options: Any) -> Sweep:
+def sweep(target: AnyPath, constants: Mapping[str, Iterable[ConstantValue]], **options: Unpack[SweepOptions]) -> Sweep:
     """Run `check` once for each combination of the constants' values, with the given `options`."""
     if not isinstance(constants, Mapping):
         raise TypeError(f"constants must be a dict of lists, not {constants!r}")
-    columns: list[list[int | bool | str]] = []
+    columns: list[list[ConstantValue]] = []
     for name, values in constants.items():
         if isinstance(values, str) or not isinstance(values, Iterable):
             raise TypeError(f"the values of {name} must be a list; write [{values!r}]")
@@ -292,9 +313,9 @@ def sweep(target: AnyPath, constants: Mapping[str, Iterable[int | bool | str]], 
         if not columns[-1]:
             raise ValueError(f"there are no values for {name}")
     # An iterator of invariants would be used up by the first check.
-    options = {name: list(one) if isinstance(one, Iterator) else one for name, one in options.items()}
+    given: dict[str, Any] = {name: list(one) if isinstance(one, Iterator) else one for name, one in options.items()}
     combinations = [dict(zip(constants, values, strict=True)) for values in itertools.product(*columns)]
-    return Sweep((values, check(target, constants=values, **options)) for values in combinations)
+    return Sweep((values, check(target, constants=values, **given)) for values in combinations)
 
 
 def mutate(
@@ -344,7 +365,7 @@ def validate(
     judge = Judge(os.fspath(spec), None if mapping is None else Path(mapping), _folders(library), limit, strict)
     with isolated(), keeping_interrupts():
         found = judge(Path(trace))
-    return Validation(str(found.verdict), found.text, found.warnings, found.data, found.exit_code)
+    return Validation(found.verdict.value, found.text, found.warnings, found.data, found.exit_code)
 
 
 def linearize(
@@ -375,7 +396,7 @@ def scenarios(
     target: AnyPath,
     *,
     config: AnyPath | None = None,
-    constants: Mapping[str, int | bool | str] | None = None,
+    constants: Mapping[str, ConstantValue] | None = None,
     mapping: AnyPath | None = None,
     library: Iterable[AnyPath] = (),
     without: Iterable[str] = (),
@@ -407,10 +428,20 @@ def run_check(
 
 
 def _run(problem: Problem, target: Target, request: Request, observer: Observer | None) -> CheckResult:
-    result = _run_engine(problem, target, request, observer)
+    result = _with_short_paths(_run_engine(problem, target, request, observer))
     if result.is_interrupted:
         raise Interrupted(result)
-    return result
+    return replace(result, checked=checked_by(result, problem, target))
+
+
+def _with_short_paths(result: CheckResult) -> CheckResult:
+    """Name the bundled modules in warnings as `raft/Raft.tla`, without the folder of the installation."""
+
+    def short(warnings: tuple[str, ...]) -> tuple[str, ...]:
+        return tuple(one if is_delivered(one) else one.replace(f"{specs_folder()}{os.sep}", "") for one in warnings)
+
+    fields = ("warnings", "unchecked", "expected_warnings")
+    return replace(result, **{name: short(getattr(result, name)) for name in fields})
 
 
 def _run_engine(problem: Problem, target: Target, request: Request, observer: Observer | None) -> CheckResult:
@@ -547,7 +578,7 @@ def _folders(library: Iterable[AnyPath]) -> tuple[Path, ...]:
 def _target(
     target: AnyPath,
     config: AnyPath | None,
-    constants: Mapping[str, int | bool | str] | None,
+    constants: Mapping[str, ConstantValue] | None,
     invariants: Iterable[str],
     properties: Iterable[str],
     library: Iterable[AnyPath],
@@ -558,18 +589,24 @@ def _target(
     if constants is not None and not isinstance(constants, Mapping):
         raise TypeError(f"constants must be a dict, not {constants!r}")
     folders = _folders(library)
-    assignments = tuple(_assignment(name, value) for name, value in (constants or {}).items())
-    settings = Settings(assignments, tuple(invariants), tuple(properties), cinit=cinit)
-    return find_target(os.fspath(target), None if config is None else Path(config), folders, settings)
+    find = partial(find_target, os.fspath(target), None if config is None else Path(config), folders)
+    assignments = tuple(_assignment(name, value, find) for name, value in (constants or {}).items())
+    return find(Settings(assignments, tuple(invariants), tuple(properties), cinit=cinit))
 
 
-def _assignment(name: str, value: object) -> str:
+def _assignment(name: str, value: object, find: Callable[[], Target]) -> str:
     """Return the configuration line that gives the constant `name` this value.
 
     A `str` value is read as TLA+ source text, as on the command line. For example, "1..3" gives a set, not a string.
+    Inside a collection, it is the model value of that name if the model has one, and otherwise a string.
     """
+    if isinstance(value, Set | Mapping | list | tuple):
+        from .targets.loading import model_values_of
+
+        with isolated():
+            value = show(Converter(model_values_of(find())).value(value))
     if not isinstance(value, int | str):
-        raise TypeError(f"the constant {name} must be an int, a bool or a str of TLA+ text, not {value!r}")
+        raise TypeError(f"the constant {name} must be an int, a bool, a collection or TLA+ text, not {value!r}")
     line = assignment(name, str(value).upper() if isinstance(value, bool) else str(value).strip())
     match = CONSTANT.match(line)
     if match is None or match[1] != name:

@@ -50,6 +50,7 @@ def build_problem(
     strings = [*config.identifiers, *config.expression_names, *module.strings, *config.expression_strings]
     problem = Problem(module, strings=strings, warnings=[*module.warnings, *config.warnings])
     problem.model_values = frozenset(config.model_values)
+    problem.assigned = config.value_texts()
     tables: dict[tuple[str, str | None], list[Assignment]] = {}
     for assignment in config.assignments:
         if assignment.arguments:

@@ -63,6 +63,8 @@ class Problem(Struct, frozen=False):
     module: ResolvedModule
     constants: dict[Constant, object | Definition] = field(default_factory=dict)
     overrides: dict[Definition, Definition | object] = field(default_factory=dict)
+    assigned: dict[str, str] = field(default_factory=dict)
+    """The text of each value in the configuration, or `<- Definition`, for reports."""
     init: Expr | None = None
     next: Expr | None = None
     constant_init: NamedExpr | None = None

@@ -22,6 +22,7 @@ pytest_plugins = [f"tests.plugins.{name}" for name in ("tiers", "shards", "skips
 # Turn on the consistency checks of the intermediate representation (IR). An environment variable is used so that
 # subprocesses of the tests inherit the setting.
 os.environ.setdefault(VERIFY_VARIABLE, "1")
+os.environ.pop("GITHUB_ACTIONS", None)  # it would add annotations to the output of commands
 
 JAVA_OPTIONS = "JDK_JAVA_OPTIONS"
 """The environment variable from which Java reads extra options."""

@@ -98,6 +98,7 @@ ENTRY_POINTS = (
     "checker/commands/compat/translator",
     "checker/commands/trying",
     "checker/commands/parse",
+    "checker/commands/replay",
     "checker/compiled/toolchain/wheel",
     "checker/commands/validate",
     "checker/commands/verify",
@@ -249,5 +250,5 @@ def test_the_top_level_has_no_stray_files():
 
 
 def test_ci_runs_the_test_command_of_the_readme():
-    assert "&& .venv/bin/pytest -n auto --dist worksteal\n" in (ROOT / "README.md").read_text(encoding="utf-8")
+    assert "&& pytest -n auto --dist worksteal\n" in (ROOT / "README.md").read_text(encoding="utf-8")
     assert '"$bin/pytest" -n auto --dist worksteal --tier all ' in (ROOT / ".ci" / "run").read_text(encoding="utf-8")

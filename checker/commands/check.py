@@ -2,12 +2,15 @@
 
 from __future__ import annotations
 
+import io
 import sys
-from collections.abc import Callable
+from collections.abc import Callable, Iterator
 from pathlib import Path
+from typing import TYPE_CHECKING
 
 import click
 
+from ...model import exit_codes
 from ...model.diagnostics import InternalError, SpecError
 from ...model.problem import Problem
 from ...model.structs import replace
@@ -20,6 +23,8 @@ from ..report.progress import ProgressLine
 from ..results.check_result import CheckResult, StateGraph, Stats, Verdict
 from ..targets.catalog import Settings, Target, find_target, seeded_bug
 from .check_options import CheckOptions, check_options, parse_check_options
+from .ci_options import write_ci_reports
+from .expectation import exit_code_expecting
 from .output import (
     STANDARD_OUTPUT,
     protect_named_files,
@@ -31,6 +36,9 @@ from .output import (
 )
 from .page_options import diagram_options, html_option, parse_diagram_options, write_page
 from .target_options import cinit_option, retranslate_option, settings_options, target_options
+
+if TYPE_CHECKING:
+    from ..results.outcome import Outcome
 
 
 @click.command(short_help="Check a model.")
@@ -75,7 +83,7 @@ def check(
         return write_model(Path(target), folder, library, settings, simulates=parsed.request.simulation is not None)
 
     diagram = parse_diagram_options(html_file, processes, messages)
-    outputs = (html_file, parsed.emit_cpp, parsed.json, parsed.itf, parsed.graph)
+    outputs = (html_file, parsed.emit_cpp, parsed.json, parsed.itf, parsed.graph, parsed.junit)
     require_distinct(outputs)
 
     def lead() -> int:
@@ -110,7 +118,18 @@ def _check(target: str, find: Callable[[], Target], parsed: CheckOptions, page: 
         if page is not None:
             page.write(result, name)
     stopped = STOP_REQUESTS.exit_code if result.verdict is Verdict.INCOMPLETE else None
-    return result.exit_code if stopped is None else stopped
+    code = exit_code_expecting(parsed.expect, result.is_violated, result.exit_code)
+    code = code if stopped in (None, exit_codes.UNDECIDED) else stopped
+    write_ci_reports("check", _outcomes(result, name, target, code), parsed.junit, parsed.github)
+    return code
+
+
+def _outcomes(result: CheckResult, name: str, target: str, code: int) -> Iterator[Outcome]:
+    from ..report.summary import summary_of
+    from ..report.terminal import print_result
+
+    print_result(text := io.StringIO(), result, name)
+    yield summary_of(result).outcome(name, target, text.getvalue(), code)
 
 
 class _Page:

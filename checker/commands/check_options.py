@@ -24,6 +24,8 @@ from ..engine.interface import (
     Options,
     Simulation,
 )
+from .ci_options import ci_options
+from .expectation import expect_option
 from .workers_option import workers_option
 
 GRAPH_ENDINGS = (".dot", ".graphml", ".ndjson")
@@ -182,6 +184,8 @@ OPTIONS: tuple[Callable[..., Any], ...] = (
     ),
     click.option("--resume", type=_FOLDER, metavar="DIR", help="Continue the search saved in DIR."),
     watch_option,
+    expect_option,
+    ci_options,
     simulation_options,
     click.option("--show", is_flag=True, help="With --simulate: show the first behaviour if nothing is violated."),
 )
@@ -221,6 +225,9 @@ class CheckOptions(Struct, eq=True):
     interruption: Interruption
     seconds: float | None
     """The time limit of `--stop-after`."""
+    expect: str | None
+    junit: str | None
+    github: bool | None
 
 
 def parse_check_options(given: dict[str, Any]) -> CheckOptions:
@@ -262,6 +269,9 @@ def parse_check_options(given: dict[str, Any]) -> CheckOptions:
         graph=graph,
         interruption=interruption,
         seconds=given["stop_after"],
+        expect=given["expect"],
+        junit=given["junit_file"],
+        github=given["github"],
     )
 
 

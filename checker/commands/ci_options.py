@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import os
 import sys
-from collections.abc import Sequence
+from collections.abc import Iterable
 from typing import TYPE_CHECKING
 
 import click
@@ -26,13 +26,15 @@ def ci_options(command: click.decorators.FC) -> click.decorators.FC:
     return junit(github(command))
 
 
-def write_ci_reports(command: str, outcomes: Sequence[Outcome], junit_file: str | None, github: bool | None) -> None:
-    """Write the JUnit file and print the annotations, if they are asked for."""
+def write_ci_reports(command: str, outcomes: Iterable[Outcome], junit_file: str | None, github: bool | None) -> None:
+    """Write the JUnit file and print the annotations, if they are asked for. Only then read `outcomes`."""
+    github = bool(os.environ.get("GITHUB_ACTIONS")) if github is None else github
+    outcomes = list(outcomes) if github or junit_file is not None else []
     if junit_file is not None:
         from ..report.ci import junit_report
 
         write_output(junit_file, [junit_report(f"comitia {command}", outcomes)])
-    if github or (github is None and os.environ.get("GITHUB_ACTIONS")):
+    if github:
         from ..report.ci import workflow_commands
 
         sys.stdout.flush()

@@ -26,7 +26,7 @@ SUBCOMMANDS = {
     "eval": ".trying:evaluate",
     "repl": ".trying:repl",
     "parse": ".parse:parse",
-    "replay": ".trying:replay_saved",
+    "replay": ".replay:replay_saved",
     "list": ".list_models:list_models",
     "tlc": ".compare:tlc",
     "vscode": ".compat.launcher:vscode",

@@ -12,21 +12,24 @@ violation. Otherwise it is 1.
 from __future__ import annotations
 
 import re
+import sys
 from collections.abc import Callable, Iterable, Iterator
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from pathlib import Path
 from typing import Any
 
 import click
 
 from ...model.diagnostics import InputError, did_you_mean
+from ..engine.notices import warn
 from ..report.summary import NOTHING_VIOLATED, Summary
 from ..targets.catalog import CatalogModel, Suite, bundled_protocols, find_suite, find_target
 from ..targets.seeded_bugs import dropped_guards, seeded_bugs, twin
-from .output import require_output, write_output
+from .conventions import json_option
+from .output import STANDARD_OUTPUT, require_output, require_report, write_json, write_output
 from .target_options import settings_options, target_options
 from .variant_checks import Checks, run_checks
-from .variants import combinations, parse_request, request_options, settings_of
+from .variants import combinations, parse_request, request_options, settings_of, table_line
 
 AS_EXPECTED, NOT_AS_EXPECTED = 0, 1
 SEEDED = re.compile(r"/(?:[^/]+-)?without-[^/]*$")
@@ -40,6 +43,7 @@ class Row:
 
     cells: tuple[str, ...]
     as_expected: bool
+    data: dict[str, object] = field(default_factory=dict)
 
 
 @dataclass(frozen=True, slots=True)
@@ -63,7 +67,12 @@ def guard_rows(protocol: str, _checks: Checks) -> Iterator[Row]:
         guards = ", ".join(f"`{guard}`" for guard in sorted(dropped_guards(bug)))
         violated = f"`{bug.violated}`" if bug.violated else str(bug.verdict)
         cells = (guards, bug.bug or "", _label(bug), violated, "none" if passing is None else _label(passing))
-        yield Row(cells, passing is not None)
+        data = {"model": bug.name, "bug": bug.bug, "verdict": str(bug.verdict), "violated": bug.violated}
+        yield Row(
+            cells,
+            passing is not None,
+            {**data, "guards": sorted(dropped_guards(bug)), "twin": passing and passing.name},
+        )
 
 
 def _label(model: CatalogModel) -> str:
@@ -77,7 +86,11 @@ def specification_row(model: CatalogModel, result: Summary) -> Row:
     If no property is violated, the row says that the bug survives, even if that is the expected result.
     """
     cells = (f"`{model.name.rpartition('/')[2]}`", model.bug or "", *result_cells(result))
-    return Row(cells, (result.verdict, result.violated) == (model.verdict, model.violated))
+    return Row(
+        cells,
+        (result.verdict, result.violated) == (model.verdict, model.violated),
+        {"model": model.name, "bug": model.bug, **result.data},
+    )
 
 
 def result_cells(result: Summary) -> tuple[str, ...]:
@@ -97,7 +110,9 @@ def variant_rows(variants: Iterable[dict[str, str]], results: Iterable[Summary])
     """
     for values, result in zip(variants, results, strict=True):
         cells = (*(f"`{value}`" for value in values.values()), *result_cells(result))
-        yield Row(cells, result.killer is not None)
+        for warning in result.warnings if result.killer is None else ():
+            warn(warning)
+        yield Row(cells, result.killer is not None, {"constants": values, **result.data})
 
 
 TABLES = {
@@ -139,6 +154,7 @@ def with_table(text: str, kind: str, lines: list[str], file: Path) -> str:
     metavar="FILE",
     help="Update the table in FILE, between its marker lines.",
 )
+@json_option
 @click.pass_context
 def kills(
     ctx: click.Context,
@@ -146,13 +162,12 @@ def kills(
     config: Path | None,
     library: tuple[Path, ...],
     constants: tuple[str, ...],
-    invariants: tuple[str, ...],
-    properties: tuple[str, ...],
     kind: str,
     file: Path | None,
+    json_file: str | None,
     **given: Any,
 ) -> None:
-    """Check models that each leave out one rule, and print the results as a Markdown table.
+    """Check models that each leave out one rule, and print a table. Outside a terminal it is in Markdown.
 
     TARGET is a bundled protocol or a folder with a models.toml.
     With --constant it is any model, and each value is a bug:
@@ -166,18 +181,19 @@ def kills(
         if not constants:
             if not any(model.bug or SEEDED.search(model.name) for model in _suite(target).models):
                 raise InputError(f"{target} has no seeded bug", hint="such a model has the field `bug`")
-            return _report(TABLES[kind].columns, TABLES[kind].rows(target, checks), kind, file)
+            return _report(TABLES[kind].columns, TABLES[kind].rows(target, checks), kind, file, json_file)
         variants = list(combinations(constants))
-        settings = [settings_of(values, invariants, properties) for values in variants]
+        settings = [settings_of(values, given) for values in variants]
         results = checks([find_target(target, config, library, one) for one in settings])
-        return _report((*variants[0], *RESULT_COLUMNS), variant_rows(variants, results), kind, file)
+        return _report((*variants[0], *RESULT_COLUMNS), variant_rows(variants, results), kind, file, json_file)
 
-    ctx.exit(run_checks(lead, parse_request(given), is_distributed=given["distributed"]))
+    ctx.exit(run_checks(lead, parse_request(given), given["stop_after"], is_distributed=given["distributed"]))
 
 
-def _report(columns: tuple[str, ...], found: Iterator[Row], kind: str, file: Path | None) -> int:
+def _report(columns: tuple[str, ...], found: Iterator[Row], kind: str, file: Path | None, json_file: str | None) -> int:
     """Print the table, update it in `file`, and return the exit code."""
     require_output(file, is_edit=True)
+    require_report(json_file, [], None, has_any_name=True)
     if file is not None:
         # Try inserting an empty table. If the Markdown file lacks the comments that mark the table's place, the command
         # then fails now, before the slow model checking.
@@ -186,8 +202,18 @@ def _report(columns: tuple[str, ...], found: Iterator[Row], kind: str, file: Pat
     lines = table_lines(columns, rows)
     if file is not None:
         write_output(file, [with_table(_text_of(file), kind, lines, file)])  # with the edits made meanwhile
-    click.echo("\n".join(lines))
-    return AS_EXPECTED if all(row.as_expected for row in rows) else NOT_AS_EXPECTED
+    if sys.stdout.isatty():
+        table = [columns, *([cell.replace("`", "") for cell in row.cells] for row in rows)]
+        widths = [max(map(len, column)) for column in zip(*table, strict=True)]
+        lines = [table_line(cells, widths) for cells in table]
+    if json_file != STANDARD_OUTPUT:
+        click.echo("\n".join(lines))
+    code = AS_EXPECTED if all(row.as_expected for row in rows) else NOT_AS_EXPECTED
+    if json_file is not None:
+        write_json(
+            json_file, {"exit_code": code, "results": [{**row.data, "as_expected": row.as_expected} for row in rows]}
+        )
+    return code
 
 
 def _suite(name: str) -> Suite:

@@ -14,8 +14,10 @@ import click
 
 from ...model.diagnostics import SpecError, TraceError
 from ..histories.checking import MAX_STEPS, HistoryChecker
+from ..results.outcome import Outcome
+from .ci_options import ci_options, write_ci_reports
 from .conventions import json_option
-from .output import STANDARD_OUTPUT, require_report, write_json
+from .output import STANDARD_OUTPUT, require_distinct, require_report, write_json
 from .target_options import library_option
 from .validate import exit_code_of
 
@@ -47,6 +49,7 @@ def _constants(_context: click.Context, _option: click.Parameter, given: Sequenc
 @click.option("--independent", is_flag=True, help="Each value is a pair [key value], and each key is its own object.")
 @click.option("--strict", is_flag=True, help="Refuse a history with warnings, such as calls that never complete.")
 @json_option
+@ci_options
 @click.option(
     "--max-steps",
     type=click.IntRange(min=1),
@@ -66,6 +69,8 @@ def linearize(
     independent: bool,
     strict: bool,
     json_file: str | None,
+    junit_file: str | None,
+    github: bool | None,
     max_steps: int,
 ) -> None:
     """Check that each HISTORY is linearizable. A HISTORY is Jepsen's EDN, its text log, or JSON; `-` is standard input.
@@ -73,21 +78,24 @@ def linearize(
     The exit code is 0 if all are linearizable, 1 if one is not, 2 if one is malformed or empty, and 3 if a limit
     stopped the search. If several apply, 1 wins, then 2, then other errors, then 3.
     """
-    require_report(json_file, histories, mapping, has_any_name=True)
+    require_distinct([json_file, junit_file])
+    for file in (json_file, junit_file):
+        require_report(file, histories, mapping, has_any_name=True)
     checker = HistoryChecker(target, mapping, library, constants, independent, strict, max_steps)
     is_quiet = json_file == STANDARD_OUTPUT
-    results = [_checked(checker, path, is_quiet) for path in histories]
+    results, outcomes = zip(*(_checked(checker, path, is_quiet) for path in histories), strict=True)
     if len(results) > 1 and not is_quiet:
         verdicts = Counter(result["verdict"] for result in results)
         click.echo(f"{len(results)} histories: {', '.join(f'{count} {name}' for name, count in verdicts.items())}")
     code = exit_code_of([result["exit_code"] for result in results])
     if json_file is not None:
         write_json(json_file, {"exit_code": code, "histories": results})
+    write_ci_reports("linearize", outcomes, junit_file, github)
     ctx.exit(code)
 
 
-def _checked(checker: HistoryChecker, path: Path, is_quiet: bool) -> dict[str, Any]:
-    """Check one history, print its report, and return the result as JSON data. An error affects only this history."""
+def _checked(checker: HistoryChecker, path: Path, is_quiet: bool) -> tuple[dict[str, Any], Outcome]:
+    """Check one history, print its report, and return it as JSON data and for CI. An error affects only it."""
     try:
         result = checker.check(path)
     except SpecError as error:
@@ -95,9 +103,14 @@ def _checked(checker: HistoryChecker, path: Path, is_quiet: bool) -> dict[str, A
         sys.stdout.flush()
         click.echo(text, err=True)
         verdict = "malformed" if isinstance(error, TraceError) else "error"
-        return {"history": str(path), "verdict": verdict, "exit_code": error.exit_code, "error": text}
+        place = (error.span.source.name, error.span.line) if error.span else (str(path), 1)
+        outcome = Outcome(str(path), "error", verdict, text, place)
+        return {"history": str(path), "verdict": verdict, "exit_code": error.exit_code, "error": text}, outcome
     if not is_quiet:
         click.echo(str(result))
     for warning in result.warnings:
         click.echo(f"{result.history}: warning: {warning}", err=True)
-    return {**asdict(result), "exit_code": result.exit_code}
+    place = str(path), result.operation["end_line"] if result.operation else 1
+    status = "passed" if result else "failure"
+    outcome = Outcome(str(path), status, result.verdict, str(result), place, result.seconds, result.warnings)
+    return {**asdict(result), "exit_code": result.exit_code}, outcome

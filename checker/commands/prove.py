@@ -13,6 +13,7 @@ import click
 from ...model.diagnostics import SpecError
 from ..engine.interface import Interruption
 from ..engine.interrupts import STOP_REQUESTS
+from ..engine.notices import warn
 from ..engine.workers import AUTO
 from ..report.json_report import error_object
 from ..report.progress import ProgressBar
@@ -127,7 +128,7 @@ def inductive(
         found = find_target(target, config, library, Settings(constants, cinit=cinit))
         proof = run_proof(found, ProofRequest(invariants, progress=bar.show, **given))
     for warning in proof.warnings:
-        click.echo(f"warning: {warning}", err=True)
+        warn(warning)
     if json_file != STANDARD_OUTPUT:
         print_proof(sys.stdout, proof, found.name, shows_all=shows_all)
     if json_file is not None:
@@ -177,7 +178,7 @@ def infer(
         found = find_target(target, config, library, Settings(constants))
         inference = run_inference(found, ProofRequest(invariants, **given), quantifiers, atoms)
     for warning in inference.warnings:
-        click.echo(f"warning: {warning}", err=True)
+        warn(warning)
     if json_file != STANDARD_OUTPUT:
         print_inference(sys.stdout, inference, found.name)
     if json_file is not None:

@@ -9,14 +9,22 @@ from typing import Any
 import click
 
 from ...model import exit_codes
+from ...model.structs import replace
 from ..engine.notices import warn
+from ..report.checked import checked_lines
 from ..report.summary import Summary
-from ..targets.catalog import find_target
+from ..report.terminal import HEADLINES, UNNAMED
+from ..results.check_result import Verdict
+from ..results.outcome import Outcome
+from ..targets.catalog import assignment, find_target
+from ..targets.expected_warnings import topic_of
+from .ci_options import ci_options, write_ci_reports
 from .conventions import json_option
-from .output import STANDARD_OUTPUT, protect_named_files, require_output, write_json
+from .expectation import NO_VIOLATION, exit_code_expecting, expect_option
+from .output import STANDARD_OUTPUT, protect_named_files, require_distinct, require_output, write_json
 from .target_options import settings_options, target_options
 from .variant_checks import Checks, run_checks
-from .variants import combinations, parse_request, request_options, settings_of
+from .variants import combinations, parse_request, request_options, settings_of, table_line
 
 HEADINGS = ("verdict", "violated", "distinct", "depth", "seconds")
 
@@ -28,7 +36,10 @@ HEADINGS = ("verdict", "violated", "distinct", "depth", "seconds")
 @click.option(
     "--until", type=click.Choice(["violated"]), help="Stop at the first violation. The exit code is 1 if there is none."
 )
+@expect_option
+@click.option("--no-vacuity", is_flag=True, help="Disable vacuity warnings.")
 @json_option
+@ci_options
 @click.pass_context
 def sweep(
     ctx: click.Context,
@@ -36,10 +47,11 @@ def sweep(
     config: Path | None,
     library: tuple[Path, ...],
     constants: tuple[str, ...],
-    invariants: tuple[str, ...],
-    properties: tuple[str, ...],
     until: str | None,
+    expect: str | None,
     json_file: str | None,
+    junit_file: str | None,
+    github: bool | None,
     **given: Any,
 ) -> None:
     """Check TARGET once for each combination of values, and print a table of the results.
@@ -47,59 +59,84 @@ def sweep(
     `--constant MaxTerm=1..3` stands for three values, `--constant 'Dropped={"Lock"},{"Quorum"}'` for two. A combination
     that cannot be evaluated gets the verdict `error`, and the others are still checked.
     """
-    request, variants = parse_request(given), list(combinations(constants))
+    if until and expect:
+        raise click.UsageError("--expect cannot be used with --until")
+    request, variants = parse_request(given, vacuity=not given["no_vacuity"]), list(combinations(constants))
 
     def lead(checks: Checks) -> int:
         protect_named_files(target)
         require_output(json_file)
-        settings = (settings_of(values, invariants, properties) for values in variants)
+        require_output(junit_file)
+        require_distinct([json_file, junit_file])
+        settings = (settings_of(values, given) for values in variants)
         results = checks(find_target(target, config, library, one) for one in settings)
-        return _report(target, variants, results, until, json_file)
+        code, done = _report(target, variants, results, until, expect, json_file)
+        wanted = expect or NO_VIOLATION
+        outcomes = (_outcome(target, values, one, wanted) for values, one in zip(variants, done, strict=False))
+        write_ci_reports("sweep", outcomes, junit_file, github if code else bool(github))
+        return code
 
-    ctx.exit(run_checks(lead, request, is_distributed=given["distributed"]))
+    ctx.exit(run_checks(lead, request, given["stop_after"], is_distributed=given["distributed"]))
 
 
 def _report(
-    target: str, variants: list[dict[str, str]], results: Iterable[Summary], until: str | None, json_file: str | None
-) -> int:
-    """Print each result as it arrives, and return the exit code."""
+    target: str,
+    variants: list[dict[str, str]],
+    results: Iterable[Summary],
+    until: str | None,
+    expect: str | None,
+    json_file: str | None,
+) -> tuple[int, list[Summary]]:
+    """Print each result as it arrives, and return the exit code with the results."""
     names = list(variants[0])
     widths = [max(len(name), *(len(one[name]) for one in variants)) for name in names] + [10, 24, 12, 6, 8]
     rows: list[dict[str, Any]] = []
     if json_file != STANDARD_OUTPUT:
-        click.echo(_line([*names, *HEADINGS], widths))
-    is_found, code = False, 0
+        click.echo(table_line([*names, *HEADINGS], widths))
+    is_found, code, done = False, 0, list[Summary]()
     for values, result in zip(variants, results, strict=True):
-        columns = _columns(result)
+        columns = {name: result.data[name] for name in HEADINGS}
         for warning in result.warnings:
-            warn(warning)
-        rows.append({"constants": values, **columns, "error": result.error, "warnings": list(result.warnings)})
+            if topic_of(warning) is None:
+                warn(warning)
+        done.append(result)
+        rows.append({"constants": values, **result.data})
         if json_file != STANDARD_OUTPUT:
             cells = [
                 f"{cell:,}" if isinstance(cell, int) else "" if cell is None else str(cell) for cell in columns.values()
             ]
-            click.echo(_line([*values.values(), *cells], widths))
-        code = code or (result.exit_code if result.error is not None else 0)
+            click.echo(table_line([*values.values(), *cells], widths))
+        if expect is not None or result.error is not None:
+            code = code or exit_code_expecting(expect, result.is_violated, result.exit_code)
         is_found = result.killer is not None
         if until is not None and is_found:
             break
+    _warn_of_vacuity(done)
+    checked = next((one.checked for one in done if one.checked), None)
+    if checked is not None and json_file != STANDARD_OUTPUT:
+        fixed = {name: text for name, text in checked.constants.items() if name not in names}
+        click.echo("\n".join(checked_lines(replace(checked, constants=fixed))), err=True)
     if json_file is not None:
         write_json(json_file, {"target": target, "results": rows})
     if until is not None:
         code = 0 if is_found else code or exit_codes.REFUTED
-    return code
+    return code, done
 
 
-def _columns(result: Summary) -> dict[str, Any]:
-    stats = result.stats
-    return {
-        "verdict": str(result.verdict),
-        "violated": result.violated,
-        "distinct": stats.distinct,
-        "depth": stats.depth,
-        "seconds": round(stats.seconds, 2),
-    }
+def _outcome(target: str, values: dict[str, str], result: Summary, expect: str) -> Outcome:
+    name = ", ".join([target, *(assignment(*one) for one in values.items())])
+    text = f"{name}: {HEADLINES[result.verdict].format(violated=result.violated or UNNAMED)}\n"
+    return result.outcome(name, target, text, exit_code_expecting(expect, result.is_violated, result.exit_code))
 
 
-def _line(cells: Sequence[str], widths: Sequence[int]) -> str:
-    return "  ".join(f"{cell:{width}}" for cell, width in zip(cells, widths, strict=True)).rstrip()
+def _warn_of_vacuity(results: Sequence[Summary]) -> None:
+    """Give the vacuity warnings that all passing rows share. The others are to be expected of small constants."""
+    passed = [one.warnings for one in results if one.verdict is Verdict.PASS]
+    found = dict.fromkeys(warning for one in results for warning in one.warnings if topic_of(warning))
+    shared = [warning for warning in found if passed and all(warning in one for one in passed)]
+    for warning in shared:
+        warn(warning if len(passed) == len(results) else f"in each row that passes: {warning}")
+    if count := len(found) - len(shared):
+        click.echo(
+            f"{count} vacuity warning{'s' * (count > 1)} of only some rows not shown; `--json -` lists all", err=True
+        )

@@ -21,7 +21,7 @@ from .conventions import json_option
 from .coverage import is_too_low
 from .output import STANDARD_OUTPUT, require_distinct, require_report, write_json
 from .page_options import diagram_options, html_option, parse_diagram_options, write_page
-from .target_options import library_option
+from .target_options import constant_option, library_option
 from .validation_summary import Summary
 from .workers_option import workers_option_with
 
@@ -38,6 +38,7 @@ MOST_SEVERE_FIRST = (exit_codes.REFUTED, exit_codes.UNUSABLE)
     help="How events map to actions and variables.  [default: <Spec>.trace.toml beside the specification]",
 )
 @library_option
+@constant_option
 @click.option(
     "--strict", is_flag=True, help="Refuse traces that leave a variable, an argument or a suspicious line unchecked."
 )
@@ -89,6 +90,7 @@ def validate(
     target: str,
     mapping: Path | None,
     library: tuple[Path, ...],
+    constants: tuple[str, ...],
     strict: bool,
     json_file: str | None,
     junit_file: str | None,
@@ -109,13 +111,11 @@ def validate(
     The exit code is 0 if every trace conforms, 1 if one does not, 2 if one is malformed, empty or checks nothing, and 3
     if a limit stopped the search. If several apply, 1 wins, then 2, then other errors, then 3.
     """
-    html_file, diagram = (
-        page["html_file"],
-        parse_diagram_options(page["html_file"], page["processes"], page["messages"]),
-    )
+    html_file = page["html_file"]
+    diagram = parse_diagram_options(html_file, page["processes"], page["messages"])
     _require_reports((json_file, junit_file, coverage_file), html_file, traces, mapping)
     is_covering = coverage_file is not None or min_coverage is not None
-    judge = Judge(target, mapping, library, max_steps, strict, is_covering, mutations, hint_seconds, diagram)
+    judge = Judge(target, mapping, library, max_steps, strict, is_covering, mutations, hint_seconds, diagram, constants)
     if follow:
         _require_followable(judge, traces)
     paths = list(map(Path, traces)) if follow else list(traces_of(traces, judge.log()))

@@ -11,12 +11,13 @@ from typing import NamedTuple
 
 import click
 
+from ...model import exit_codes
 from ...model.diagnostics import InternalError, SpecError
 from ...model.files import SUPPLIED, is_file, read_data
 from ...model.structs import replace
 from ..api import Request, run_check
 from ..compiled.driver.budget import COMPANION_BYTES, MARGIN_BYTES, budget_of, resident_bytes
-from ..engine.interface import Interruption, Simulation
+from ..engine.interface import Interrupted, Interruption, Simulation
 from ..engine.interrupts import STOP_REQUESTS, Stopped
 from ..report.summary import Summary, summary_of
 from ..results.check_result import CheckResult, Stats, Verdict
@@ -27,10 +28,10 @@ Checks = Callable[[Iterable[Target]], Iterator[Summary]]
 """Checks models, and yields their results in order. An error is printed, and the other models are still checked."""
 
 
-def run_checks(lead: Callable[[Checks], int], request: Request, *, is_distributed: bool) -> int:
+def run_checks(lead: Callable[[Checks], int], request: Request, seconds: float | None, *, is_distributed: bool) -> int:
     """Call `lead` with a function that checks models, and return its exit code. Of several ranks, only rank 0 does."""
     if not is_distributed:
-        return lead(lambda targets: (_reported(_check(target, request)) for target in targets))
+        return lead(lambda targets: (_reported(_check_within(target, request, seconds)) for target in targets))
     from ..compiled.external.farm import Farm
     from ..compiled.external.mpi import World
 
@@ -52,6 +53,20 @@ def run_checks(lead: Callable[[Checks], int], request: Request, *, is_distribute
                 return lead(lambda targets: map(_reported, farm.results(map(_job, targets))))
             except KeyboardInterrupt as interrupt:
                 raise Stopped(STOP_REQUESTS.exit_code) if STOP_REQUESTS.exit_code else interrupt from None
+
+
+def _check_within(target: Target, request: Request, seconds: float | None) -> Summary:
+    """Check a model for at most `seconds`. Any other request to stop ends the whole command."""
+    if seconds is None:
+        return _check(target, request)
+    try:
+        with STOP_REQUESTS.stopping(Interruption(), seconds):
+            return _check(target, request)
+    except KeyboardInterrupt as interrupt:
+        if STOP_REQUESTS.exit_code != exit_codes.UNDECIDED:
+            raise
+        has_begun = isinstance(interrupt, Interrupted)
+        return summary_of(interrupt.result if has_begun else CheckResult(Verdict.INCOMPLETE, Stats(), ""))
 
 
 def _check(target: Target, request: Request) -> Summary:

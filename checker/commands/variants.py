@@ -12,7 +12,8 @@ import click
 from ..api import ENGINES, Request
 from ..engine.interface import Limits, Options
 from ..targets.catalog import CONSTANT, Settings, assignment
-from .check_options import SCALING, parse_simulation, parse_spill, require_compatible, simulation_options
+from .check_options import SCALING, Amount, parse_simulation, parse_spill, require_compatible, simulation_options
+from .target_options import retranslate_option
 from .workers_option import workers_option
 
 RANGE = re.compile(r"\s*(-?[0-9]+)\s*\.\.\s*(-?[0-9]+)\s*")
@@ -58,9 +59,15 @@ def combinations(constants: Sequence[str]) -> Iterator[dict[str, str]]:
         yield dict(zip(choices, values, strict=True))
 
 
-def settings_of(values: Mapping[str, str], invariants: tuple[str, ...], properties: tuple[str, ...]) -> Settings:
-    """Return the settings that assign these values and add these invariants and properties."""
-    return Settings(tuple(assignment(name, value) for name, value in values.items()), invariants, properties)
+def settings_of(values: Mapping[str, str], given: Mapping[str, Any]) -> Settings:
+    """Return the settings that assign these values, with the invariants and properties of the options."""
+    constants = tuple(assignment(name, value) for name, value in values.items())
+    return Settings(constants, given["invariants"], given["properties"], retranslates=given["retranslate"])
+
+
+def table_line(cells: Sequence[str], widths: Sequence[int]) -> str:
+    """Format one row of a table in columns."""
+    return "  ".join(f"{cell:{width}}" for cell, width in zip(cells, widths, strict=True)).rstrip()
 
 
 def request_options(command: Callable[..., Any]) -> Callable[..., Any]:
@@ -75,6 +82,13 @@ def request_options(command: Callable[..., Any]) -> Callable[..., Any]:
             click.option(
                 "--max-states", type=click.IntRange(min=1), metavar="N", help="Stop each check after N distinct states."
             ),
+            click.option(
+                "--stop-after",
+                type=Amount(min=0, min_open=True),
+                metavar="SECONDS",
+                help="Stop each check after this time.",
+            ),
+            retranslate_option,
             click.option("--no-deadlock", is_flag=True, help="Do not report deadlocks."),
             simulation_options,
         )
@@ -83,12 +97,20 @@ def request_options(command: Callable[..., Any]) -> Callable[..., Any]:
     return command
 
 
-def parse_request(given: dict[str, Any]) -> Request:
+def parse_request(given: dict[str, Any], *, vacuity: bool = False) -> Request:
     """Parse the option values from click. Raise click.UsageError for an invalid combination."""
     require_compatible({name: given[name] for name in ("simulate", "count", "depth", "max_states")})
+    if given["stop_after"] and given["distributed"]:
+        raise click.UsageError("--stop-after cannot be used with --distributed; use --max-states")
     simulation = parse_simulation(given)
     limits = Limits(given["max_states"])
-    options = Options(vacuity=False, memory_bytes=given["memory"], spill=parse_spill(given))
+    options = Options(vacuity=vacuity, all_warnings=True, memory_bytes=given["memory"], spill=parse_spill(given))
     return Request(
-        given["engine"], given["workers"], limits, options, simulation, given["no_deadlock"], seed=given["seed"]
+        given["engine"],
+        given["workers"],
+        limits,
+        options,
+        simulation,
+        given["no_deadlock"],
+        seed=given["seed"],
     )

@@ -99,6 +99,7 @@ class Judge:
     hint_seconds: float = HINT_SECONDS
     diagram: DiagramOptions | None = None
     """The settings for the HTML page. If they are given, judgements get the data for it."""
+    constants: tuple[str, ...] = ()
     _pages: Counter[bool] = field(default_factory=Counter)
     """The number of pages made so far, for failing traces (True) and for the others."""
     _searched: tuple[Result, Search] | None = None
@@ -216,8 +217,10 @@ class Judge:
             raise self._errors[module]
         if module not in self._validators:
             try:
-                self._validators[module] = load_validator(module, self.mapping, self.max_steps, self.library)
-                self._validators[module].hint_seconds = self.hint_seconds
+                validator = load_validator(module, self.mapping, self.max_steps, self.library)
+                validator.hint_seconds = self.hint_seconds
+                validator.mapping = replace(validator.mapping, overrides=self.constants)
+                self._validators[module] = validator
             except SpecError as error:
                 self._errors[module] = error
                 raise

@@ -150,6 +150,8 @@ class Mapping:
     """Settings for reading logs. None if the traces are in Comitia's own format."""
     constants_from: str | None = None
     """Path of a `.cfg` file that supplies the constants missing from both the trace and the mapping."""
+    overrides: tuple[str, ...] = ()
+    """The assignments of `--constant`, which win over all other sources."""
     properties: tuple[str, ...] = ()
 
     history: dict[str, Any] = field(default_factory=dict)

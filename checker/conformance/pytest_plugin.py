@@ -274,6 +274,8 @@ def pytest_runtest_makereport(
     item: pytest.Item, call: pytest.CallInfo[None]
 ) -> Generator[None, pytest.TestReport, pytest.TestReport]:
     report = yield
+    if call.excinfo is not None and call.excinfo.errisinstance(AssertionError):
+        report.sections += [("Comitia's report", text) for text in _asserted_reports(call.excinfo)]
     recorded = item.stash.get(RECORDED, None)
     if recorded is None:
         return report
@@ -297,6 +299,19 @@ def pytest_report_teststatus(report: pytest.CollectReport | pytest.TestReport) -
     if report.when == "call":
         return "", "", ""
     return ("passed", ".", "PASSED") if report.passed else ("failed", "F", "FAILED")
+
+
+def _asserted_reports(failure: pytest.ExceptionInfo[BaseException]) -> Iterator[str]:
+    """Yield the reports of the failing results in an `assert`, of which pytest shows only a shortened `repr`."""
+    entry = failure.traceback[-1]
+    for name, value in entry.locals.items():
+        if not (str(type(value).__module__).startswith("comitia.") and hasattr(value, "exit_code")) or value:
+            continue
+        # pytest keeps the parts of an assertion in variables such as `@py_assert1`.
+        if name.startswith("@py_assert") or name in re.findall(
+            r"\w+", str(entry.statement) if entry.frame.code.fullsource else ""
+        ):
+            yield getattr(value, "report", None) or str(value)
 
 
 def _has_whole_lines(path: Path) -> bool:

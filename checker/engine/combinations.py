@@ -16,7 +16,7 @@ EXCLUDES = {
     "simulate": f"{_SEARCHING} max_depth",
     "engine=interpreted": "memory spill distributed",
     "search=depth-first": "max_depth checkpoint resume spill queue_megabytes distributed",
-    "emit_cpp": "html",
+    "emit_cpp": "html expect junit",
 }
 ONE_COUNTEREXAMPLE = ("engine=compiled", "checkpoint", "resume", "memory", "spill", "distributed")
 """The options that rule out several counterexamples for one invariant."""

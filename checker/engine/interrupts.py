@@ -102,6 +102,7 @@ class StopRequests:
         """
         before = {number: signal.getsignal(number) for number in (*SIGNALS, signal.SIGALRM)}
         self.exit_code, self._interruption, self._is_reporting = None, interruption, False
+        self._last = float("-inf")
         self.listen()
         if seconds is not None:
             signal.signal(signal.SIGALRM, self._request)

@@ -2,12 +2,13 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Callable, Iterator, Sequence
 from contextlib import contextmanager
 
 from ...model.problem import NamedExpr
 from ...model.properties import called_definition
 from ...model.semantics import ir
+from ...model.source import Span
 from ...model.structs import replace
 from ...model.verifying import is_verifying
 from ..interpreted.deadline import DeadlineExceeded, deadline
@@ -15,7 +16,7 @@ from ..interpreted.failures import prepared_interpreter
 from ..interpreted.program import Program, State
 from ..results.check_result import CheckResult, Step, Verdict, Violation
 from ..results.explanation import ActionStatus, Explanation, MappedVariable, Reason
-from .actions import split, statuses, waiting
+from .actions import Action, split, statuses, waiting
 from .departures import departures
 from .evaluator import MAX_SECONDS, BudgetExhausted, Evaluator, Scope
 from .operands import observed
@@ -47,17 +48,24 @@ def why_false(program: Program, expr: ir.Expr, steps: Sequence[Step]) -> tuple[R
     return ()
 
 
-def why_disabled(program: Program, steps: Sequence[Step], most: int | None = None) -> tuple[ActionStatus, ...]:
+def why_disabled(
+    program: Program,
+    steps: Sequence[Step],
+    most: int | None = None,
+    successor: State | None = None,
+    selects: Callable[[Action], bool] | None = None,
+) -> tuple[ActionStatus, ...]:
     """Return the status of each action of Next in the last state of a behaviour, with the guards that disable it.
 
     `most` limits the disabled choices of arguments that are listed for each action. If time runs out, the actions that
-    have been examined are returned.
+    have been examined are returned. With `successor`, only the step to that state counts.
     """
     assert program.problem.next is not None
     found: list[ActionStatus] = []
     with _limited(_Progress()):
         evaluator = Evaluator(program)
-        for status in statuses(evaluator, split(evaluator, program.problem.next, Scope.at(steps)), most):
+        actions = split(evaluator, program.problem.next, Scope.at(steps, successor))
+        for status in statuses(evaluator, filter(selects, actions) if selects else actions, most):
             found.append(status)
     return tuple(found)
 
@@ -66,6 +74,8 @@ def with_explanations(program: Program, result: CheckResult) -> CheckResult:
     """Add an explanation to each violation. Neither a failure nor an interrupt changes the verdict."""
     violations, warnings = list(result.violations), result.warnings
     try:
+        if result.violated_at is not None:
+            result = replace(result, why_assumption=_false_assumption(program, result.violated_at))
         for index, violation in enumerate(violations[:MAX_EXPLAINED]):
             violations[index] = replace(violation, explanation=explain_violation(program, violation))
     except KeyboardInterrupt:
@@ -76,6 +86,14 @@ def with_explanations(program: Program, result: CheckResult) -> CheckResult:
             raise
         warnings += (f"the violation could not be explained, which is a bug in Comitia: {error!r}",)
     return replace(result, violations=tuple(violations), warnings=warnings)
+
+
+def _false_assumption(program: Program, span: Span) -> Explanation | None:
+    """Explain the assumption at `span`. Each instance of a module has its own copy, and only some may be FALSE."""
+    module = program.problem.module
+    steps = [Step(dict.fromkeys(variable.name for variable in module.variables))]
+    found = (why_false(program, one.expr, steps) for one in module.assumptions if one.span == span)
+    return next((Explanation(None, reasons) for reasons in found if reasons), None)
 
 
 class _Progress:

@@ -9,7 +9,7 @@ from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, replace
 from functools import partial
 from pathlib import Path
-from typing import Any
+from typing import Any, Literal
 
 from ...model import exit_codes
 from ...model.diagnostics import TraceError
@@ -46,7 +46,7 @@ class HistoryResult:
     """The verdict on one history. docs/histories.md describes the fields. `str` gives the report."""
 
     history: str
-    verdict: str
+    verdict: Literal["linearizable", "not linearizable", "checks too little", "inconclusive"]
     operations: dict[str, int]
     ignored: dict[str, int]
     warnings: tuple[str, ...]

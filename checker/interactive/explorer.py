@@ -12,7 +12,6 @@ from functools import cached_property, lru_cache
 from typing import Any
 
 from ...model.diagnostics import InputError
-from ...model.values import brief
 from ..explain.violations import why_disabled, why_false
 from ..interpreted.program import State
 from ..page.data import Data, Encoder, run_data
@@ -199,12 +198,7 @@ class Explorer:
     def _differences(self, state: Prefix) -> list[str]:
         """Describe a state by the entries in which it differs from the first initial state."""
         changes, _ = state_changes(self._initial[0].step.state, state.step.state)
-        return [
-            f"{change.path} − {brief(change.before)}"
-            if change.after is None
-            else f"{change.path} {'+' if change.before is None else '='} {brief(change.after)}"
-            for change in changes
-        ]
+        return [change.brief() for change in changes]
 
     def _graph_data(self) -> Data:
         session, encoder = self._session, Encoder()

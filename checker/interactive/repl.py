@@ -2,16 +2,27 @@
 
 from __future__ import annotations
 
-from ...model.diagnostics import ConfigError, InputError, ParseError
+import json
+from collections.abc import Callable
+from pathlib import Path
+
+from ...model.diagnostics import ConfigError, InputError, ParseError, SpecError
 from ...model.semantics.ir import Level
 from ...model.source import Source
 from ...model.syntax import tree
 from ...model.syntax.parser import parse_expression, parse_units
 from ...model.values import show
+from ..explain.violations import MAX_CHOICES, why_disabled
 from ..operators import Effect
-from ..report.terminal import called
-from ..results.check_result import Step
+from ..report.explanation_text import action_lines
+from ..report.itf import to_itf
+from ..report.page import plain_text
+from ..report.terminal import called, counterexample_lines
+from ..results.check_result import Counterexample, Step
+from ..results.difference import state_changes
 from .prefix import Prefix
+from .refusal import refusal_of
+from .saved import SavedTrace, parse_trace, read_trace, replay
 from .session import Session
 
 INPUT = "<input>"
@@ -21,24 +32,40 @@ Name == EXPR define or redefine an operator; declare it RECURSIVE first if it ca
 :steps       list the steps from the current state
 :take N      take step N of that list
 :back        undo the last step
+:trace       show the steps taken so far
+:why [NAME]  show the guards that disable the action NAME, or each action
+:load FILE   take the steps that `comitia check --json` or `--itf` saved
+:reload      read the model again, and keep the steps that it still allows
 :quit        leave"""
+SYNONYMS = {"quit": ":quit", "exit": ":quit", ":q": ":quit", ":exit": ":quit", "help": ":help", "?": ":help"}
+MAX_CHANGES = 4
 Definition = tree.OperatorDefinition | tree.FunctionDefinition
 
 
 class Repl:
     """Answers one input at a time."""
 
-    def __init__(self, session: Session) -> None:
-        self._session = session
+    def __init__(self, open_model: Callable[[], Session]) -> None:
+        self._open_model = open_model
+        self._session = open_model()
         self._definitions: dict[str, Definition] = {}
         self._recursive: dict[str, tree.Parameter] = {}
         self._path: Prefix | None = None
 
+    def as_command(self, text: str) -> str:
+        """Replace a word such as `quit` by its command, unless the model or the user defines it."""
+        module, word = self._session.problem.module, text.strip()
+        names = (module.definitions, module.constants, self._session.variables, self._definitions)
+        return text if any(word in one for one in names) else SYNONYMS.get(word, text)
+
     def answer(self, text: str) -> str:
         """Return the output for one input. Raise SpecError if it is wrong; the state is then unchanged."""
+        text = self.as_command(text)
+        if text.strip() == ":reload":
+            return self._reload()
         with self._session.active():
             if text.lstrip().startswith(":"):
-                return self._command(text.split())
+                return self._command(text.strip().split(maxsplit=1))
             try:
                 syntax = parse_expression(Source(INPUT, text))
             except ParseError:
@@ -66,7 +93,7 @@ class Repl:
             else:
                 raise InputError("only operators and functions can be defined here", unit.span)
         try:
-            self._session.resolved(_with_definitions(parse_expression(Source(INPUT, "TRUE")), recursive, definitions))
+            _require_valid(self._session, recursive, definitions)
         except ConfigError as error:
             if any(error.message == f"unknown name `{name}`" for name in definitions):
                 error.hint = "an operator that is used before or in its definition must be declared RECURSIVE first"
@@ -88,13 +115,22 @@ class Repl:
                 pass
             case [":steps"]:
                 steps = self._session.successors(self._current())
-                lines = [f"{number:>3}  {_title(one.step)}" for number, one in enumerate(steps, 1)]
+                lines = [
+                    f"{number:>3}  {_title(self._current().step, one.step)}" for number, one in enumerate(steps, 1)
+                ]
                 return "\n".join(lines) or "no step is possible"
             case [":take", number]:
                 steps = self._session.successors(self._current())
                 if number not in map(str, range(1, len(steps) + 1)):
                     raise InputError(f"there is no step {number}", hint="`:steps` lists them")
                 self._path = steps[int(number) - 1]
+            case [":trace"]:
+                return plain_text(counterexample_lines(Counterexample(tuple(self._current()))))
+            case [":why", *names]:
+                return self._why(*names)
+            case [":load", file]:
+                self._path, text = _follow(self._session, read_trace(Path(file)))
+                return text
             case [":back"]:
                 if self._path is None or self._path.before is None:
                     raise InputError("there is no step to undo")
@@ -103,9 +139,56 @@ class Repl:
                 raise InputError(f"unknown command `{' '.join(words)}`", hint="`:help` lists the commands")
         return "\n".join(f"{name} = {show(value)}" for name, value in self._current().step.state.items())
 
+    def _why(self, name: str | None = None) -> str:
+        session, state = self._session, self._current()
+        if name is not None and name not in (known := session.actions()):
+            raise InputError(f"`{name}` is not an action of Next", expected=", ".join(known))
+        # The actions below an `\E` over an empty set share one entry.
+        found = why_disabled(
+            session.program, tuple(state), MAX_CHOICES, selects=lambda one: name in (None, *one.name.split(", "))
+        )
+        taken = {one.step.action for one in session.successors(state)}
+        cut = dict.fromkeys(one.name for one in found if one.is_enabled and one.name not in taken)
+        notes = [f"the steps of {one} leave the constraints of the model" for one in cut]
+        return "\n".join([plain_text(action_lines(found)) or "no guard was found", *notes])
 
-def _title(step: Step) -> str:
-    return called(step.action or "", step.arguments)
+    def _reload(self) -> str:
+        session, path = self._open_model(), None
+        lines = [f"reloaded {session.name}"]
+        with self._session.active():
+            saved = self._path and json.dumps(to_itf(Counterexample(tuple(self._path)), session.name))
+        with session.active():
+            if saved and set(session.variables) <= set(self._session.variables):
+                path, text = _follow(session, parse_trace(saved, INPUT))
+                lines.append(text)
+            elif saved:
+                lines.append("the steps are dropped, because there are new variables")
+            try:
+                _require_valid(session, self._recursive, self._definitions)
+            except SpecError as error:
+                lines.append(f"your definitions are dropped: {error.message}")
+                self._recursive, self._definitions = {}, {}
+        self._session, self._path = session, path
+        return "\n".join(lines)
+
+
+def _follow(session: Session, trace: SavedTrace) -> tuple[Prefix | None, str]:
+    """Take the saved steps that the model allows. Return them, and a text that says why they end."""
+    replayed = replay(session, trace)
+    refusal, states = refusal_of(session, trace, replayed), replayed.states
+    text = f"the model allows {len(states)} of {len(trace.states)} states"
+    return states[-1] if states else None, text + (plain_text(refusal.lines()) if refusal else "")
+
+
+def _title(before: Step, step: Step) -> str:
+    """Name a step by its action and its first changes, since one action may have many steps."""
+    changes = [change.brief() for change in state_changes(before.state, step.state)[0]]
+    shown = ", ".join(changes[:MAX_CHANGES]) + ", …" * (len(changes) > MAX_CHANGES)
+    return f"{called(step.action or '', step.arguments)}  {shown or 'nothing changes'}"
+
+
+def _require_valid(session: Session, recursive: dict[str, tree.Parameter], definitions: dict[str, Definition]) -> None:
+    session.resolved(_with_definitions(parse_expression(Source(INPUT, "TRUE")), recursive, definitions))
 
 
 def _placeholder(declared: tree.Parameter) -> tree.OperatorDefinition:

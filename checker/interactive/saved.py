@@ -24,6 +24,8 @@ class SavedTrace(Struct):
     states: list[dict[str, Any]]
     loop: int | None
     source: object
+    invariant: object = None
+    """The name of the invariant that the behaviour violated, if the file says so."""
 
 
 class Replayed(Struct):
@@ -52,10 +54,11 @@ def parse_trace(text: str, path: str) -> SavedTrace:
         raise TraceError(f"{path} has no trace", expected=expected)
     if loop is not None and not (type(loop) is int and 0 <= loop < len(states)):
         raise TraceError(f"`loop` in {path} is not the index of a state", expected=f"0 to {len(states) - 1}")
-    return SavedTrace(states, loop, _meta(trace, "source"))
+    invariant = data.get("violated") if data.get("verdict") == "invariant" else None
+    return SavedTrace(states, loop, meta_field(trace, "source"), invariant)
 
 
-def _meta(data: dict[str, Any], key: str) -> object:
+def meta_field(data: dict[str, Any], key: str) -> object:
     meta = data.get("#meta")
     return meta.get(key) if isinstance(meta, dict) else None
 
@@ -75,7 +78,7 @@ def replay(session: Session, trace: SavedTrace) -> Replayed:
         matches = [one for one in options if [from_itf(to_itf(value)) for value in one.state] == wanted]
         if not matches:
             break
-        path.append(next((one for one in matches if one.step.action == _meta(saved, "action")), matches[0]))
+        path.append(next((one for one in matches if one.step.action == meta_field(saved, "action")), matches[0]))
     steps = tuple(one.step for one in path)
     if trace.loop is None or len(path) < len(trace.states):
         return Replayed(path, Counterexample(steps))

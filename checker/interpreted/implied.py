@@ -113,11 +113,6 @@ def implied_by_types(program: Program) -> Iterator[Implied]:
             yield Implied(invariant, tuple(part for part, _ in found), names, is_whole)
 
 
-def has_types(program: Program) -> bool:
-    r"""Return True if some invariant has a type conjunct, `x \in S` or `x \subseteq S`."""
-    return any(_membership(part) for one in program.problem.invariants for part in conjuncts(program, one.expr))
-
-
 def _membership(part: ir.Expr) -> tuple[ir.Variable, str, ir.Expr] | None:
     r"""Match `x \in S` or `x \subseteq S` for a state variable x, and return x, the operator and S."""
     if not isinstance(part, ir.Builtin) or part.operator.module is not None or len(part.args) != 2:

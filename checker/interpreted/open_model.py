@@ -7,6 +7,7 @@ from contextlib import contextmanager, suppress
 
 from ...model.diagnostics import ConfigError, SpecError
 from ...model.problem import Problem
+from ...model.structs import replace
 from ...model.values.order import StringOrder, set_string_order
 from .deadline import DeadlineExceeded, deadline
 from .failures import false_assumption, prepared_interpreter
@@ -47,6 +48,12 @@ class OpenModel:
         """Raise SpecError if an ASSUME is FALSE."""
         with self.active():
             if (assumption := false_assumption(self.program)) is not None:
+                from ..analysis.conjuncts import conjuncts
+
+                parts = list(conjuncts(self.program, assumption.expr))
+                if len(parts) > 1 and not self.program.analysis.facts(assumption.expr).impure:
+                    narrowed = [replace(assumption, expr=part, span=part.span) for part in parts]
+                    assumption = false_assumption(self.program, narrowed) or assumption
                 raise ConfigError("this assumption is FALSE", assumption.span, hint="check the values of the constants")
 
     def assumption_warnings(self) -> list[str]:

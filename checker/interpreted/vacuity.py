@@ -23,11 +23,10 @@ from ...model.structs import Struct
 from ..analysis.conjuncts import conjuncts
 from ..codegen.coverage import Coverage, Point, place_of
 from ..results.check_result import UNNAMED_ACTION
-from .implied import has_types, implied_by_types
+from .implied import implied_by_types
 from .program import Program
 from .search import SearchRecord
 
-NO_TYPES = "no invariant gives the type of a variable (`x \\in S`), so invariants that always hold are not recognised"
 MAX_WARNINGS = 20
 """The maximum number of warnings to show, about one screenful."""
 
@@ -91,7 +90,6 @@ def vacuity_warnings(search: SearchRecord, found: Sequence[Implication], *, is_a
         *_constant_conjuncts(program),
         *_equal_invariants(program.problem),
         *_implied_invariants(program),
-        *_untyped(program),
     ]
     more = len(warnings) - MAX_WARNINGS
     return (
@@ -289,16 +287,6 @@ def _implied_invariants(program: Program) -> Iterator[str]:
         else:
             for part in implied.parts:
                 yield f"in the invariant {name}, {_text(part)} holds in every state allowed by {sources}"
-
-
-def _untyped(program: Program) -> Iterator[str]:
-    """Yield a warning if no invariant states a variable's type.
-
-    Without types, Comitia cannot look for invariants that hold in every type-correct state.
-    """
-    reads = any(program.analysis.facts(invariant.expr).reads for invariant in program.problem.invariants)
-    if reads and not has_types(program):
-        yield NO_TYPES
 
 
 def _meaning(problem: Problem, invariant: NamedExpr) -> ir.Expr:

@@ -18,7 +18,8 @@ def explanation_lines(explanation: Explanation) -> Iterator[Text]:
     """Yield the lines of an explanation; none if it has nothing to say."""
     if explanation.reasons or explanation.actions:
         is_temporal = any(reason.state is not None for reason in explanation.reasons)
-        yield Text("why:" if is_temporal else f"why, in state {explanation.state + 1}:", HEADING)
+        state = None if is_temporal else explanation.state
+        yield Text("why:" if state is None else f"why, in state {state + 1}:", HEADING)
     for one in explanation.mapping:
         before = "" if one.before is None or one.before.text == one.after.text else f"{one.before.text} -> "
         yield Text(f"{STEP}{one.name} = {before}{one.after.text}")

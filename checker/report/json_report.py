@@ -29,6 +29,8 @@ def report_object(
         "error": None if result.error is None else error_object(result.error),
         "warnings": list(result.warnings),
     }
+    if result.checked is not None:
+        report["checked"] = values_of(result.checked)
     if result.expected_warnings:
         report["expected_warnings"] = list(result.expected_warnings)
     if result.explanation is not None:

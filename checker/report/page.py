@@ -31,7 +31,7 @@ def check_runs(result: CheckResult, name: str, problem: Problem | None) -> list[
         warnings=result.warnings,
     )
     if result.counterexample is None or problem is None:
-        return [first]
+        return [_explained(first, result.why_assumption)]
     allows = next_as_test(problem)
     runs = [_with_behaviour(_explained(first, result.explanation), result.counterexample, allows)]
     for other in result.violations:

@@ -4,7 +4,8 @@ from __future__ import annotations
 
 from typing import NamedTuple
 
-from ..results.check_result import CheckResult, Stats, Verdict
+from ..results.check_result import Checked, CheckResult, Stats, Verdict
+from ..results.outcome import Outcome
 from .json_report import error_object
 
 NOTHING_VIOLATED = (Verdict.PASS, Verdict.INCOMPLETE)
@@ -21,6 +22,31 @@ class Summary(NamedTuple):
     error: dict[str, object] | None
     error_text: str
     exit_code: int
+    is_violated: bool | None
+    checked: Checked | None
+    place: tuple[str, int] | None
+    """The file and line of the error, or of the FALSE conjunct."""
+
+    def outcome(self, name: str, target: str, text: str, code: int) -> Outcome:
+        """Describe the result for a CI server. It has passed if `code` is 0."""
+        status = "passed" if code == 0 else "error" if self.verdict is Verdict.ERROR else "failure"
+        place = self.place or (target, 1)
+        return Outcome(
+            name, status, str(self.verdict), text + self.error_text, place, self.stats.seconds, self.warnings
+        )
+
+    @property
+    def data(self) -> dict[str, object]:
+        """The fields of a row in JSON."""
+        return {
+            "verdict": str(self.verdict),
+            "violated": self.violated,
+            "distinct": self.stats.distinct,
+            "depth": self.stats.depth,
+            "seconds": round(self.stats.seconds, 2),
+            "error": self.error,
+            "warnings": list(self.warnings),
+        }
 
     @property
     def killer(self) -> str | None:
@@ -31,4 +57,17 @@ class Summary(NamedTuple):
 def summary_of(result: CheckResult) -> Summary:
     steps = len(result.counterexample.steps) if result.counterexample is not None else 0
     error = (None, "") if result.error is None else (error_object(result.error), str(result.error))
-    return Summary(result.verdict, result.violated, result.stats, steps, result.warnings, *error, result.exit_code)
+    cause = result.error or (result.explanation and result.explanation.conjunct)
+    span = cause.span if cause else result.violated_at
+    return Summary(
+        result.verdict,
+        result.violated,
+        result.stats,
+        steps,
+        result.warnings,
+        *error,
+        result.exit_code,
+        result.is_violated,
+        result.checked,
+        span and (span.source.name, span.line),
+    )

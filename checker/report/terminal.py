@@ -13,6 +13,7 @@ from ...model.diagnostics import excerpt
 from ...model.values.text import brief
 from ..results.check_result import CheckResult, Counterexample, Fingerprints, Stats, Step, Verdict
 from ..results.difference import Change, state_changes
+from .checked import checked_lines
 from .layout import DEFAULT_WIDTH, short_place, width_of, wrapped
 from .progress import usage_text
 from .styled import PLAIN, Printer, Style, Text
@@ -65,6 +66,8 @@ def print_result(
     printer = Printer(stream)
     title = title or headline(result)
     printer.print(Text(f"{model}: {title}", style=VERDICT_STYLES.get(result.verdict, VIOLATION_STYLE)))
+    for text in checked_lines(result.checked) if result.checked else ():
+        printer.print(text)
     for bound in result.bounds:
         printer.print(f"  bound: {bound}")
     if bug is not None and result.violations:

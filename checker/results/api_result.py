@@ -2,13 +2,29 @@
 
 from __future__ import annotations
 
-from typing import Any
+from typing import Any, Literal, TypedDict, cast
 
 from ...model.source import Span
 from ...model.structs import Struct, field
 from . import notebook
-from .check_result import CheckResult, Step, Verdict
+from .check_result import Checked, CheckResult, Step, Verdict
 from .plain_values import Converter
+
+EngineName = Literal["interpreted", "compiled", "symbolic", "python"]
+
+
+class ExplanationData(TypedDict):
+    """The explanation of a violation, as in the JSON report. docs/checking.md describes the keys."""
+
+    state: int | None
+    conjunct: dict[str, Any] | Any
+    reasons: list[dict[str, Any]]
+    actions: list[dict[str, Any]]
+    mapping: list[dict[str, Any]]
+    fairness: list[dict[str, Any]]
+    departures: list[dict[str, Any]]
+    hints: list[str]
+    complete: bool
 
 
 class Place(Struct, eq=True):
@@ -51,13 +67,15 @@ class TraceStep(Struct, eq=True):
 class Result(Struct, eq=True):
     """The outcome of `check` or `simulate`. docs/python.md describes the fields."""
 
-    verdict: str
+    verdict: Literal[
+        "pass", "assumption", "deadlock", "invariant", "action", "property", "assert", "error", "incomplete"
+    ]
     violated: str | None
     generated: int
     distinct: int
     depth: int
     seconds: float
-    engine: str
+    engine: EngineName
     trace: tuple[TraceStep, ...]
     loop: int | None
     error: str | None
@@ -65,16 +83,18 @@ class Result(Struct, eq=True):
     behaviours: int | None
     seed: int | None
     exit_code: int
-    explanation: dict[str, Any] | None = None
+    explanation: ExplanationData | Any = None
+    """None if there is none. As in typeshed, `Any` stands for that, so a caller who knows the verdict needs no test."""
     report: str = ""
     """The text that `comitia check` prints."""
     loop_step: TraceStep | None = None
     """The step from the last state of the trace back to `trace[loop]`. Its `action` is None if it stutters."""
+    checked: Checked | None = None
 
     @property
     def passed(self) -> bool:
         """True if the search was complete and found nothing wrong."""
-        return self.verdict == Verdict.PASS
+        return self.verdict == Verdict.PASS.value
 
     def __bool__(self) -> bool:
         """Return `passed`, so that `assert comitia.check(...)` fails unless the check passed."""
@@ -87,7 +107,7 @@ class Result(Struct, eq=True):
 class Validation(Struct, eq=True):
     """The outcome of `validate`. It is truthy only if the trace conforms."""
 
-    verdict: str
+    verdict: Literal["conforms", "does not conform", "malformed", "checks too little", "error", "inconclusive"]
     report: str
     warnings: tuple[str, ...]
     details: dict[str, Any]
@@ -103,7 +123,7 @@ class Validation(Struct, eq=True):
 class Proof(Struct, eq=True):
     """The outcome of `prove_inductive`. It is truthy only if the invariant is proved. docs/proofs.md has the fields."""
 
-    verdict: str
+    verdict: Literal["proved", "refuted", "vacuous", "undecided", "error"]
     bounds: tuple[str, ...]
     assumptions: tuple[str, ...]
     trace: tuple[TraceStep, ...]
@@ -155,19 +175,20 @@ def plain_result(result: CheckResult, converter: Converter) -> Result:
     steps = () if counterexample is None else counterexample.steps
     closing = None if counterexample is None else counterexample.closing_step
     return Result(
-        verdict=str(result.verdict),
+        verdict=result.verdict.value,
         violated=result.violated,
         generated=stats.generated,
         distinct=stats.distinct,
         depth=stats.depth,
         seconds=stats.seconds,
-        engine=result.engine,
+        engine=cast(EngineName, result.engine),
         trace=tuple(plain_step(step, converter) for step in steps),
         loop=None if counterexample is None else counterexample.loop,
         error=None if result.error is None else str(result.error),
         warnings=result.warnings,
         behaviours=stats.behaviours,
         seed=result.seed,
+        checked=result.checked,
         exit_code=result.exit_code,
         loop_step=None if closing is None else plain_step(closing, converter),
     )

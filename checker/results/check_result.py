@@ -232,6 +232,25 @@ class StateGraph(Struct, eq=True):
                 yield origin, target, action
 
 
+class Checked(Struct, eq=True):
+    """The files, the constants as TLA+ text, and the names of the formulas of a check that found no violation."""
+
+    module: str
+    config: str | None
+    constants: dict[str, str]
+    invariants: tuple[str, ...]
+    properties: tuple[str, ...]
+    possible: tuple[str, ...]
+    postconditions: tuple[str, ...]
+    deadlock: bool
+    constraints: tuple[str, ...]
+    reductions: tuple[str, ...]
+    """The SYMMETRY and the VIEW."""
+
+    def __hash__(self) -> int:
+        return hash((self.module, self.config))
+
+
 class CheckResult(Struct, eq=True):
     """The outcome of a check.
 
@@ -271,6 +290,16 @@ class CheckResult(Struct, eq=True):
     """True if TLCSet("exit", TRUE) left states unexplored, and the postconditions hold."""
     is_interrupted: bool = False
     """True if an interrupt came after the verdict. The verdict stands, but no further check may start."""
+    checked: Checked | None = None
+    why_assumption: Explanation | None = None
+    """The explanation of a FALSE assumption."""
+
+    @property
+    def is_violated(self) -> bool | None:
+        """True if a behaviour is wrong, and False if none was found. None if the check failed or skipped a property."""
+        if self.verdict is Verdict.INCOMPLETE:
+            return False if (self.stats.generated or self.stats.depth) and not self.unchecked else None
+        return None if self.verdict in (Verdict.ERROR, Verdict.ASSUMPTION) else self.verdict is not Verdict.PASS
 
     @property
     def unexpected_warnings(self) -> tuple[str, ...]:
@@ -278,8 +307,8 @@ class CheckResult(Struct, eq=True):
 
     @property
     def explanation(self) -> Explanation | None:
-        """The explanation of `counterexample`, or None if there is none."""
-        return self.violations[0].explanation if self.violations and self.error is None else None
+        """The explanation of `counterexample` or of a FALSE assumption, or None if there is none."""
+        return self.violations[0].explanation if self.violations and self.error is None else self.why_assumption
 
     @property
     def exit_code(self) -> int:

@@ -27,6 +27,12 @@ class Change(Struct, eq=True):
     is_element: bool = False
     moves_rest: bool = False
 
+    def brief(self) -> str:
+        """Describe the change in a few words, such as `x = 1` or `set + a`."""
+        if self.after is None:
+            return f"{self.path} − {values.brief(self.before)}"
+        return f"{self.path} {'+' if self.before is None else '='} {values.brief(self.after)}"
+
 
 def state_changes(before: Mapping[str, Value], after: Mapping[str, Value]) -> tuple[list[Change], list[str]]:
     """Return the changes between two states, and the names of the unchanged variables, in the order of variables."""

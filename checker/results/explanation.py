@@ -129,9 +129,10 @@ class Explanation(Struct, eq=True):
     """Why a counterexample is a violation. Parts that do not apply to the verdict are empty.
 
     `state` is where `reasons` and `actions` are evaluated. For an action property, it is the state before the step.
+    For an assumption, it is None.
     """
 
-    state: int
+    state: int | None
     reasons: tuple[Reason, ...] = ()
     actions: tuple[ActionStatus, ...] = ()
     """The actions of Next at a deadlock, or the abstract actions that refuse a step."""

@@ -96,7 +96,7 @@ def action_report(name: str, search: SearchRecord) -> ActionReport:
 
 def with_display_states(program: Program, result: CheckResult) -> CheckResult:
     """Explain the violations, add the arguments of actions to the counterexamples, and apply the ALIAS to them."""
-    if result.counterexample is None and not result.violations:
+    if result.counterexample is None and not result.violations and result.violated_at is None:
         return result
     from ..explain.violations import with_explanations
     from ..interpreted.arguments import with_arguments

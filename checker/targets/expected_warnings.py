@@ -18,9 +18,8 @@ KINDS = {
     "false_premise": r"in (\S+), the left side of `[=~]>` was never TRUE: ",
     "constant": r"(?:in )?the invariant ([^\s,]+).* depends on no variable$",
     "implied_by_types": r"(?:in )?the invariant ([^\s,]+).* holds in every state allowed by ",
-    "no_types": r"()no invariant gives the type of a variable ",
 }
-"""The pattern of each kind of warning. Its group is the name of the definition, or empty if there is none."""
+"""The pattern of each kind of warning. Its group is the name of the definition."""
 
 Topic = tuple[str, str]
 """The kind of a warning, and the name of the definition that it is about."""
@@ -36,11 +35,11 @@ def count_topics(warnings: Iterable[str]) -> Counter[Topic]:
     return Counter(filter(None, map(topic_of, warnings)))
 
 
-def read_topics(table: Mapping[str, Sequence[str] | bool]) -> Counter[Topic]:
+def read_topics(table: Mapping[str, Sequence[str]]) -> Counter[Topic]:
     """Read the field `warnings` of an entry, in which `Name*3` stands for three warnings about `Name`."""
     topics = Counter[Topic]()
     for kind, items in table.items():
-        for item in [""] * items if isinstance(items, bool) else items:
+        for item in items:
             name, _, count = item.partition("*")
             topics[kind, name] += int(count or 1)
     return topics

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from ...model.build import build_problem
-from ...model.config import read_config
+from ...model.config import read_config, read_constants
 from ...model.diagnostics import SemanticError, SpecError, UnknownName
 from ...model.files import is_file, read_source
 from ...model.gc_pause import gc_paused
@@ -67,7 +67,7 @@ def load_root_module(target: Target) -> ResolvedModule:
         )
     except SemanticError as error:
         unknown = [one for one in (error, *error.others) if isinstance(one, UnknownName)]
-        model_values = _model_values(target) if unknown else ()
+        model_values = model_values_of(target) if unknown else ()
         for one in unknown:
             if one.name in model_values:
                 one.hint = (
@@ -77,10 +77,11 @@ def load_root_module(target: Target) -> ResolvedModule:
         raise
 
 
-def _model_values(target: Target) -> list[str]:
-    """List the model values of a target's configuration file; none if it cannot be read, which is reported later."""
+def model_values_of(target: Target) -> list[str]:
+    """List the model values of a target's configuration; none if it cannot be read, which is reported later."""
     try:
-        return read_config(read_source(target.config)).model_values
+        changes = [read_constants(Source("--constant", text)) for text in target.settings.constants]
+        return [name for one in (read_config(read_source(target.config)), *changes) for name in one.model_values]
     except SpecError:
         return []
 

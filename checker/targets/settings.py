@@ -21,6 +21,7 @@ from ...model.semantics.resolved import ResolvedModule
 from ...model.source import Source, Span
 from ...model.structs import replace
 from ...model.syntax.parser import parse_expression
+from ..engine.notices import warn
 from .catalog import CONSTANT, NO_SETTINGS, Settings, Target
 
 NAME = re.compile(r"(?!(?:TRUE|FALSE)$)[A-Za-z0-9_!]*[A-Za-z][A-Za-z0-9_!]*")
@@ -143,18 +144,25 @@ def with_true_places(edited: Source, original: Source, settings: Settings, modul
     The edited text exists in no file, so a message must not quote it.
     """
     written = read_config(original)
-    options = [read_constants(Source("--constant", text)) for text in _assignments(settings.constants, module).values()]
+    options = constant_options(settings.constants, module)
     config = read_config(edited)
     assignments = [one for option in options for one in option.assignments]
     replacements = [one for option in options for one in option.replacements]
     invariants = [option_name("--invariant", name) for name in settings.invariants]
     properties = [option_name("--property", name) for name in settings.properties]
+    unquoted = list(lost_quotes(options, written, module))
+    for warning in unquoted:
+        warn(warning)  # also in the commands that print no warnings of the configuration
     placed = {
         "assignments": _twins(config.assignments, written.assignments, assignments),
         "replacements": _twins(config.replacements, written.replacements, replacements),
         "invariants": _twins(config.invariants, written.invariants, invariants),
         "properties": _twins(config.properties, written.properties, properties),
-        "warnings": [*written.warnings, *(warning for option in options for warning in option.warnings)],
+        "warnings": [
+            *written.warnings,
+            *(warning for option in options for warning in option.warnings),
+            *unquoted,
+        ],
         "end": written.end,
     }
     for attribute in {*LIST_STATEMENTS.values()} - placed.keys():
@@ -162,6 +170,33 @@ def with_true_places(edited: Source, original: Source, settings: Settings, modul
     for attribute in SINGLE_STATEMENTS.values():
         placed[attribute] = getattr(written, attribute) or getattr(config, attribute)
     return replace(config, **placed)
+
+
+def constant_options(texts: Sequence[str], module: ResolvedModule) -> list[ModelConfig]:
+    """Parse the values of `--constant`. Raise ConfigError if one is malformed or names no constant."""
+    return [read_constants(Source("--constant", text)) for text in _assignments(texts, module).values()]
+
+
+def lost_quotes(options: Sequence[ModelConfig], written: ModelConfig, module: ResolvedModule) -> Iterator[str]:
+    """Warn of each new model value that replaces a string, or is spelled like one. A shell removes double quotes."""
+    before, known = written.value_texts(), {*written.model_values, *module.constants}
+    for option in options:
+        for name, text in option.value_texts().items():
+            new = [value for value in option.model_values if value not in known and value != name]
+            if '"' in before.get(name, ""):
+                reason = f"the configuration has strings for {name}"
+            else:
+                sources = (*module.sources, written.source)
+                new = [one for one in new if any(f'"{one}"' in source.text for source in sources)]
+                bodies = (one.body for one in module.definitions.values()) if new else ()
+                strings = {*written.identifiers, *(string for body in bodies for string in strings_in(body))}
+                new, reason = [one for one in new if one in strings], "the model has a string of that name"
+            if new:
+                quoted = re.sub(rf'(?<!")\b({"|".join(map(re.escape, new))})\b(?!")', r'"\1"', text)
+                yield (
+                    f"`{new[0]}` is a new model value, which equals no string, but {reason}; "
+                    f"for a string, write --constant '{name}={quoted}'"
+                )
 
 
 def option_name(option: str, name: str) -> ConfigName:

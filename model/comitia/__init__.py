@@ -25,16 +25,32 @@ if TYPE_CHECKING:
         sweep,
         validate,
     )
+    from .checker.histories.checking import HistoryResult  # pyright: ignore[reportMissingImports]
+    from .checker.interactive.model import Model  # pyright: ignore[reportMissingImports]
+    from .checker.mutation.results import MutationResult  # pyright: ignore[reportMissingImports]
+    from .checker.results.api_result import InferredProof, Proof, Sweep, TraceStep, Validation  # pyright: ignore[reportMissingImports]
+    from .checker.scenarios.playing import Scenario  # pyright: ignore[reportMissingImports]
+    from .checker.scenarios.source import Scenarios  # pyright: ignore[reportMissingImports]
     from .checker.verify.api import Byzantine, Context, Spec, System, verify  # pyright: ignore[reportMissingImports]
     from .model.diagnostics import SpecError  # pyright: ignore[reportMissingImports]
 
 __all__ = [
     "Byzantine",
     "Context",
+    "HistoryResult",
+    "InferredProof",
+    "Model",
+    "MutationResult",
+    "Proof",
     "Result",
+    "Scenario",
+    "Scenarios",
     "Spec",
     "SpecError",
+    "Sweep",
     "System",
+    "TraceStep",
+    "Validation",
     "check",
     "linearize",
     "load",
@@ -49,7 +65,15 @@ __all__ = [
 ]
 __version__: str
 _HOMES: dict[str, str] = dict.fromkeys(("Byzantine", "Context", "Spec", "System", "verify"), ".checker.verify.api")
-_HOMES["SpecError"] = ".model.diagnostics"
+_HOMES |= {
+    "SpecError": ".model.diagnostics",
+    "TraceStep": ".checker.results.api_result",
+    "Model": ".checker.interactive.model",
+    "Scenario": ".checker.scenarios.playing",
+    "Scenarios": ".checker.scenarios.source",
+    "HistoryResult": ".checker.histories.checking",
+    "MutationResult": ".checker.mutation.results",
+}
 
 
 def __getattr__(name: str) -> object:

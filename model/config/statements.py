@@ -100,6 +100,15 @@ class ModelConfig(Struct, eq=True, frozen=False):
         assert self.end is not None, "a configuration that was read has an end"
         return self.end.source
 
+    def value_texts(self) -> dict[str, str]:
+        """Map each assigned name to the text of its value on one line, and each replaced name to `<- Definition`."""
+        texts: dict[str, str] = {}
+        for one in self.assignments:
+            if one.value_span is not None:
+                name = one.span.text.partition("=")[0].strip() if one.arguments else one.name
+                texts[name] = " ".join(map(str.strip, one.value_span.text.split("\n")))
+        return texts | {one.name: f"<- {one.definition}" for one in self.replacements}
+
     def names(self) -> Iterator[ConfigName]:
         """Yield the names used by all statements except CONSTANT."""
         for attribute in dict.fromkeys(SINGLE_STATEMENTS.values()):

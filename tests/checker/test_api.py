@@ -125,7 +125,7 @@ def test_an_error_during_the_search_is_in_the_result(clock: Path) -> None:
         ({"constants": {"Limt": 1}}, comitia.SpecError, "no constant `Limt`"),
         ({"config": "missing.cfg"}, comitia.SpecError, "no such configuration"),
         ({"library": ["missing"]}, comitia.SpecError, "no folder missing"),
-        ({"constants": {"Limit": [1]}}, TypeError, "an int, a bool or a str"),
+        ({"constants": {"Limit": 1.5}}, TypeError, "an int, a bool, a collection"),
         ({"constants": {"Limit": " "}}, ValueError, "a name and a value"),
         ({"constants": {"Limit=1 Wraps": 1}}, ValueError, "a name and a value"),
         ({"invariants": "x < 2"}, TypeError, "must be a list"),

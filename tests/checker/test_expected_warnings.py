@@ -62,5 +62,5 @@ def test_each_kind_matches_its_warning(tmp_path: Path) -> None:
     module.write_text(VACUOUS)
     module.with_suffix(".cfg").write_text("INIT Init NEXT Next INVARIANTS Premise Fixed Weak")
     results = [comitia.check(module, invariants=more, engine="interpreted") for more in ([], ["TypeOK"])]
-    names = ["Off", "Blocked", "Same", "Partly", "Premise", "Fixed", "Weak", ""]
+    names = ["Off", "Blocked", "Same", "Partly", "Premise", "Fixed", "Weak"]
     assert set(count_topics(results[0].warnings + results[1].warnings)) == set(zip(KINDS, names, strict=True))

@@ -77,7 +77,7 @@ def test_every_option_is_in_the_manual() -> None:
 
 
 def test_the_json_keys_that_are_always_present(folder: Path) -> None:
-    assert list(report("Counter.tla")) == [
+    assert list(report("Counter.tla", "--max-states", "2")) == [
         *("verdict", "violated", "generated", "distinct", "depth", "seconds", "engine", "trace", "error", "warnings")
     ]
 
@@ -88,7 +88,7 @@ def test_the_json_keys_that_are_always_present(folder: Path) -> None:
 def test_a_simulation_that_finds_nothing(folder: Path) -> None:
     result = run("Counter.tla", "--simulate", "--num", "12", "--depth", "5", "--seed", "7")
     assert result.exit_code == 3
-    first, second = result.stdout.splitlines()
+    first, *_, second = result.stdout.splitlines()
     assert first == "Counter: nothing violated in 12 random behaviours"
     assert second.startswith("12 behaviours of up to 6 states, 61 states generated, seed 7; ")
 
@@ -193,8 +193,8 @@ def test_a_postcondition(folder: Path) -> None:
 def test_coverage(folder: Path) -> None:
     result = run("Counter.tla", "--coverage", "--json", "out.json")
     lines = result.stdout.splitlines()
-    assert lines[2] == "actions: states generated, distinct states found"
-    assert lines[3].split() == ["6", "5", "Inc"]
+    assert lines[5] == "actions: states generated, distinct states found"
+    assert lines[6].split() == ["6", "5", "Inc"]
     assert any(line.endswith("x < Limit  Counter.tla:6:8") for line in lines)
     found = json.loads((folder / "out.json").read_text())["coverage"]
     assert list(found["actions"]) == ["Inc", "Reset"]
@@ -218,8 +218,8 @@ def test_why(folder: Path) -> None:
     write_model(folder, LARGE_CONFIG, LARGE.replace("250", "5"))
     result = run("Large.tla", "--why", "Never", "--no-vacuity", "--json", "out.json")
     lines = result.stdout.splitlines()
-    assert lines[2] == "Never was never enabled; its guards: evaluated, FALSE, states where it alone was FALSE"
-    assert lines[3].split() == ["36", "36", "36", "x", ">", "5", "Large.tla:7:10", "<-", "never", "TRUE"]
+    assert lines[4] == "Never was never enabled; its guards: evaluated, FALSE, states where it alone was FALSE"
+    assert lines[5].split() == ["36", "36", "36", "x", ">", "5", "Large.tla:7:10", "<-", "never", "TRUE"]
     found = json.loads((folder / "out.json").read_text())["why"]
     assert (found["action"], found["generated"], found["blocking"]) == ("Never", 0, 0)
     assert found["guards"][0]["text"] == "x > 5" and found["guards"][0]["alone"] == 36

@@ -1,6 +1,6 @@
 """Finds the values of a specification's constants for replaying a trace.
 
-The sources are, in order of priority: the legacy switch, the trace's header line, the mapping, and a `.cfg` file.
+The sources are, in order of priority: `--constant`, the legacy switch, the trace's header, the mapping, a `.cfg` file.
 """
 
 from __future__ import annotations
@@ -16,6 +16,7 @@ from ....model.diagnostics import SpecError, TraceError, did_you_mean
 from ....model.files import is_file, read_source
 from ....model.semantics.resolved import ResolvedModule
 from ....model.values import Value, model_value
+from ...engine.notices import warn
 from ..mapping import Mapping, MappingError
 from ..trace import Trace
 
@@ -72,6 +73,8 @@ def constants_of(module: ResolvedModule, mapping: Mapping, trace: Trace) -> Cons
         names = {constant.name for constant in missing}
         found.assignments = [one for one in found.config.assignments if one.name in names and one.module is None]
         found.replacements = [one for one in found.config.replacements if one.name in names and one.module is None]
+    if mapping.overrides:
+        _override(found, module, mapping.overrides)
     given = {one.name for one in (*found.assignments, *found.replacements)}
     for constant in missing:
         if constant.name not in given:
@@ -83,6 +86,22 @@ def constants_of(module: ResolvedModule, mapping: Mapping, trace: Trace) -> Cons
                 notes=[("it is declared here", constant.span)],
             )
     return found
+
+
+def _override(found: Constants, module: ResolvedModule, texts: tuple[str, ...]) -> None:
+    """Apply the assignments of `--constant`. Raises ConfigError."""
+    from ...targets.settings import constant_options, lost_quotes
+
+    options, config = constant_options(texts, module), found.config
+    for warning in lost_quotes(options, config, module):
+        warn(warning)
+    for option in options:
+        names = {one.name for one in (*option.assignments, *option.replacements)}
+        found.data = {name: value for name, value in found.data.items() if name not in names}
+        found.assignments = [one for one in found.assignments if one.name not in names] + option.assignments
+        found.replacements = [one for one in found.replacements if one.name not in names] + option.replacements
+        for key in ("identifiers", "model_values", "expression_names", "expression_strings"):
+            setattr(config, key, list(dict.fromkeys([*getattr(config, key), *getattr(option, key)])))
 
 
 def model_config(module: ResolvedModule, mapping: Mapping) -> tuple[str, ModelConfig]:

@@ -11,7 +11,6 @@ from comitia.checker.commands.cli import main
 from comitia.checker.compiled.toolchain import build
 from comitia.checker.engine.interface import Checkpointing, Limits, Options
 from comitia.checker.interpreted.pickling import pickled, unpickled
-from comitia.checker.interpreted.vacuity import NO_TYPES
 from comitia.checker.runs.checkpoints.header import FILE, line_of
 from comitia.checker.runs.compiled import CompiledEngine
 from comitia.checker.runs.interpreted import InterpretedEngine
@@ -38,7 +37,7 @@ def resumed(engine: str, folder: Path, line: bytes, data: bytes) -> list[str]:
     stats = result.stats
     assert result.error is None
     assert (str(result.verdict), stats.generated, stats.distinct, stats.depth) == WHOLE
-    return [warning for warning in result.warnings if warning != NO_TYPES]
+    return list(result.warnings)
 
 
 def stored(engine: str) -> tuple[bytes, bytes]:

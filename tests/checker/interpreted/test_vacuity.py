@@ -7,7 +7,6 @@ from pathlib import Path
 
 import pytest
 from comitia.checker.engine.interface import Limits, Options
-from comitia.checker.interpreted.vacuity import NO_TYPES
 from comitia.checker.results.check_result import Verdict
 from comitia.checker.runs.compiled import CompiledEngine
 from comitia.checker.runs.interpreted import InterpretedEngine
@@ -51,7 +50,7 @@ def warnings(folder: Path, invariants: str = "", options: Options | None = None)
     posed = problem(folder, CONFIG + invariants, MODULE)
     result = check(posed, options=options or Options())
     assert result.verdict is Verdict.PASS
-    return [warning.replace(f"{folder}/", "") for warning in result.warnings if warning != NO_TYPES]
+    return [warning.replace(f"{folder}/", "") for warning in result.warnings]
 
 
 def test_actions_and_their_conjuncts(tmp_path: Path) -> None:
@@ -81,11 +80,6 @@ TypeOK == x \\in 0..9
     posed = problem(tmp_path, "INIT Init NEXT Next INVARIANT TypeOK", module)
     place = f"{tmp_path}/Changes.tla:6:1"
     assert engine.check(posed).warnings == (f"the action Vote ({place}) never changed a variable",)
-
-
-def test_a_model_without_a_type_invariant_gets_a_warning(tmp_path: Path) -> None:
-    untyped, typed = problem(tmp_path, CONFIG + "INVARIANT Tried", MODULE), problem(tmp_path, CONFIG, MODULE)
-    assert NO_TYPES in check(untyped).warnings and NO_TYPES not in check(typed).warnings
 
 
 def test_coverage_and_why_do_not_change_the_warnings(tmp_path: Path) -> None:
@@ -162,7 +156,7 @@ Again == x \\in 0..Limit
 def test_invariants_that_follow_from_types(tmp_path: Path, limit: int, invariants: str, expected: list[str]) -> None:
     config = f"CONSTANT Limit = {limit}\nINIT Init NEXT Next INVARIANTS {invariants}"
     result = check(problem(tmp_path, config, TYPED))
-    found = [warning.replace(f"{tmp_path}/", "") for warning in result.warnings if warning != NO_TYPES]
+    found = [warning.replace(f"{tmp_path}/", "") for warning in result.warnings]
     assert result.verdict is Verdict.PASS and len(found) == len(expected), found
     assert all(warning.startswith(start) for warning, start in zip(found, expected, strict=True)), found
 
@@ -210,7 +204,7 @@ def test_implications_under_enabled_are_ignored() -> None:
     also uses the same expression as a state predicate elsewhere.
     """
     posed = load_problem(find_target(str(SPECS / "RecursiveFunctionInAction.tla")))
-    assert check(posed).warnings == (NO_TYPES,)
+    assert check(posed).warnings == ()
 
 
 def test_a_conjunct_that_assigns_on_one_path_and_fails_on_another(tmp_path: Path) -> None:

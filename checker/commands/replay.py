@@ -1,0 +1,95 @@
+"""`comitia replay`: takes the steps of a saved counterexample in a model, which may have changed since."""
+
+from __future__ import annotations
+
+import sys
+from pathlib import Path
+
+import click
+
+from ...model import exit_codes
+from ...model.problem import Problem
+from ..interactive.refusal import refusal_of
+from ..interactive.saved import Replayed, SavedTrace, read_trace, replay
+from ..interactive.session import Session
+from ..interpreted.watching import with_watches
+from ..report.itf import to_itf
+from ..report.styled import Printer
+from ..report.terminal import counterexample_lines
+from ..report.watches import watch_lines
+from ..targets.catalog import Settings, find_target
+from ..targets.settings import add_watches
+from .check_options import watch_option
+from .expectation import exit_code_expecting, expect_option
+from .target_options import constant_option, invariant_option, target_options
+
+
+@click.command(name="replay", short_help="Replay a saved counterexample.")
+@target_options
+@click.argument("file", type=click.Path(path_type=Path))
+@constant_option
+@invariant_option
+@watch_option
+@expect_option
+@click.pass_context
+def replay_saved(
+    ctx: click.Context,
+    target: str,
+    file: Path,
+    config: Path | None,
+    library: tuple[Path, ...],
+    constants: tuple[str, ...],
+    invariants: tuple[str, ...],
+    watch: tuple[str, ...],
+    expect: str | None,
+) -> None:
+    """Take the steps in FILE, which `comitia check --json` or `--itf` wrote, in the model TARGET.
+
+    The exit code is 12 if a state violates an invariant, or else 1 if the model does not allow a step, which may be the
+    one that closes a loop. Fairness, action properties and temporal properties are not checked.
+    """
+    session = Session.open(find_target(target, config, library, Settings(constants, invariants)))
+    trace = read_trace(file)
+    with session.active():
+        session.require_assumptions()
+        add_watches(session.problem, watch)
+        replayed = replay(session, trace)
+        behaviour, printer = with_watches(session.program, replayed.behaviour), Printer(sys.stdout)
+        refusal = refusal_of(session, trace, replayed)
+        for line in (*counterexample_lines(behaviour), *watch_lines(behaviour), *(refusal.lines() if refusal else ())):
+            printer.print(line)
+        violated: dict[str, int] = {}
+        for state in replayed.states:
+            for invariant in session.violated(state):
+                violated.setdefault(invariant.name, len(state) - 1)
+        ctx.meta["report"] = {
+            "states": len(trace.states),
+            "allowed": len(replayed.states),
+            "violated": violated,
+            "refused": refusal and refusal.data(),
+            "trace": to_itf(behaviour, session.name) if replayed.states else None,
+        }
+    click.echo(f"\n{file}: {_summary(trace, replayed)}")
+    _warn_of_properties(session.problem)
+    for name, index in violated.items():
+        click.echo(f"invariant {name} is violated in state {index + 1}")
+    is_decided = violated or refusal or trace.invariant in (one.name for one in session.problem.invariants)
+    if expect is not None and not is_decided:
+        click.echo("undecided: all steps are possible, and the file names no invariant that was checked", err=True)
+    code = exit_codes.INVARIANT if violated else exit_codes.REFUTED if refusal else exit_codes.SUCCESS
+    ctx.exit(exit_code_expecting(expect, bool(violated) if is_decided else None, code))
+
+
+def _summary(trace: SavedTrace, replayed: Replayed) -> str:
+    text = f"the model allows {len(replayed.states)} of {len(trace.states)} states"
+    if trace.loop is None or len(replayed.states) < len(trace.states):
+        return text
+    if replayed.behaviour.loop is None:
+        return f"{text}, but not the step back to state {trace.loop + 1}"
+    return f"{text} and the loop; fairness is not checked"
+
+
+def _warn_of_properties(problem: Problem) -> None:
+    if skipped := (*problem.initial_properties, *problem.action_properties, *problem.temporal_properties):
+        names = ", ".join(dict.fromkeys(one.name for one in skipped))
+        click.echo(f"warning: a replay checks only invariants, so it does not check {names}", err=True)

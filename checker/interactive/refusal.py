@@ -1,0 +1,82 @@
+"""Explains why a model does not allow the next step of a saved behaviour."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from typing import Any
+
+from ...model.structs import Struct
+from ...model.values import Value, from_itf, to_itf
+from ..explain.actions import Action
+from ..explain.violations import why_disabled, why_false
+from ..report.explanation_json import action_object, reason_object
+from ..report.explanation_text import HEADING, action_lines, reason_lines
+from ..report.styled import Text
+from ..results.explanation import ActionStatus, Reason
+from ..results.plain_values import Converter, plain_value
+from .prefix import Prefix
+from .saved import Replayed, SavedTrace, meta_field
+from .session import Session
+
+
+class Refusal(Struct):
+    """The step to the saved state with the index `state`, and the conjuncts of Init or the actions that refuse it."""
+
+    title: str
+    state: int
+    action: str | None = None
+    reasons: tuple[Reason, ...] = ()
+    actions: tuple[ActionStatus, ...] = ()
+
+    def lines(self) -> Iterator[Text]:
+        yield Text("")
+        yield Text(self.title, HEADING)
+        yield from reason_lines(self.reasons)
+        yield from action_lines(self.actions)
+
+    def data(self) -> dict[str, object]:
+        reasons, actions = list(map(reason_object, self.reasons)), list(map(action_object, self.actions))
+        return {"state": self.state, "action": self.action, "reasons": reasons, "actions": actions}
+
+
+def refusal_of(session: Session, trace: SavedTrace, replayed: Replayed) -> Refusal | None:
+    """Explain the first step that a replay could not take. Return None if it took all."""
+    index, program = len(replayed.states), session.program
+    if index == 0:
+        assert session.problem.init is not None
+        reasons = why_false(program, session.problem.init, _restored(session, trace.states[0], None))
+        return Refusal("state 1 is not an initial state", 0, reasons=reasons)
+    if index < len(trace.states):
+        name, arguments = (meta_field(trace.states[index], key) for key in ("action", "arguments"))
+        name = name if isinstance(name, str) else None
+        title = f"step {index + 1}{f' ({name})' if name else ''} is impossible"
+    elif trace.loop is not None and replayed.behaviour.loop is None:
+        index, name, arguments = trace.loop, None, None
+        title = f"the step back to state {index + 1} is impossible"
+    else:
+        return None
+    given = arguments if isinstance(arguments, dict) else {}
+
+    def is_saved(action: Action) -> bool:
+        same = (_is_saved(value, given[one.name]) for one, value in action.arguments if one.name in given)
+        return action.name == name and all(same)
+
+    last = replayed.states[-1]
+    steps, after = tuple(last), _restored(session, trace.states[index], last).state
+    found = why_disabled(program, steps, 1, after, is_saved) or why_disabled(program, steps, 1, after)
+    return Refusal(title, index, name, actions=tuple(one for one in found if not one.is_enabled))
+
+
+def _is_saved(value: Value, data: object) -> bool:
+    return from_itf(to_itf(value)) == from_itf(data)
+
+
+def _restored(session: Session, saved: dict[str, Any], before: Prefix | None) -> Prefix:
+    """Convert a saved state. In a changed variable, a string that names a model value stands for that value."""
+    converter = Converter(session.problem.model_values)
+    return session.start_at(
+        before.step.state[name]
+        if before and _is_saved(before.step.state[name], saved[name])
+        else converter.value(plain_value(from_itf(saved[name])))
+        for name in session.variables
+    )

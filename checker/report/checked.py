@@ -1,0 +1,68 @@
+"""Says what a check without a violation has covered: the files, the constants and the properties."""
+
+from __future__ import annotations
+
+import os
+from collections.abc import Iterable, Iterator
+
+from ...model.files import is_file
+from ...model.problem import NamedExpr, Problem
+from ..results.check_result import Checked, CheckResult, Verdict
+from ..targets.catalog import CONSTANT, Target, assignment
+
+MAX_VALUE_CHARACTERS = 60
+
+
+def checked_by(result: CheckResult, problem: Problem, target: Target) -> Checked | None:
+    """Describe a pass, or a simulation or symbolic check that found nothing. Return None for any other result."""
+    is_symbolic, is_simulation = result.stats.queries is not None, result.stats.behaviours is not None
+    is_clean = result.verdict is Verdict.INCOMPLETE and (is_symbolic or is_simulation) and result.stats.depth
+    if result.verdict is not Verdict.PASS and not is_clean:
+        return None
+
+    def names(formulas: Iterable[NamedExpr | None], without: tuple[str, ...] = ()) -> tuple[str, ...]:
+        return tuple(dict.fromkeys(one.name for one in formulas if one and problem.next and one.name not in without))
+
+    properties = names([*problem.initial_properties, *problem.action_properties, *problem.temporal_properties])
+    skipped = {warning.partition(" is not checked")[0] for warning in result.unchecked}
+    changed = [match[1] for match in map(CONSTANT.match, reversed(target.settings.constants)) if match]
+    skips_deadlock = problem.next is None or any("deadlock" in bound for bound in result.bounds)
+    return Checked(
+        module=str(target.module),
+        config=str(target.config) if is_file(target.config) else None,
+        constants={name: problem.assigned[name] for name in (*changed, *problem.assigned) if name in problem.assigned},
+        invariants=names(problem.invariants, properties),
+        properties=tuple(name for name in properties if name not in skipped),
+        possible=tuple(name for name, was_true in result.possible if was_true),
+        postconditions=() if is_symbolic else tuple(one.name for one in problem.postconditions),
+        deadlock=problem.check_deadlock and not skips_deadlock,
+        constraints=names([*problem.constraints, *problem.action_constraints], names(problem.possible)),
+        reductions=() if is_symbolic or is_simulation else names([problem.symmetry, problem.view]),
+    )
+
+
+def checked_lines(checked: Checked) -> Iterator[str]:
+    """Yield a line for the model, one for its constants if it has any, and one for what was checked."""
+    config = checked.config or "no configuration"
+    if os.path.dirname(config) == os.path.dirname(checked.module):
+        config = os.path.basename(config)
+    limits = _listed({"within": checked.constraints, "up to": checked.reductions})
+    yield f"  model: {'; '.join([f'{checked.module} with {config}', *limits])}"
+    if constants := [_assignment(name, value) for name, value in checked.constants.items() if name != value]:
+        yield f"  constants: {', '.join(constants)}"
+    kinds = {
+        "invariants" if len(checked.invariants) > 1 else "invariant": checked.invariants,
+        "properties" if len(checked.properties) > 1 else "property": checked.properties,
+        "reachability of": checked.possible,
+        "postcondition": checked.postconditions,
+    }
+    parts = _listed(kinds) or ["no invariant or property"]
+    yield f"  checked: {'; '.join(parts)}; {'absence of deadlock' if checked.deadlock else 'deadlocks are allowed'}"
+
+
+def _listed(groups: dict[str, tuple[str, ...]]) -> list[str]:
+    return [f"{title} {' '.join(', '.join(names).split())}" for title, names in groups.items() if names]
+
+
+def _assignment(name: str, value: str) -> str:
+    return assignment(name, value if len(value) <= MAX_VALUE_CHARACTERS else f"{value[: MAX_VALUE_CHARACTERS - 1]}…")
