@@ -34,7 +34,16 @@ POSITIVE = click.IntRange(min=1)
 @click.option("--goal", metavar="EXPR", help="End each scenario with this event, or in a state where EXPR holds.")
 @click.option("--count", type=POSITIVE, metavar="N", help="Write N different scenarios. Without --goal: random walks.")
 @click.option("--seed", default=0, show_default=True, metavar="N", help="The same seed gives the same scenarios.")
-@click.option("--length", type=POSITIVE, default=MAX_LENGTH, show_default=True, metavar="N", help="Steps per scenario.")
+@click.option(
+    "--depth",
+    "--length",
+    "length",
+    type=POSITIVE,
+    default=MAX_LENGTH,
+    show_default=True,
+    metavar="N",
+    help="Steps per scenario.",
+)
 @click.option("--without", multiple=True, metavar="EVENT", help="Leave this event out. May be repeated.")
 @click.option("--edges", is_flag=True, help="Cover every edge of the state graph, not just every event.")
 @click.option("--out", "file", default=STANDARD_OUTPUT, metavar="FILE", help="Write to FILE.  [default: the terminal]")
@@ -93,7 +102,7 @@ def scenarios(
     for message in shortfalls(planner, request, found):
         click.echo(f"warning: {message}", err=True)
     if planner.is_cut:
-        click.echo(f"the search for further scenarios ended at --max-states{' or --length' if goal else ''}", err=True)
+        click.echo(f"the search for further scenarios ended at --max-states{' or --depth' if goal else ''}", err=True)
         ctx.exit(exit_codes.UNDECIDED)
     if is_sample and not found:
         ctx.exit(exit_codes.REFUTED)

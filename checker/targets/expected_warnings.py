@@ -45,12 +45,12 @@ def read_topics(table: Mapping[str, Sequence[str]]) -> Counter[Topic]:
     return topics
 
 
-def topics_table(topics: Counter[Topic]) -> dict[str, list[str] | bool]:
+def topics_table(topics: Counter[Topic]) -> dict[str, list[str]]:
     """Return the field `warnings` that expects these topics."""
-    table: dict[str, list[str] | bool] = {}
+    table: dict[str, list[str]] = {}
     for kind in KINDS:
         if names := sorted(name + f"*{count}" * (count > 1) for (of, name), count in topics.items() if of == kind):
-            table[kind] = True if names == [""] else names
+            table[kind] = names
     return table
 
 
