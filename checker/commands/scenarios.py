@@ -11,6 +11,7 @@ import click
 
 from ...model import exit_codes
 from ..interpreted.failures import prepared_interpreter
+from ..scenarios.disabled import with_offers
 from ..scenarios.graph import EventForm, scenario_lines
 from ..scenarios.model import Model, Request, shortfalls
 from ..scenarios.planning import MAX_LENGTH, MAX_STATES, Planner
@@ -45,6 +46,7 @@ POSITIVE = click.IntRange(min=1)
     help="Steps per scenario.",
 )
 @click.option("--without", multiple=True, metavar="EVENT", help="Leave this event out. May be repeated.")
+@click.option("--disabled", type=POSITIVE, metavar="N", help="In each state, list up to N events that must be refused.")
 @click.option("--edges", is_flag=True, help="Cover every edge of the state graph, not just every event.")
 @click.option("--out", "file", default=STANDARD_OUTPUT, metavar="FILE", help="Write to FILE.  [default: the terminal]")
 @click.option(
@@ -66,6 +68,7 @@ def scenarios(
     seed: int,
     length: int,
     without: tuple[str, ...],
+    disabled: int | None,
     edges: bool,
     file: str,
     max_states: int | None,
@@ -87,7 +90,10 @@ def scenarios(
     def lines() -> Iterator[str]:
         nonlocal found
         for found, path in enumerate(paths, 1):
-            yield from (json.dumps(one, ensure_ascii=False) + "\n" for one in scenario_lines(model.graph, found, path))
+            objects = scenario_lines(model.graph, found, path)
+            if disabled:
+                objects = with_offers(objects, model.graph, path, disabled)
+            yield from (json.dumps(one, ensure_ascii=False) + "\n" for one in objects)
             if file == STANDARD_OUTPUT:
                 write_output(file, [])  # flushes, because the next search may take long
 

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Collection, Iterator
+from collections.abc import Callable, Collection, Iterable, Iterator, Sequence
 from dataclasses import dataclass, field
 from typing import Any, NamedTuple
 
@@ -22,6 +22,8 @@ from ..interpreted.program import Program, State
 from ..interpreted.runtime import EVALUATION_FAILURES
 
 MAX_CACHED_STATES = 200_000
+Event = tuple[str, dict[str, Any]]
+"""The name of an event, and its fields."""
 
 
 @dataclass(frozen=True, eq=False, slots=True)
@@ -82,6 +84,7 @@ class Graph:
     constrained: set[EventForm] = field(default_factory=set)
     """The events of which a step was left out because it violates a constraint of the model."""
     _is_inside: Callable[[State, State], bool] = field(init=False)
+    _all_forms: list[EventForm] = field(init=False)
     _initial: list[State] = field(init=False)
     _choices: Choices = field(init=False)
     _moves: dict[State, list[Move]] = field(default_factory=dict)
@@ -100,7 +103,7 @@ class Graph:
         )
         self._names = {value: name for name, value in self.mapping.values.items() if isinstance(value, str)}
         self._initial = [state for state in initial_states(self.program) if predicates.constraints(state) < 0]
-        forms = list(self._forms())
+        forms = self._all_forms = list(self._forms())
         names = list(dict.fromkeys(name for form in forms for name in form.names))
         for name in (name for name in self.excluded if name not in names):
             raise InputError(f"there is no event `{name}`", expected=", ".join(names), hint=did_you_mean(name, names))
@@ -145,6 +148,22 @@ class Graph:
         """Return every way in which the specification allows an event with these fields, ignoring constraints."""
         starts = (Move(form, (), {}, state) for form in self.forms if form.name == event)
         return [move for one in starts for move in self._expanded(one, 0, is_bounded=False) if move.fields == fields]
+
+    def disabled(self, states: Sequence[State], events: Iterable[Event]) -> Iterator[Event]:
+        """Yield those of `events` that the specification allows in none of `states`, even without constraints.
+
+        Silent actions and events that may stutter are never disabled.
+        """
+        allowed: dict[str, list[dict[str, Any]]] = {}
+        for form in self._all_forms:
+            fields = allowed.setdefault(form.name, [])
+            alternatives = self.mapping.rule(form.name).alternatives
+            if form.event is None or any(all(one.is_optional for one in members) for members in alternatives):
+                fields.append({})
+            elif any(one.name == form.name for one in self.forms):
+                starts = (Move(form, (), {}, state) for state in states)
+                fields += (move.fields for one in starts for move in self._expanded(one, 0, is_bounded=False))
+        return (event for event in events if all(_joined(event[1], one) is None for one in allowed[event[0]]))
 
     def test(self, predicate: ir.Expr) -> Callable[[State], bool]:
         """Compile a state predicate. The result raises a located SpecError if the predicate cannot be evaluated."""
@@ -232,6 +251,11 @@ def _joined(first: dict[str, Any] | None, second: dict[str, Any] | None) -> dict
     return joined
 
 
+def event_object(event: str | None, fields: dict[str, Any]) -> dict[str, Any]:
+    node = {"node": fields[NODE]} if NODE in fields else {}
+    return {"event": event, **node, "args": {name: value for name, value in fields.items() if name != NODE}}
+
+
 def scenario_lines(graph: Graph, number: int, path: Path) -> Iterator[dict[str, Any]]:
     """Yield a scenario as JSON objects: the initial state, then each event with the variables that it changes."""
     names = [variable.name for variable in graph.problem.module.variables]
@@ -242,16 +266,12 @@ def scenario_lines(graph: Graph, number: int, path: Path) -> Iterator[dict[str, 
     }
     before = path.start
     for step, move in enumerate(path.moves, 1):
-        args = {name: value for name, value in move.fields.items() if name != NODE}
-        node = {"node": move.fields[NODE]} if NODE in move.fields else {}
         values = zip(names, before, move.after, strict=True)
         changes = {name: graph.data(new) for name, old, new in values if old != new}
         yield {
             "scenario": number,
             "step": step,
-            "event": move.form.event,
-            **node,
-            "args": args,
+            **event_object(move.form.event, move.fields),
             "actions": list(move.actions),
             "changes": changes,
         }

@@ -11,7 +11,7 @@ import keyword
 import re
 import warnings
 from collections import deque
-from collections.abc import Callable, Iterator, Mapping, Set
+from collections.abc import Callable, Iterable, Iterator, Mapping, Set
 from copy import deepcopy
 from dataclasses import dataclass, field
 from enum import Enum
@@ -19,11 +19,12 @@ from typing import Any
 
 from ...model.diagnostics import TraceError, did_you_mean
 from ...model.source import Source
-from ...model.values import Value, from_itf, show
+from ...model.values import Value, from_itf, show, to_itf
 from ..conformance.binding.values import MISSING, Keys, look_up
 from ..conformance.mapping import NODE
 from ..interpreted.program import State
 from ..results.plain_values import plain_value
+from .disabled import Offers
 from .model import Model
 
 RESERVED = ("start", "state", "close")
@@ -77,17 +78,21 @@ class Scenario:
     def __repr__(self) -> str:
         return f"<{self.name}: {'; '.join(map(str, self.steps))}>"
 
-    def play(self, make_driver: Callable[[], Any]) -> int:
+    def play(self, make_driver: Callable[[], Any], *, disabled: int = 0) -> int:
         """Play the scenario on a new driver, and compare states at the start and after each step.
+
+        In each state, first offer up to `disabled` events that are impossible there. They must change nothing.
 
         Return the number of steps played. If the implementation makes another valid choice, after which an event is
         impossible, a possible one replaces it; if there is none, the scenario ends early. Raise Mismatch if the states
         differ, and TypeError if the driver lacks a method or reports an invalid state.
         """
         __tracebackhide__ = True
+        if type(disabled) is not int or disabled < 0:
+            raise ValueError(f"disabled must be a number of events, not {disabled!r}")
         driver = make_driver()
         try:
-            return _Player(self, self._model, driver).play(self._initial)
+            return _Player(self, self._model, driver, disabled).play(self._initial)
         finally:
             if hasattr(driver, "close"):
                 _require_run(driver.close, driver.close())
@@ -104,23 +109,42 @@ def _require_run(method: Callable[..., Any], result: Any) -> None:
         raise TypeError(f"{name} returns a generator, which would never run; use an ordinary method")
 
 
+def _agrees(expected: Any, got: Any) -> bool:
+    """Compare values in ITF. A list without duplicates may stand for a set, as a Python set cannot hold dicts."""
+    match expected, got:
+        case ({"#set": items}, {"#set": others} | [*others]) | ({"#map": items}, {"#map": others}):
+            matched = {next((n for n, one in enumerate(items) if _agrees(one, other)), None) for other in others}
+            return len(others) == len(items) and matched == set(range(len(items)))
+        case dict(), dict():
+            return expected.keys() == got.keys() and all(_agrees(item, got[key]) for key, item in expected.items())
+        case list(), list():
+            return len(expected) == len(got) and all(map(_agrees, expected, got))
+        case _:
+            return type(expected) is type(got) and expected == got
+
+
 @dataclass(slots=True)
 class _Player:
     scenario: Scenario
     model: Model
     driver: Any
+    disabled: int
     played: list[ScenarioStep] = field(default_factory=list)
     ambiguity: str = ""
+    offers: Offers | None = None
+    offered: dict[int, list[ScenarioStep]] = field(default_factory=dict)
+    """The disabled events that were offered after each number of steps."""
 
     def play(self, initial: int) -> int:
         __tracebackhide__ = True
         graph = self.model.graph
-        self._require_methods()
+        self._require_methods(self.scenario.steps)
         states = graph.initial()
         if hasattr(self.driver, "start"):
             self._call(self.driver.start, self.scenario.start)
             states = [states[initial]]
         states = self._matching(states)
+        self._offer_disabled(states)
         for planned in self.scenario.steps:
             step = planned if any(self._outcomes(states, planned)) else self._substitute(states, planned)
             if step is None:
@@ -131,7 +155,24 @@ class _Player:
                 self._note_ambiguity(states)
             self._call(self._method(step.event), **step.arguments)
             states = self._matching(list(dict.fromkeys(after for found in outcomes for after in found)))
+            self._offer_disabled(states)
+        if self.disabled and not self.offered:
+            warnings.warn(f"no disabled event was found for {self.scenario.name}", stacklevel=3)
         return len(self.played)
+
+    def _offer_disabled(self, states: list[State]) -> None:
+        __tracebackhide__ = True
+        if not self.disabled:
+            return
+        with self.model.active():
+            if self.offers is None:
+                self.offers = Offers(self.model.graph, [(step.event, step.fields) for step in self.scenario.steps])
+            steps = [ScenarioStep.of(*event) for event in self.offers.choose(states, self.disabled)]
+        self._require_methods(steps)
+        for step in steps:
+            self.offered.setdefault(len(self.played), []).append(step)
+            self._call(self._method(step.event), **step.arguments)
+            self._matching(states)
 
     def _outcomes(self, states: list[State], step: ScenarioStep) -> list[list[State]]:
         """Return the successors of each state under the step."""
@@ -150,10 +191,10 @@ class _Player:
         is_shared = any(form.name != event and method_name(form.name) == name for form in self.model.graph.forms)
         return event if is_shared and event not in RESERVED else name
 
-    def _require_methods(self) -> None:
-        """Raise TypeError if the driver lacks `state`, or the method of an event of the scenario."""
+    def _require_methods(self, steps: Iterable[ScenarioStep]) -> None:
+        """Raise TypeError if the driver lacks `state`, or the method of one of the steps."""
         missing = {} if callable(getattr(self.driver, "state", None)) else {"state": "state(self)"}
-        for step in self.scenario.steps:
+        for step in steps:
             if not callable(self._method(step.event)):
                 name = self._method_name(step.event)
                 missing[name] = f"{name}({', '.join(['self', *step.arguments])})"
@@ -171,7 +212,10 @@ class _Player:
         return result
 
     def _listing(self) -> Iterator[str]:
-        yield from (f"  {number}. {step}" for number, step in enumerate(self.played, 1))
+        for number in range(len(self.played) + 1):
+            if number:
+                yield f"  {number}. {self.played[number - 1]}"
+            yield from (f"     disabled: {step}" for step in self.offered.get(number, ()))
         if self.ambiguity:
             yield self.ambiguity
 
@@ -215,6 +259,7 @@ class _Player:
                     (text, expected, value)
                     for text, index, keys, value in observed
                     if (expected := look_up(state[index], keys)) != value
+                    and (expected is MISSING or not _agrees(to_itf(expected), to_itf(value)))
                 ]
                 for state in states
             ]
@@ -256,7 +301,10 @@ class _Player:
 
     def _report(self, differences: list[tuple[str, Value, Value]], choices: int) -> Iterator[str]:
         when = f"after step {len(self.played)}, {self.played[-1]}" if self.played else "at the start"
-        yield f"the state differs from the specification {when}"
+        if offered := self.offered.get(len(self.played)):
+            yield f"{offered[-1]} has changed the state, but the specification does not allow it {when}"
+        else:
+            yield f"the state differs from the specification {when}"
         for text, expected, got in differences:
             yield f"  {text}"
             yield f"    expected: {'nothing' if expected is MISSING else show(expected)}"

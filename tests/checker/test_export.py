@@ -28,7 +28,7 @@ def test_the_exported_files(path: Path, tmp_path: Path, monkeypatch: pytest.Monk
     result = CliRunner().invoke(main, case.command, catch_exceptions=False)
     assert result.exit_code == 0, result.stderr
     written = result.stdout.split()
-    assert sorted([*written, f"{OUTPUT}/.comitia-export"]) == sorted(
+    assert sorted([*written, f"{OUTPUT}.comitia-export"]) == sorted(
         str(file.relative_to(tmp_path)) for file in (tmp_path / OUTPUT).iterdir()
     )
     # The golden file omits modules that are copied unchanged.
