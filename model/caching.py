@@ -14,6 +14,8 @@ from collections.abc import Callable, Iterator
 from contextlib import suppress
 from pathlib import Path
 
+from .cache_limit import note_use, note_write
+
 CACHE_VARIABLE = "COMITIA_CACHE"
 WORD_BYTES = 4
 
@@ -76,28 +78,45 @@ def cached(name: str, key: bytes, make: Callable[[], bytes]) -> bytes:
 
     If no cache folder is writable, `make` is called every time.
     """
+    if (value := load(name, key)) is None:
+        store(name, key, value := make())
+    return value
+
+
+def entry_name(kind: str, subject: str) -> str:
+    """Return the file name for an entry about `subject`. `cache_limit.ENTRY` must list the kind."""
+    return f"{kind}-{zlib.crc32(subject.encode(errors='surrogatepass')):08x}"
+
+
+def load(name: str, key: bytes) -> bytes | None:
+    """Return the value that was stored in the file `name` with this key, if any."""
     for folder in cache_folders():
-        if (stored := read_entry(folder / name, key)) is not None:
+        if (stored := read_entry(folder / name, key)) is not None or is_writable(folder):
             return stored
-        if is_writable(folder):
-            made = make()
-            write_entry(folder / name, key, made)
-            return made
-    return make()
+    return None
+
+
+def store(name: str, key: bytes, value: bytes) -> None:
+    """Replace the file `name` in the first writable cache folder, if there is one."""
+    if (folder := next(filter(is_writable, cache_folders()), None)) is not None:
+        write_entry(folder / name, key, value)
 
 
 def read_entry(place: Path, key: bytes) -> bytes | None:
     """Return the value in a file if the file is intact and was written with the same `key`."""
     stored, head = _read(place), _head(key)
     content = memoryview(stored)[WORD_BYTES:]
-    is_valid = stored[:WORD_BYTES] == _checksum(content) and content[: len(head)] == head
-    return bytes(content[len(head) :]) if is_valid else None
+    if content[: len(head)] != head or stored[:WORD_BYTES] != _checksum(content):
+        return None
+    note_use(place)
+    return bytes(content[len(head) :])
 
 
 def write_entry(place: Path, key: bytes, value: bytes) -> None:
     """Write a checksum of the remaining bytes, the length of the key, the key, and the value."""
     content = _head(key) + value
     write_whole(place, _checksum(content) + content)
+    note_write(place, len(content))
 
 
 def _head(key: bytes) -> bytes:

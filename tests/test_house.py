@@ -22,6 +22,7 @@ pytestmark = pytest.mark.slow  # the rules parse the whole source tree
 
 LAYERS = (
     ("specs",),
+    ("model/cache_limit",),
     ("model/structs", "model/caching", "model/gc_pause", "model/writing", "model/verifying"),
     ("model/source", "model/exit_codes"),
     ("model/diagnostics",),

@@ -14,6 +14,7 @@ from __future__ import annotations
 from collections import Counter
 from collections.abc import Iterable, Iterator
 from pathlib import PurePath
+from typing import Any
 
 from ...model.semantics import ir
 from ...model.structs import Struct
@@ -23,6 +24,8 @@ Place = tuple[str, int, int, int, int]
 """The source location of a node, in a form that sorts an enclosing node before the nodes inside it."""
 Recorded = tuple[Place, str | None, int, int]
 """The saved coverage of one expression: its source location, its action, and its TRUE and FALSE counts."""
+Exported = tuple["Point", tuple[Any, ...], list[int], bool, bool]
+"""A point, its kind, its counts, and whether it is in `Coverage.assigning` and in `Coverage.unchanged`."""
 
 
 class Point(Struct, frozen=False):
@@ -113,6 +116,25 @@ class Coverage:
             point = self.points[id(node), action, *kind] = Point(node, action, len(self.points), is_counted)
             self.hits += (0, 0)
         return point
+
+    def exported(self, hits: list[int]) -> list[Exported]:
+        """List all points for `adopt`, with the counts in `hits`, which may lack the latest ones."""
+        return [
+            (point, key[2:], hits[2 * index : 2 * index + 2], key[:2] in self.assigning, key[0] in self.unchanged)
+            for index, (key, point) in enumerate(self.points.items())
+        ]
+
+    def adopt(self, exported: Iterable[Exported]) -> list[int]:
+        """Add the points that generating the same code gave in another run. Return their indices here."""
+        indices: list[int] = []
+        for point, kind, hits, is_assigning, is_unchanged in exported:
+            indices.append(index := self._point(point.node, point.action, *kind, is_counted=point.is_counted).index)
+            self.hits[2 * index : 2 * index + len(hits)] = hits
+            if is_assigning:
+                self.assigning.add((id(point.node), point.action))
+            if is_unchanged:
+                self.unchanged.add(id(point.node))
+        return indices
 
     def recorded(self) -> list[Recorded]:
         """Return the counters in a form that another run of the same specification can restore."""

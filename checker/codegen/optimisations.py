@@ -44,6 +44,7 @@ class Optimisations(Struct, eq=True):
     compiled_effects: bool = True
     ordered_caches: bool = True
     early_handover: bool = True
+    earlier_runs: bool = True
     unpacked_logs: bool = True
     skipping_repeated_steps: bool = True
     symmetry_without_permuting: bool = True

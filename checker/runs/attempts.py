@@ -15,6 +15,7 @@ from ..engine.interface import AUTO, COMPILED, INTERPRETED, Limits, Simulation
 from ..results.check_result import CheckResult
 from .constants import Offloading
 from .handover import CompilerHandover
+from .history import LastHandover
 from .interpreted import InterpretedSearch
 from .plan import HandedOver, Plan, next_plan, resuming
 from .run import EngineSearch, Run
@@ -52,28 +53,35 @@ class Attempts(EngineSearch):
 
     def explore(self, task: Limits | Simulation) -> CheckResult:
         plan, least_distinct = self._first, 0
+        last = LastHandover(self._run, task)
         while True:
             self.name = _engine_name(plan)
             self._run.begin_attempt(plan)
             try:
-                if plan.engine == COMPILED:
-                    return self._compiled(plan, task, least_distinct)
-                return self._interpreted(plan, task)
+                if plan.engine != COMPILED:
+                    return self._interpreted(plan, task, was_long=last.generated is not None)
+                result = self._compiled(plan, task, least_distinct)
+                last.forget_if_short(result.stats.generated)
+                return result
             except (HandedOver, SpecError) as failure:
                 if isinstance(failure, HandedOver):
                     least_distinct = failure.least_distinct
+                    if self._run.traversal is not None:
+                        last.record(self._run.traversal.stats.generated)
                 if (plan := next_plan(plan, failure)) is None:
                     raise
 
-    def _interpreted(self, plan: Plan, task: Limits | Simulation) -> CheckResult:
+    def _interpreted(self, plan: Plan, task: Limits | Simulation, *, was_long: bool) -> CheckResult:
         run = self._run
         if plan.engine != AUTO or run.samples_temporal or run.options.counterexamples > 1:
             return InterpretedSearch(run).explore(task)
         handover = CompilerHandover(run, plan, self._patience_seconds)
         try:
+            if was_long and run.problem.deadline is None and _builds_quickly():
+                handover.compile_now()
             if isinstance(task, Simulation):
                 return InterpretedSearch(run, handover).simulate(task)
-            if not run.options.coverage and Folding(run.program).has_large_constant():
+            if handover.is_expected and not run.options.coverage and Folding(run.program).has_large_constant():
                 handover.compile_now()
             with handover.watching():
                 return InterpretedSearch(run, handover).check(task)
@@ -82,7 +90,7 @@ class Attempts(EngineSearch):
             self._built = handover.built
 
     def _compiled(self, plan: Plan, task: Limits | Simulation, least_distinct: int) -> CheckResult:
-        from .compilation import Built, Compilation
+        from .compilation import Compilation
         from .compiled_search import CompiledSearch
 
         compilation, built = Compilation(self._run, plan), self._built
@@ -91,13 +99,22 @@ class Attempts(EngineSearch):
         elif plan.is_rebuilt and not built.plan.is_rebuilt:
             with suppress(OSError):
                 built.executable.unlink()
-            built = Built(plan, built.unit, built.translation, compilation.build(built.translation))
+            built = compilation.compile()
         self._built = built
         self._run.search_starts()
         search = CompiledSearch(self._run, plan, compilation.checkpoints, self._workers, least_distinct)
         if isinstance(task, Simulation):
             return search.simulate(built.unit, built.executable, task)
         return search.check(built.unit, built.executable, task)
+
+
+def _builds_quickly() -> bool:
+    from ..compiled.toolchain import build
+
+    try:
+        return build.has_runtime(build.find_compiler())
+    except build.CompilerMissing:
+        return False
 
 
 def _engine_name(plan: Plan) -> str:

@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+from collections.abc import Sequence
+from contextlib import suppress
 from functools import cached_property
 from pathlib import Path
 from typing import TYPE_CHECKING
@@ -10,19 +12,23 @@ from ...model.diagnostics import InputError, UnsupportedModelError
 from ...model.structs import Struct
 from ..analysis.reachable import searched
 from ..compiled.driver.process import HINT, SearchFailed
-from ..compiled.generate.unit import NotCompilable, Unit
-from ..compiled.optimise import layouts
+from ..compiled.interface import Interface, NotCompilable
 from ..compiled.optimise.effects import Dependence, callback_uses, dependence_of_search
 from ..compiled.toolchain import build
 from ..compiled.toolchain.translation import Translation
 from ..engine.interface import COMPILED, DEPTH_FIRST
 from ..interpreted.predicates import compile_predicates
 from ..interpreted.runtime import EVALUATION_FAILURES
+from ..liveness.plan import Obligation
 from ..operators import ROWS, Effect
+from .history import lineage_of
 from .plan import Plan
 from .run import Run
+from .translation_cache import TranslationCache
 
 if TYPE_CHECKING:
+    from ..compiled.generate.unit import Unit
+    from ..compiled.optimise.layouts import Layouts
     from .checkpoints.compiled import Checkpoints
 
 LOG_BYTES = 50_000
@@ -30,11 +36,10 @@ LOG_BYTES = 50_000
 
 
 class Built(Struct):
-    """A model compiled to C++: the code generator that translated it, the generated source, and the executable."""
+    """A model compiled to C++."""
 
     plan: Plan
-    unit: Unit
-    translation: Translation
+    unit: Interface
     executable: Path
 
 
@@ -42,7 +47,11 @@ class Compilation:
     """Compiles the model of one check as a plan says."""
 
     def __init__(self, run: Run, plan: Plan) -> None:
-        self._run, self.plan = run, plan
+        self._run, self.plan, self._lineage = run, plan, lineage_of(run)
+
+    @cached_property
+    def _cache(self) -> TranslationCache | None:
+        return TranslationCache(self._run, self.plan, self._lineage, self._obligations()) if self._lineage else None
 
     @cached_property
     def checkpoints(self) -> Checkpoints | None:
@@ -56,14 +65,31 @@ class Compilation:
 
     def compile(self) -> Built:
         """Translate and build the model. Raise SpecError if either step fails."""
+        if (built := self.cached()) is not None:
+            return built
         unit, translation = self.translate()
-        return Built(self.plan, unit, translation, self.build(translation))
+        return Built(self.plan, unit, self.build(translation))
+
+    def cached(self) -> Built | None:
+        """Return the executable of an earlier run, if the model has not changed since."""
+        with suppress(build.CompilerMissing):  # building reports that
+            found = self._cache and self._cache.restore()
+            return found and Built(self.plan, *found)
+
+    def generate(self) -> tuple[Unit, Translation]:
+        """Generate the C++, and remember it for the next run. Raise NotCompilable."""
+        unit = self.make_unit()
+        translation = unit.translation()
+        if translation.is_incremental:
+            unit.numbers.save()
+        if self._cache is not None:
+            self._cache.store(unit, translation.digest)
+        return unit, translation
 
     def translate(self) -> tuple[Unit, Translation]:
         """Generate the C++. Raise UnsupportedModelError if the generator does not support the model."""
         try:
-            unit = self.make_unit()
-            return unit, unit.translation()
+            return self.generate()
         except NotCompilable as unsupported:
             hint = "`--engine interpreted` supports it"
             raise UnsupportedModelError(str(unsupported), unsupported.span, hint=hint) from unsupported
@@ -94,6 +120,9 @@ class Compilation:
 
     def make_unit(self) -> Unit:
         """Create the generator for the model. Raise NotCompilable if it does not support the model."""
+        from ..compiled.generate.numbering import Numbering
+        from ..compiled.generate.unit import Unit
+
         run = self._run
         if run.options.search == DEPTH_FIRST and run.records_graph:
             raise NotCompilable("a compiled depth-first search has no graph for temporal properties, --why or --dump")
@@ -113,7 +142,7 @@ class Compilation:
             run.program,
             group,
             run.program.coverage,
-            () if run.program.registers.is_simulation else run.obligations(),
+            self._obligations(),
             optimisations=optimisations,
             # Labelling steps by fairness condition can give one action several numbers, but a checkpoint needs exactly
             # one number for each action.
@@ -121,7 +150,11 @@ class Compilation:
             layouts=packed,
             dependence=dependence,
             creates_strings=self.plan.creates_strings,
+            numbers=Numbering(self._lineage),
         )
+
+    def _obligations(self) -> Sequence[Obligation]:
+        return () if self._run.program.registers.is_simulation else self._run.obligations()
 
     def _evaluate_constants_in_order(self) -> None:
         """Evaluate the model's constants in the same order as the interpreter, so that random ones get the same values.
@@ -150,7 +183,7 @@ class Compilation:
         paths = map(run.program.registers.files.resolve, names)
         return sum(path.stat().st_size for path in paths if path.is_file()) >= LOG_BYTES
 
-    def _layouts(self, dependence: Dependence, is_symmetric: bool) -> layouts.Layouts | None:
+    def _layouts(self, dependence: Dependence, is_symmetric: bool) -> Layouts | None:
         """Return how to pack each variable into bits, or None if states must be stored unpacked.
 
         Packing is off under SYMMETRY, which can permute only unpacked values. It is also off if `--coverage` counts
@@ -163,7 +196,9 @@ class Compilation:
         packs = self.plan.packs and program.optimisations.packed_states
         if not packs or is_symmetric or counts_all or self.plan.creates_strings or self._follows_a_log():
             return None
-        inferred = layouts.model_layouts(program, program.optimisations.bit_sets)
+        from ..compiled.optimise.layouts import model_layouts
+
+        inferred = model_layouts(program, program.optimisations.bit_sets)
         if self.checkpoints is not None:
             self.checkpoints.adopt_layouts(inferred)
         return inferred

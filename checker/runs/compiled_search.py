@@ -16,7 +16,7 @@ from ..compiled.driver.budget import budget_of, resident_bytes
 from ..compiled.driver.callbacks import NO_VALUE, HostCallbacks
 from ..compiled.driver.replay import Unrepeatable, replay
 from ..compiled.external.ranks import JOINED, Resources
-from ..compiled.generate.unit import Unit
+from ..compiled.interface import Interface
 from ..compiled.optimise.effects import Dependence
 from ..engine.interface import DEPTH_FIRST, Limits, Simulation
 from ..engine.interrupts import STOP_REQUESTS
@@ -89,13 +89,13 @@ class CompiledSearch:
 
     # --- exhaustive search --------------------------------------------------------------------------------------------
 
-    def check(self, unit: Unit, executable: Path, limits: Limits) -> CheckResult:
+    def check(self, unit: Interface, executable: Path, limits: Limits) -> CheckResult:
         run, checkpoints = self._run, self._checkpoints
         search = run.traversal = SearchRecord(run.program)
         registers = run.program.registers
         temporal, callbacks = TemporalCheck(run, search), HostCallbacks(run.program, unit, self._labels(unit))
         registers.begin_attempt()
-        saving = None if checkpoints is None else checkpoints.saving(unit, packs=self._plan.packs)
+        saving = None if checkpoints is None else checkpoints.saving(unit, run.program.coverage, packs=self._plan.packs)
         spilling = Spilling(run, unit, saving, self._plan)
         with spilling.explaining(), ExitStack() as stack:
             child, answer = None, None
@@ -138,7 +138,7 @@ class CompiledSearch:
         self,
         child: process.SearchProcess,
         search: SearchRecord,
-        unit: Unit,
+        unit: Interface,
         temporal: TemporalCheck,
         spilling: Spilling,
     ) -> Answer:
@@ -166,7 +166,7 @@ class CompiledSearch:
 
     def _start_process(
         self,
-        unit: Unit,
+        unit: Interface,
         executable: Path,
         limits: Limits,
         callbacks: HostCallbacks,
@@ -219,7 +219,7 @@ class CompiledSearch:
             raise failures[-1]
         self._run.warnings.extend(dict.fromkeys(failure.message for failure in failures))
 
-    def _stats(self, unit: Unit, answer: Answer, seconds: float) -> Stats:
+    def _stats(self, unit: Interface, answer: Answer, seconds: float) -> Stats:
         program = self._run.program
         stats = Stats(answer.generated, answer.distinct, answer.depth, answer.queue, seconds)
         stats.fingerprints = _fingerprints(answer, self._run.options.fingerprint)
@@ -235,7 +235,7 @@ class CompiledSearch:
     # --- the recorded state graph (its modules load numpy, so they are imported late) ---------------------------------
 
     def _behaviours_in_child(
-        self, spilling: Spilling, search: SearchRecord, unit: Unit, child: process.SearchProcess
+        self, spilling: Spilling, search: SearchRecord, unit: Interface, child: process.SearchProcess
     ) -> GraphQueries:
         """Have the C++ process look for the behaviours that violate a temporal property.
 
@@ -270,7 +270,7 @@ class CompiledSearch:
 
         return GraphQueries(behaviours_for, ever_holds)
 
-    def _behaviours_copied(self, search: SearchRecord, unit: Unit, child: process.SearchProcess) -> GraphQueries:
+    def _behaviours_copied(self, search: SearchRecord, unit: Interface, child: process.SearchProcess) -> GraphQueries:
         """Copy the whole state graph from the C++ process, to check temporal properties on it.
 
         The copy is needed if Next depends on more than the current state, for example through TLCGet. The interpreter
@@ -290,14 +290,14 @@ class CompiledSearch:
 
         return GraphQueries.of(copied)
 
-    def _copy_graph(self, search: SearchRecord, unit: Unit, child: process.SearchProcess) -> StateGraph:
+    def _copy_graph(self, search: SearchRecord, unit: Interface, child: process.SearchProcess) -> StateGraph:
         from ..compiled.driver.behaviours import copy_graph
 
         return state_graph(search, copy_graph(child, search, self._labels(unit)))
 
     # --- simulation ---------------------------------------------------------------------------------------------------
 
-    def simulate(self, unit: Unit, executable: Path, simulation: Simulation) -> CheckResult:
+    def simulate(self, unit: Interface, executable: Path, simulation: Simulation) -> CheckResult:
         """Check the same random behaviours as the interpreter. Replace the child whenever it has used up its memory."""
         from ..compiled.external.simulation import SpreadSimulation
         from ..interpreted.simulation import nothing_to_simulate
@@ -349,15 +349,15 @@ class CompiledSearch:
         if self._run.observer is not None:
             self._run.observer.progress(stats)
 
-    def _worker_count(self, unit: Unit) -> int:
+    def _worker_count(self, unit: Interface) -> int:
         return 1 if unit.is_ordered else min(self._workers, MAX_WORKERS)
 
-    def _labels(self, unit: Unit) -> list[int]:
+    def _labels(self, unit: Interface) -> list[int]:
         """Map each action number of the child process to the interpreter's number for the same action."""
         return [self._run.program.labels.index(label) for label in unit.labels]
 
     def _replay(
-        self, search: SearchRecord, answer: Answer, unit: Unit, callbacks: HostCallbacks
+        self, search: SearchRecord, answer: Answer, unit: Interface, callbacks: HostCallbacks
     ) -> tuple[Violation, ...]:
         """Confirm in the interpreter the violations that the C++ process found, and return them.
 
@@ -374,7 +374,7 @@ class CompiledSearch:
             raise run.locate(failure) from failure
         return search.violations()
 
-    def _add_hits(self, unit: Unit, hits: Sequence[int]) -> None:
+    def _add_hits(self, unit: Interface, hits: Sequence[int]) -> None:
         """Set the coverage counts to the sum of the C++ process's counts, `hits`, and those from before it started."""
         coverage = self._run.program.coverage
         if coverage is not None:

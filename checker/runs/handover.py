@@ -27,8 +27,7 @@ from .run import Run
 if TYPE_CHECKING:
     from ..compiled.generate.unit import Unit
     from ..compiled.toolchain.build import Compiler
-    from ..compiled.toolchain.translation import Translation
-    from .compilation import Built
+    from .compilation import Built, Compilation
 
 PAUSE_SECONDS = 3.0
 """The longest time that the interpreter pauses for the C++ compiler, beyond the expected compile time.
@@ -67,7 +66,7 @@ class CompilerHandover:
         self._forecast_at = 0.0
         self._polled_at = inf
         self._pause_end = 0.0
-        self._translated: tuple[Unit, Translation] | None = None
+        self._unit: Unit | None = None
         self._builder: Thread | None = None
         self._compiler: Compiler | None = None
         self._executable: Path | None = None
@@ -124,8 +123,13 @@ class CompilerHandover:
 
     def compile_now(self) -> None:
         """Compile the model at once, before any interpreted search. Raise HandedOver if the build succeeds."""
-        self.search_starts()
-        self._start()
+        from .compilation import Compilation
+
+        compilation = Compilation(self._run, self._plan)
+        self.built = compilation.cached()
+        if self.built is not None:
+            raise HandedOver(0)
+        self._start(compilation)
         if self._builder is not None:
             while self._builder.is_alive():  # an endless wait would miss a signal that another thread receives
                 self._builder.join(PAUSE_STEP_SECONDS)
@@ -154,25 +158,24 @@ class CompilerHandover:
             queued * ENDING_RATIO > search.position or not search.has_all_initial
         ) and time.monotonic() < self._pause_end
 
-    def _start(self) -> None:
+    def _start(self, compilation: Compilation | None = None) -> None:
         """Translate the model in this thread, and start the compiler in another."""
         self._forecast_at = inf
-        from ..compiled.generate.unit import NotCompilable
+        from ..compiled.interface import NotCompilable
         from ..compiled.toolchain import build
         from .compilation import Compilation
 
-        compilation = Compilation(self._run, self._plan)
+        compilation = compilation or Compilation(self._run, self._plan)
         try:
             compilation.require_restartable()
             compiler = build.find_compiler()
-            unit = compilation.make_unit()
-            translation = unit.translation()
+            unit, translation = compilation.generate()
         except (NotCompilable, build.CompilerMissing) as reason:
             span = reason.span if isinstance(reason, NotCompilable) else None
             place = "" if span is None else f" ({span.place})"
             warn(f"interpreted, which is slower: {reason}{place}")
             return
-        self._translated, self._compiler = (unit, translation), compiler
+        self._unit, self._compiler = unit, compiler
         if build.has_runtime(compiler):
             self._pause_end = time.monotonic() + self._compile_seconds + PAUSE_SECONDS
 
@@ -193,8 +196,8 @@ class CompilerHandover:
 
         self._builder = None
         if self._failure is None:
-            assert self._translated is not None and self._executable is not None
-            self.built, search = Built(self._plan, *self._translated, self._executable), self._run.traversal
+            assert self._unit is not None and self._executable is not None
+            self.built, search = Built(self._plan, self._unit, self._executable), self._run.traversal
             is_repeatable = self.built.unit.dependence is not Dependence.ORDER  # the clock may bound a search
             raise HandedOver(search.stats.distinct if search is not None and is_repeatable else 0)
         if not isinstance(self._failure, build.CompilationFailed | OSError):

@@ -344,6 +344,11 @@ class Run(OpenModel):
         if self._initial_hits is None and self.program.coverage is not None:
             self._initial_hits = list(self.program.coverage.hits)
 
+    def initial_hits(self) -> list[int]:
+        """Return the coverage counts without those of any search."""
+        assert self.program.coverage is not None
+        return self.program.coverage.hits if self._initial_hits is None else self._initial_hits
+
     def reset_hits(self) -> None:
         """Return to the coverage counts that `search_starts` has saved."""
         if self._initial_hits is not None and self.program.coverage is not None:

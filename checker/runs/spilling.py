@@ -16,7 +16,7 @@ from ..compiled.driver import process
 from ..compiled.driver.answer import Answer
 from ..compiled.driver.budget import MARGIN_BYTES, QUEUE_SHARE, SPILL_SHARE, budget_of, resident_bytes
 from ..compiled.external.ranks import JOINED, Ranks, Resources
-from ..compiled.generate.unit import Unit
+from ..compiled.interface import Interface
 from ..engine.interface import DEPTH_FIRST, Checkpointing, Limits
 from ..interpreted.search import SearchRecord
 from ..results.check_result import Stats
@@ -35,7 +35,7 @@ BLOCK_STATES = 256
 class Spilling:
     """The memory budget of one compiled search."""
 
-    def __init__(self, run: Run, unit: Unit, saving: process.CheckpointArguments | None, plan: Plan) -> None:
+    def __init__(self, run: Run, unit: Interface, saving: process.CheckpointArguments | None, plan: Plan) -> None:
         self._run, self._unit, self._saving, self._packs = run, unit, saving, plan.packs
         self._ranks = JOINED.get() or Ranks()
         self._budget = budget_of(run.options.memory_bytes, run.options.spill, self._ranks.neighbours)
@@ -164,7 +164,9 @@ class Spilling:
         run, saving = self._run, self._saving
         if saving is None:
             checkpoints = Checkpoints(Checkpointing(saved.folder.parent), run.problem, run.options, records_graph=False)
-            saving = checkpoints.saving(self._unit, packs=self._packs)
+            saving = checkpoints.saving(self._unit, run.program.coverage, packs=self._packs)
+            hits = self._unit.without_gaps(saved.position.hits)
+            saved = saved._replace(position=replace(saved.position, hits=hits))
         publish(saving.line, saved)
 
     def _rescue(self, search: ExternalSearch) -> Path | None:
@@ -194,7 +196,7 @@ def _demand(needed: int, distinct: int, expanded: int, records_graph: bool) -> s
     )
 
 
-def require_distributable(run: Run, unit: Unit, obstacle: str | None = None) -> None:
+def require_distributable(run: Run, unit: Interface, obstacle: str | None = None) -> None:
     """Raise UnsupportedModelError if there is an `obstacle`, or if the model needs the interpreter of rank 0."""
     site = unit.sites[0] if unit.sites else None
     if site is not None:
@@ -205,7 +207,7 @@ def require_distributable(run: Run, unit: Unit, obstacle: str | None = None) -> 
         raise UnsupportedModelError(f"--distributed cannot check this model, since {obstacle}", site and site.span)
 
 
-def _obstacle(run: Run, unit: Unit, records_graph: bool) -> str | None:
+def _obstacle(run: Run, unit: Interface, records_graph: bool) -> str | None:
     """Return why the search cannot keep its states on disk, or None if it can."""
     fingerprint = run.options.fingerprint
     obstacles = {

@@ -9,14 +9,13 @@ from __future__ import annotations
 import io
 import os
 import sys
-import zlib
 from _pickle import Pickler, Unpickler  # `pickle` also defines them in Python, which slows down start-up
 from collections.abc import Callable
 from functools import cache
 from pathlib import Path
 from typing import Any, TypeVar
 
-from ..caching import cached
+from ..caching import cached, entry_name
 from ..source import Source
 from . import tree
 
@@ -36,11 +35,10 @@ def cached_tree(source: Source, name: str, parse: Callable[[Source], T], folder:
     """Return `parse(source)` from the cache entry `name` of the file. `folder` has further code of `parse`."""
     if source.path is None:
         return parse(source)
-    location = f"{source.path.absolute()}!{name}".encode(errors="surrogateescape")
     key = f"{_version()}{_version(folder) if folder else ''}\n{source.text}".encode(errors="surrogatepass")
     parsed = cache(lambda: parse(source))
     try:
-        data = cached(f"tree-{zlib.crc32(location):08x}", key, lambda: _pickled(parsed()))
+        data = cached(entry_name("tree", f"{source.path.absolute()}!{name}"), key, lambda: _pickled(parsed()))
         return parsed() if parsed.cache_info().currsize else _Reader(data, source).load()
     except RecursionError:  # the tree is too deep to pickle
         return parsed()

@@ -32,7 +32,7 @@ from ...liveness.digraph import BoolArray, Numbers
 from ...liveness.formula import Atom
 from ...liveness.lasso import Lasso
 from ...results.check_result import Counterexample
-from ..generate.temporal import key_of
+from ..interface import key_of
 from ..notation import Reader
 from .fairness import Candidate, FairnessQuestions
 from .process import SearchProcess

@@ -14,7 +14,7 @@ from copy import copy
 from enum import StrEnum
 from itertools import groupby
 from operator import itemgetter
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
 from ....model.diagnostics import EvaluationError, SpecError
 from ....model.problem import POSSIBLE_REGISTER
@@ -29,13 +29,10 @@ from ...interpreted.runtime import EVALUATION_FAILURES
 from ...interpreted.search import behaviour
 from ...operators import ROWS, Effect, Trait
 from ...results.check_result import Counterexample, Stats
-from ..generate.unit_base import CallbackSite
+from ..interface import CallbackSite, Interface
 from ..notation import NotEncodable, Reader, encode
 from ..optimise.effects import GET
 from .process import UnorderedString
-
-if TYPE_CHECKING:
-    from ..generate.unit import Unit
 
 NO_VALUE = "an operator that has no C++ has no value"
 """The error text that the child process reports after a callback has failed (`runtime/search/host_callbacks.cpp`)."""
@@ -61,7 +58,9 @@ class HostCallbacks:
     `labels` maps the child's action label numbers to the interpreter's.
     """
 
-    def __init__(self, program: Program, unit: Unit, labels: Sequence[int], *, is_simulation: bool = False) -> None:
+    def __init__(
+        self, program: Program, unit: Interface, labels: Sequence[int], *, is_simulation: bool = False
+    ) -> None:
         self.program = program
         self.sites = unit.sites
         self.labels = labels

@@ -11,7 +11,7 @@ from ...engine.interface import Limits
 from ...engine.notices import warn
 from ...interpreted.program import Program
 from ..generate.constant_unit import ConstantUnit
-from ..generate.unit import NotCompilable
+from ..interface import NotCompilable
 from ..toolchain import build
 from . import process
 from .callbacks import HostCallbacks

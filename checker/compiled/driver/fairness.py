@@ -24,8 +24,7 @@ from ...interpreted.program import Program, Values
 from ...liveness.branches import Branch
 from ...liveness.formula import And, Atom, Formula, Kind, Literal, Or, is_of_states
 from ...liveness.tableau import tableau
-from ..generate.temporal import Key, key_of
-from ..optimise.fair_actions import Labelled
+from ..interface import Key, Labelled, key_of
 from .process import SearchProcess
 from .replay import error_for_fault
 

@@ -57,6 +57,7 @@ class CppWalk(Walk):
 
     def enter_disjunct(self, node: ir.Expr) -> None:
         super().enter_disjunct(node)
+        self.emitter.unit.numbers.scope += f"/{self._title()}"
         schema = self.emitter.program.problem.schema
         if schema is not None and self.is_step and node in schema.relevant:
             skips = (int(number > 0 and number not in schema.relevant[node]) for number in range(schema.count + 1))
@@ -98,14 +99,15 @@ class CppWalk(Walk):
         return False
 
     def branch(self, emit: Callable[[], None]) -> None:
-        emitter, writer = self.emitter, self.emitter.writer
-        with writer.capture() as statements, writer.path(), self.path():
-            emit()
-            title = self._title()
-        (path,) = statements
-        assert isinstance(path, Path)
-        self._hoist_applications(path.statements)
-        invocation = None if self.is_test else outline(emitter.unit, title, path, is_init=emitter.is_init)
+        emitter, writer, numbers = self.emitter, self.emitter.writer, self.emitter.unit.numbers
+        with numbers.within(numbers.scope):  # `enter_disjunct` extends it
+            with writer.capture() as statements, writer.path(), self.path():
+                emit()
+                title = self._title()
+            (path,) = statements
+            assert isinstance(path, Path)
+            self._hoist_applications(path.statements)
+            invocation = None if self.is_test else outline(emitter.unit, title, path, is_init=emitter.is_init)
         writer.add(path if invocation is None else Do(invocation))
 
     def last(self, emit: Callable[[], None]) -> None:
@@ -327,6 +329,6 @@ def finish_state(walk: CppWalk, label: int) -> None:
                 writer.set(value, call("intern", value))
     words = [word for index in range(count) for word in emitter.words_of_state(index, walk.assigned[index])]
     changed = {at: word for at, word in enumerate(words) if word != StateWord(CURRENT_STATE, at)}
-    step = unit.table("u32", [label, unit.hit(walk.change_point()), len(changed), *changed])
+    step = unit.step([label, unit.hit(walk.change_point()), len(changed), *changed])
     values = writer.let_array(emitter.name("next", "V[]"), changed.values()) if changed else NULLPTR
     writer.do(call("found", NULLPTR if emitter.is_init else CURRENT_STATE, step, values))

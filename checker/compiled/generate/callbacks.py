@@ -9,10 +9,10 @@ from ....model.semantics.operators import Operator
 from ...codegen.context import Context
 from ...codegen.tree import Const, Expr, call, prim
 from ...operators import ROWS, Key
+from ..interface import CallbackSite
 from ..optimise.effects import GET, LEVEL, Args, dependence_of, register_name
 from .cpp import FALSE, TRUE, Cpp
 from .emitter import Emitter
-from .unit_base import CallbackSite
 
 GET_AND_SET: Final = ("TLCExt", "TLCGetAndSet")
 

@@ -20,11 +20,12 @@ from ...codegen.context import Binding, Context
 from ...codegen.coverage import Point
 from ...codegen.emitter import BaseEmitter
 from ...codegen.tree import Expr, Name, Role, Statement, StateWord, call, prim
+from ..interface import NotCompilable
 from ..optimise.layouts import Layout
 from ..optimise.prefilter_plans import Prefilter
 from .bits import word_count
 from .cpp import CURRENT_STATE, FALSE, NULLPTR, TRUE, UNSET, Cpp, LoopDomain, atom, failure, global_name
-from .unit_base import NotCompilable, UnitBase
+from .unit_base import UnitBase
 from .writer import Writer
 
 HITS = global_name("hits", "u64[]")

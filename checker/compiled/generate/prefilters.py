@@ -15,7 +15,7 @@ from ..optimise.expression_layouts import layout_of
 from ..optimise.layouts import Enumeration, Layout
 from ..optimise.prefilter_plans import BitSetPrefilter, BitTest, FieldPrefilter, SubsetCondition, SubsetPruning
 from .bits import bit_set_constant, bit_set_type
-from .cpp import NULLPTR, Bits, global_name, method
+from .cpp import NULLPTR, Bits, method
 from .emitter import HITS, Emitter
 from .enumerations import table_entry
 from .membership import superset
@@ -74,8 +74,7 @@ def pruned_subsets(emitter: Emitter, pruning: SubsetPruning, context: Context) -
     base = emitter.keep(emitter.value(pruning.base, context), "s")
     identifier, cache = emitter.unit.fresh("subsets"), NULLPTR
     if emitter.unit.constant(pruning.base) is not None:
-        cache = prim("&{}", global_name(f"{identifier}_known", "KnownSubsets"))
-        emitter.unit.declare(f"__thread KnownSubsets {identifier}_known;")
+        cache = prim("&{}", emitter.unit.entry("known_subsets"))
     subsets = emitter.writer.construct(Name(identifier, "Subsets"), base.boxed, cache)
     steps = [partial(_restrict, emitter, subsets, one, pruning.action, context) for one in pruning.conditions]
     emitter.writer.do(prim("(void)({})", emitter.chain(steps, is_and=True)))

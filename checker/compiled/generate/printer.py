@@ -85,9 +85,9 @@ def source_of(function: Func) -> str:
 
 
 def prototype_of(function: Func) -> str:
-    """Return the declaration of a top-level function."""
+    """Return the declaration of a top-level function, without a semicolon."""
     assert function.header is not None
-    return f"{printed(function.header)};"
+    return printed(function.header)
 
 
 def line_count(statements: Iterable[Statement]) -> int:

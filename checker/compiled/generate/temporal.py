@@ -15,6 +15,7 @@ from ...analysis.conjuncts import leaves
 from ...codegen.tree import Expr, Name, call, join, prim, printed
 from ...interpreted.program import Values
 from ...liveness.formula import Atom, Kind
+from ..interface import Key, key_of
 from ..notation import NotEncodable
 from ..optimise.effects import callback_uses
 from .cpp import NULLPTR
@@ -34,14 +35,6 @@ NUMBER = Name("number", "u32")
 The runtime calls these functions through the tables `state_tests` and `step_tests`. One function can appear in several
 entries, with different values for its bound variables.
 """
-
-Key = tuple[object, ...]
-
-
-def key_of(expr: ir.Expr, values: Values, *, on_steps: bool) -> Key:
-    """Return the key that identifies the compiled function for a subformula of a temporal property."""
-    is_unchanged = isinstance(expr, ir.Unchanged)
-    return (id(expr.expr if is_unchanged else expr), is_unchanged, on_steps, tuple(values.items()))
 
 
 class _Question(Struct):

@@ -6,10 +6,11 @@ The unit has the constants, a function for each definition that is called, Init,
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Mapping, Sequence
 
 from ....model.problem import NamedExpr, Problem
 from ....model.semantics import ir
+from ....model.source import formula_at
 from ....model.values import core
 from ....model.values.core import Value
 from ....model.values.order import string_order
@@ -23,25 +24,34 @@ from ...codegen.tree import Expr, Name, Return, call, prim, printed
 from ...interpreted.program import Program
 from ...interpreted.runtime import EVALUATION_FAILURES
 from ...interpreted.symmetry_group import Group
-from ...liveness.formula import Atom
 from ...liveness.plan import Obligation, atoms
 from ...operators import key_of, native_of, row_of
+from ..interface import NotCompilable
 from ..notation import NotEncodable, encode
 from ..optimise.effects import Dependence, callback_uses
-from ..optimise.fair_actions import FairActions, Labelled, NextWalk, to_compile
-from ..optimise.layouts import Array, BitSet, Enumeration, Integers, Layout, Layouts
-from ..toolchain.translation import HEADERS, Declaration, Translation
+from ..optimise.fair_actions import FairActions, NextWalk, to_compile
+from ..optimise.layouts import Array, BitSet, Enumeration, Integers, Layout, Layouts, describe_layouts
+from ..toolchain.translation import OPENING, GlobalArray, Translation
 from . import operators
 from .actions import CppWalk, finish_state
 from .cpp import CURRENT_STATE, NEXT_STATE, NULLPTR, Cpp, global_name, type_of
 from .cpp_emitter import CppEmitter
 from .encoding import packed_value
 from .memo import is_memoisable, write_memoised
+from .numbering import Numbering
 from .predicates import emit_predicates
 from .symmetry import symmetry_tables
-from .temporal import Key, emit_questions
-from .unit_base import Function, NotCompilable, UnitBase
+from .temporal import emit_questions
+from .unit_base import KEY_CHARACTERS, Function, UnitBase
 
+ARRAYS = {
+    "C": "V",
+    "D": "const Domain*",
+    "memos": "__thread Memo",
+    "sites": "__thread MemoSite",
+    "known_subsets": "__thread KnownSubsets",
+}
+"""The element types of the global arrays that are filled at run time."""
 MAX_WRITTEN_ELEMENTS = 5_000
 """The largest constant set that is written into the generated code.
 
@@ -67,21 +77,17 @@ class Unit(UnitBase):
         layouts: Layouts | None = None,
         dependence: Dependence = Dependence.STATE,
         creates_strings: bool = False,
+        numbers: Numbering | None = None,
     ) -> None:
         chosen = program.optimisations if optimisations is None else optimisations
         if not labels_fairness or dependence is not Dependence.STATE:
             chosen = chosen.without("fairness_labels")
         layouts = Layouts() if layouts is None else layouts
-        super().__init__(program, coverage, layouts, chosen, dependence, creates_strings=creates_strings)
+        numbers = numbers or Numbering()
+        super().__init__(program, coverage, layouts, chosen, dependence, numbers, creates_strings=creates_strings)
         self.group = group or Group()
         self.has_canonical_states = chosen.canonical_states and bool(self.group.sets)
         self.obligations = obligations
-        self.questions: dict[Key, int] = {}
-        """For each compiled subformula of a temporal property, its index in the generated tables (see `temporal`)."""
-        self.labelled: dict[Atom, Labelled] = {}
-        """The predicates of fairness conditions that are decided by the action labels of steps (see `fair_actions`)."""
-        self.names: list[str] = []
-        """The strings and model values, indexed by the numbers that the generated code uses for them."""
         self._view: Expr = NULLPTR
         self._viewed: Expr = NULLPTR
         self._memoised: dict[ir.Definition, bool] = {}
@@ -101,7 +107,7 @@ class Unit(UnitBase):
         if not has_effects and self._is_better_computed(node, value):
             return self._evaluated_once(node)
         try:
-            cpp = self.embed(value)
+            cpp = self.embed(value, formula_at(node.span)[:KEY_CHARACTERS])
         except NotEncodable:
             return self._expanded(node, value) if has_effects else self._evaluated_once(node)
         return cpp._replace(kind="seq") if cpp.kind is None and kind_of_form(node) == "seq" else cpp
@@ -150,8 +156,9 @@ class Unit(UnitBase):
         found = self._functions.get(definition)
         if found is None:
             kind = self.layout_of_definition(definition) or kind_of_form(definition.body)
-            found = self._functions[definition] = Function(self.function_name(definition.name), kind)
-            self._write_function(definition, found)
+            with self.numbers.within(definition.name):
+                found = self._functions[definition] = Function(self.function_name(definition.name), kind)
+                self._write_function(definition, found)
         return found
 
     def _write_function(self, definition: ir.Definition, function: Function) -> None:
@@ -210,12 +217,16 @@ class Unit(UnitBase):
     def translation(self) -> Translation:
         """Generate the C++ for the problem. Raises NotCompilable."""
         try:
-            self._write_init()
-            self._write_next()
+            with self.numbers.within("init"):
+                self._write_init()
+            with self.numbers.within("next"):
+                self._write_next()
             for name, predicates, is_action in _predicates(self.program.problem):
-                emit_predicates(self, global_name(name), predicates, is_action=is_action)
+                with self.numbers.within(name):
+                    emit_predicates(self, global_name(name), predicates, is_action=is_action)
             self._write_view()
             self.questions = emit_questions(self, to_compile(atoms(self.obligations), self.labelled))
+            self.packing = describe_layouts(self.layouts, self.program.problem)
             return self._assembled()
         except NotEncodable as error:
             raise NotCompilable(f"the compiled engine cannot hold {error}") from error
@@ -275,33 +286,28 @@ class Unit(UnitBase):
             f"// {module.name}: generated by comitia from the specification, for its compiled engine.",
             "//",
             *(f"// s[{self.start_of(i)}] is {name}, N{i} its next value." for i, name in enumerate(variables)),
-            HEADERS,
-            "namespace specification {",
-            "",
-            *(f"static const {type_} {printed(name)}[] = {{{text}}};" for (type_, text), name in self._tables.items()),
+            OPENING,
         ]
         # Call `_tail` first: it may add record domains, and the array sizes below must count them.
         tail = self._tail(len(variables))
-        tables = [
-            f"V C[{len(self._constants) + 1}];",
-            f"const Domain* D[{len(self._domains) + 1}];",
-            f"__thread Memo memos[{self._memo_count + 1}];",
-            f"__thread MemoSite sites[{self._site_count + 1}];",
-            f"Layout L[{len(self.layouts.all) + 1}];",
+        sizes = self.numbers.sizes
+        steps = _by_number({printed(table): number for table, number in self._steps.items()}, "nullptr")
+        arrays = [
+            *(GlobalArray(type_, name, sizes[name]) for name, type_ in ARRAYS.items()),
+            GlobalArray("const u32*", "STEP", len(steps), ", ".join(steps)),
+            GlobalArray("Layout", "L", len(self.layouts.all)),
         ]
-        return Translation(
-            "\n".join(head),
-            [*(Declaration(table, is_variable=True) for table in tables), *self._declarations],
-            self._bodies,
-            "\n".join(tail),
-            self.optimisations.parallel_compilation,
-        )
+        tables = {
+            printed(name): f"static const {type_} {printed(name)}[] = {{{text}}};"
+            for (type_, text), name in self._tables.items()
+        }
+        may_split, lineage = self.optimisations.parallel_compilation, self.numbers.lineage
+        return Translation("\n".join(head), arrays, self._bodies, "\n".join(tail), may_split, tables, lineage)
 
     def _tail(self, variable_count: int) -> list[str]:
         """Return the lines that follow all functions: the start-up code and the tables that the runtime reads."""
         problem = self.program.problem
-        domains = [encode(frozenset(names)) for names in self._domains]
-        places = [self._constant(text) for text in domains]
+        domains = {printed(domain): self._constant(encode(names)) for names, domain in self._domains.items()}
         layouts = [self._layout_setup(layout) for layout in self.layouts.all]
         held = [f"&{held.name}" if (held := self.layout(index)) else "nullptr" for index in range(variable_count)]
         names = self.names = string_order()
@@ -313,11 +319,12 @@ class Unit(UnitBase):
         is_pure = not any(self.program.analysis.facts(predicate.expr).impure for predicate in predicates)
         may_skip = is_pure and self.optimisations.skipping_repeated_steps
         dependence = Dependence.ORDER if self.is_ordered else self.dependence
+        constants, points = _by_number(self._constants, encode(0)), self.numbers.sizes["hits"]
         compared = ", ".join(map(str, [*problem.module.comparison_order, 0]))
         return [
             *self._definitions,
             "static void start() {",
-            *(f"    D[{index}] = domain_of({place});" for index, place in enumerate(places)),
+            *(f"    {domain} = domain_of({keys});" for domain, keys in domains.items()),
             *(f"    {text}" for text in layouts),
             "}",
             f"static const Layout* const layouts[] = {{{', '.join([*held, 'nullptr'])}}};",
@@ -327,23 +334,23 @@ class Unit(UnitBase):
             *symmetry,
             f"static const u32 comparison_order[] = {{{compared}}};",
             "static const char constants[] =",
-            *(f'    "{_escaped(text)}"' for text in self._constants),
+            *(f'    "{_escaped(text)}"' for text in constants),
             '    "";',
             "}",
             "",
             "using namespace specification;",
-            f"__thread u64 hits[{2 * len(self.points) + 1}];",
+            f"__thread u64 hits[{2 * points + 1}];",
             "extern const Specification SPECIFICATION;",
             "const Specification SPECIFICATION = {",
             f"    {variable_count}, starts, {self.start_of(variable_count)}, layouts,",
             f"    {len(self.labels)}, names, {len(names)},",
             f'    "{"".join(map(_escaped, types))}",',
-            f"    constants, {len(self._constants)}, C, start, init, next,",
+            f"    constants, {len(constants)}, C, start, init, next,",
             "    invariants, initial, constraints, steps, step_constraints,",
             f"    {{{', '.join(str(len(predicates)) for _, predicates, _ in _predicates(problem))}}},",
             f"    {printed(self._view)}, {printed(self._viewed)},",
             f"    {symmetry_fields},",
-            f"    {len(self.points)}, {str(self.counts_all).lower()},",
+            f"    {points}, {str(self.counts_all).lower()},",
             f"    state_tests, step_tests, {str(may_skip).lower()}, Dependence::{dependence.name}, comparison_order,",
             f"    {str(self._has_pure_init()).lower()}}};",
             "",
@@ -371,6 +378,12 @@ class Unit(UnitBase):
 
     def _constant(self, text: str) -> str:
         return f"C[{self._constant_number(text)}]"
+
+
+def _by_number(numbers: Mapping[str, int], filler: str) -> list[str]:
+    """Return a list with each text at its number, and `filler` in the gaps."""
+    texts = {number: text for text, number in numbers.items()}
+    return [texts.get(number, filler) for number in range(max(texts, default=-1) + 1)]
 
 
 def _predicates(problem: Problem) -> list[tuple[str, Sequence[NamedExpr], bool]]:

@@ -16,7 +16,6 @@ from ....model.source import Span
 from ....model.structs import Struct
 from ....model.values import core, sets
 from ....model.values.core import ModelValue, Value, boolean, domain_of
-from ....model.values.order import rank_of
 from ....model.verifying import is_verifying
 from ...analysis.reachable import searched
 from ...codegen.context import Context
@@ -26,29 +25,25 @@ from ...codegen.scopes import verify
 from ...codegen.tree import Const, Expr, Name, StateWord, join, prim, printed
 from ...interpreted.program import Label, Program
 from ...liveness.formula import Atom
-from ...operators import Key, Row, native_of
+from ...operators import Row, native_of
+from ..interface import CallbackSite, Interface, NotCompilable
 from ..notation import NotEncodable, encode
 from ..optimise.effects import Dependence
 from ..optimise.folding import Folding
 from ..optimise.layouts import Enumeration, Layout, Layouts
-from ..toolchain.translation import Declaration, Definition
+from ..toolchain.translation import Definition
 from .bits import word_count
 from .compile_cost import compile_cost
 from .cpp import CURRENT_STATE, FALSE, TRUE, Cpp, Integer, Kind, atom, global_name
+from .numbering import Numbering
 from .printer import prototype_of, source_of
 from .writer import Writer
 
+KEY_CHARACTERS = 80
+"""How much of a text identifies a constant or table across edits."""
 Conditions = frozenset[Atom]
 """A set of fairness conditions. WF_v(A) or SF_v(A) is identified by its predicate `ENABLED <<A>>_v`."""
 NO_CONDITIONS: Conditions = frozenset()
-
-
-class NotCompilable(Exception):
-    """The compiled engine does not support this model. The message says why, and `span` is the source location."""
-
-    def __init__(self, message: str, span: Span | None = None) -> None:
-        super().__init__(message)
-        self.span = span
 
 
 class Function(Struct, eq=True):
@@ -58,15 +53,7 @@ class Function(Struct, eq=True):
     kind: Kind
 
 
-class CallbackSite(Struct, eq=True):
-    """A place where generated code asks the interpreter for the value of the operator `key`."""
-
-    key: Key
-    primed: bool
-    span: Span | None
-
-
-class UnitBase(ABC):
+class UnitBase(Interface, ABC):
     """Collects the declarations and functions of a translation unit while they are generated."""
 
     def __init__(
@@ -76,20 +63,17 @@ class UnitBase(ABC):
         layouts: Layouts,
         optimisations: Optimisations,
         dependence: Dependence,
+        numbers: Numbering,
         *,
         creates_strings: bool,
     ) -> None:
+        super().__init__(dependence)
         self.program = program
         self.coverage = coverage
         self.layouts = layouts
-        self.dependence = dependence
+        self.numbers = numbers
         self.is_ordered = creates_strings or dependence is Dependence.ORDER
-        """True if the search must use a single worker and evaluate in the same order as the interpreter.
-
-        Only such a search may create strings, because strings compare in the order of their creation.
-        """
         self.counts_all = self.is_ordered or (coverage is not None and coverage.everything)
-        """True if no evaluation may be skipped or repeated, because coverage counts or side effects would show it."""
         if coverage is not None and coverage.everything:
             optimisations = optimisations.keeping_all_evaluations()
         self.optimisations = optimisations.keeping_order() if self.is_ordered else optimisations
@@ -98,18 +82,6 @@ class UnitBase(ABC):
         )
         """True if the order of evaluation within an expression can be observed, for example through Print."""
         self.folding = Folding(program, leaves_large=not self.counts_all)
-        self.points: dict[int, int] = {}
-        """Maps each coverage point (a tracked expression), by `Point.index`, to its number in the generated code.
-
-        The numbers are assigned in the order in which the code is generated.
-        """
-        self.sites: list[CallbackSite] = []
-        """The places where generated code calls back into the Python interpreter, indexed by callback number."""
-        self.labels: list[Label] = []
-        """The action labels of steps, indexed by their number in the search.
-
-        An action has several labels if its steps count for different fairness conditions.
-        """
         self.label_conditions: list[Conditions] = []
         """For each entry of `labels`, the fairness conditions WF_v(A) or SF_v(A) for which its steps are A steps."""
         self.ranges: dict[Expr, range] = {}
@@ -117,18 +89,15 @@ class UnitBase(ABC):
         self.with_complete_facts: set[object] = set()
         """The IR nodes for which `memo.has_complete_facts` is already known to be True."""
         self._label_numbers: dict[tuple[Label, Conditions], int] = {}
-        self._counter = 0
         self._starts = [0]
         self._functions: dict[ir.Definition, Function] = {}
         self._once: dict[int, tuple[ir.Expr, Name | None]] = {}
-        self._declarations: list[Declaration] = []
         self._bodies: list[Definition] = []
         self._definitions: list[str] = []
         self._constants: dict[str, int] = {}
         self._domains: dict[frozenset[str], Name] = {}
         self._tables: dict[tuple[str, str], Name] = {}
-        self._memo_count = 0
-        self._site_count = 0
+        self._steps: dict[Name, int] = {}
         self._by_element: dict[tuple[object, ...], tuple[ir.Expr, Sequence[Value | None]]] = {}
 
     @abstractmethod
@@ -154,8 +123,7 @@ class UnitBase(ABC):
 
     def serial(self) -> int:
         """Return a number that no generated name uses yet."""
-        self._counter += 1
-        return self._counter
+        return self.numbers.new("name") + 1
 
     def fresh(self, hint: str) -> str:
         """Return an unused identifier that resembles `hint`."""
@@ -164,10 +132,6 @@ class UnitBase(ABC):
     def function_name(self, hint: str) -> Name:
         """Return an unused name for a top-level function."""
         return global_name(self.fresh(hint))
-
-    def declare(self, text: str) -> None:
-        """Declare a global variable, without `static`, ahead of all functions."""
-        self._declarations.append(Declaration(text, is_variable=True))
 
     def define(self, text: str) -> None:
         """Add a C++ definition, to be placed after all functions."""
@@ -178,8 +142,8 @@ class UnitBase(ABC):
         function = writer.finished()
         if is_verifying():
             verify([function])
-        self._bodies.append(Definition(source_of(function), partial(compile_cost, function)))
-        self._declarations.append(Declaration(prototype_of(function), is_variable=False))
+        cost = partial(compile_cost, function)
+        self._bodies.append(Definition(printed(function.name), prototype_of(function), source_of(function), cost))
 
     @contextmanager
     def attempt(self, *failures: type[Exception]) -> Iterator[None]:
@@ -189,13 +153,13 @@ class UnitBase(ABC):
         functions that were added inside the `with` block.
         """
         functions, once = set(self._functions), set(self._once)
-        sizes = len(self._declarations), len(self._bodies)
+        count = len(self._bodies)
         try:
             yield
         except (NotCompilable, *failures):
             self._functions = {key: name for key, name in self._functions.items() if key in functions}
             self._once = {key: name for key, name in self._once.items() if key in once}
-            del self._declarations[sizes[0] :], self._bodies[sizes[1] :]
+            del self._bodies[count:]
 
     def decline(self, what: str, span: Span | None) -> Never:
         """Raise NotCompilable for a construct that the compiled engine does not evaluate."""
@@ -232,18 +196,22 @@ class UnitBase(ABC):
 
     # --- constants ----------------------------------------------------------------------------------------------------
 
-    def embed(self, value: Value) -> Cpp:
-        """Return the operand for a value that is known at translation time. Raises NotEncodable."""
+    def embed(self, value: Value, key: str | None = None) -> Cpp:
+        """Return the operand for a value that is known at translation time. Raises NotEncodable.
+
+        `key` identifies the constant across edits (see `numbering`). Even strings are read from the table of constants,
+        because a new identifier in a module changes the ranks of all later strings.
+        """
         if value is core.TRUE or value is core.FALSE:
             return Cpp(TRUE if value is core.TRUE else FALSE, "bool", True)
         text = encode(value)
         if type(value) is int:
             return Cpp(Integer(value), "int", True)
-        if type(value) is str:
-            return Cpp(Const(value, f"string_value({rank_of(value)} /* {_comment(value)} */)"), "str", True)
-        if type(value) is ModelValue:
-            return Cpp(Const(value, f"model_value({rank_of(value.name)} /* {_comment(value.name)} */)"), None, True)
-        return Cpp(Const(value, f"C[{self._constant_number(text)}]"), "set" if sets.is_set(value) else None, True)
+        if type(value) in (str, ModelValue):
+            name, kind = (value, "str") if type(value) is str else (value.name, None)
+            comment = f"/* {_comment(name)} */"
+            return Cpp(Const(value, f"C[{self._constant_number(text, comment)} {comment}]"), kind, True)
+        return Cpp(Const(value, f"C[{self._constant_number(text, key)}]"), "set" if sets.is_set(value) else None, True)
 
     def embed_literal(self, value: int | str | bool, span: Span) -> Cpp:
         """Return the operand for a literal. Raises NotCompilable."""
@@ -256,9 +224,11 @@ class UnitBase(ABC):
         """Return the context in which bound variables have these values."""
         return Context({local: atom(self.embed(value)) for local, value in values.items()})
 
-    def _constant_number(self, text: str) -> int:
+    def _constant_number(self, text: str, key: str | None = None) -> int:
         """Return the index of a constant in `C`, the generated array of constants. `text` is its serialised value."""
-        return self._constants.setdefault(text, len(self._constants))
+        if text not in self._constants:
+            self._constants[text] = self.numbers.new("C", key)
+        return self._constants[text]
 
     def one_of(self, values: Sequence[Value], index: Expr) -> Expr:
         """Return `values[index]` for an index that is known only at run time. Raises NotEncodable."""
@@ -272,18 +242,20 @@ class UnitBase(ABC):
     def field_names(self, fields: Iterable[str]) -> tuple[Expr, list[str]]:
         """Return the code for the constant set of a record's field names, and a list of the names in storage order."""
         domain = domain_of(frozenset(fields))
-        return self.embed(domain.as_set).expr, list(domain.keys_in_order)
+        return self.embed(domain.as_set, " ".join(sorted(domain))).expr, list(domain.keys_in_order)
 
     def record_domain(self, fields: Iterable[str]) -> tuple[Name, list[str]]:
         """Return the run-time `Domain` of records with these fields, and the fields in their order."""
         _, names = self.field_names(fields)
-        return self._domains.setdefault(frozenset(names), global_name(f"D[{len(self._domains)}]")), names
+        if (key := frozenset(names)) not in self._domains:
+            self._domains[key] = self.entry("D", " ".join(sorted(names)))
+        return self._domains[key], names
 
     def table(self, type_: str, items: Iterable[Expr | int]) -> Name:
         """Return the name of a constant array. Equal arrays share one."""
         key = type_, printed(join(", ", items))
         if key not in self._tables:
-            self._tables[key] = global_name(f"T{len(self._tables)}")
+            self._tables[key] = global_name(f"T{self.numbers.new('T', key[1][:KEY_CHARACTERS])}")
         return self._tables[key]
 
     def by_element(
@@ -298,15 +270,23 @@ class UnitBase(ABC):
 
     # --- numbered things ----------------------------------------------------------------------------------------------
 
+    def entry(self, array: str, key: str | None = None) -> Name:
+        """Return a new entry of a global array."""
+        return global_name(f"{array}[{self.numbers.new(array, key)}]")
+
+    def step(self, items: Iterable[Expr | int]) -> Name:
+        """Return the table that describes a kind of step, through a pointer: a new action changes later labels."""
+        if (table := self.table("u32", items)) not in self._steps:
+            self._steps[table] = self.numbers.new("STEP")
+        return global_name(f"STEP[{self._steps[table]}]")
+
     def memo(self) -> Name:
         """Return a new memo table for a definition or predicate that reads the state."""
-        self._memo_count += 1
-        return global_name(f"memos[{self._memo_count - 1}]")
+        return self.entry("memos")
 
     def site(self) -> Name:
         """Return a new `MemoSite`: the memo table of one expression."""
-        self._site_count += 1
-        return global_name(f"sites[{self._site_count - 1}]")
+        return self.entry("sites")
 
     def callback_number(self, site: CallbackSite) -> int:
         """Return the number that identifies a call from generated code back into the Python interpreter."""
@@ -316,13 +296,9 @@ class UnitBase(ABC):
 
     def place_of(self, point: Point) -> int:
         """Return the number that generated code uses for an expression that coverage tracks."""
-        return self.points.setdefault(point.index, len(self.points))
-
-    def add_hits(self, known: list[int], hits: Sequence[int]) -> None:
-        """Add the coverage counters of the generated program to those of the interpreter, `known`."""
-        for index, place in self.points.items():
-            known[2 * index] += hits[2 * place]
-            known[2 * index + 1] += hits[2 * place + 1]
+        if point.index not in self.points:
+            self.points[point.index] = self.numbers.new("hits")
+        return self.points[point.index]
 
     def hit(self, point: Point | None) -> Expr:
         """Return the index of a coverage point's TRUE counter. If `point` is None, return NO_HIT (count nothing)."""

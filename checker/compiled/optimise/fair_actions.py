@@ -30,6 +30,7 @@ from ...liveness.formula import Atom, Kind
 from ..generate.actions import CppWalk, finish_state
 from ..generate.emitter import Emitter
 from ..generate.unit_base import NO_CONDITIONS, Conditions, UnitBase
+from ..interface import Labelled
 from ..notation import NotEncodable, encode
 
 MOST_CONDITIONS = 128
@@ -46,19 +47,6 @@ one call in Next.
 
 Instance = tuple[ir.Definition, tuple[Value, ...]]
 """One call of an operator, such as `Send(p)` for a particular p: the definition and the values of its arguments."""
-
-
-class Labelled(Struct):
-    """Says how to evaluate `<<A>>_v` or `ENABLED <<A>>_v` from the action labels that the search puts on steps.
-
-    `labels` are the labels of A's steps. For `<<A>>_v`, `variables` is None, and a step satisfies the predicate if it
-    has one of these labels. For `ENABLED <<A>>_v`, `variables` lists the variables in v. A state satisfies that
-    predicate if it satisfies `guard`, and some step from it has one of the labels and changes v.
-    """
-
-    labels: Sequence[int]
-    variables: Sequence[int] | None = None
-    guard: Atom | None = None
 
 
 def to_compile(atoms: Iterable[Atom], labelled: Mapping[Atom, Labelled]) -> Iterator[Atom]:

@@ -20,8 +20,10 @@ import functools
 import itertools
 from collections.abc import Iterable, Sequence
 from functools import cached_property
+from typing import Any
 
 from ....model.diagnostics import EvaluationError
+from ....model.problem import Problem
 from ....model.semantics import ir
 from ....model.structs import Struct, field
 from ....model.types import BoolType, IntType, SetType, StructType, Type, Types, infer_types, join, universe
@@ -31,8 +33,9 @@ from ....model.values.order import ordered
 from ....model.values.sets import LazySet, as_frozenset
 from ...analysis.problem import AnalysedProblem
 from ...interpreted.runtime import EVALUATION_FAILURES
-from ..notation import INTEGER_LIMIT
+from ..notation import INTEGER_LIMIT, encode
 
+Description = list[Any]
 WORD_BITS = 60
 """The number of bits that one word of a state can hold."""
 MAX_BIT_SET_WORDS = 4
@@ -439,6 +442,26 @@ def _is_ordered(values: tuple[Value, ...]) -> bool:
         return ordered(frozenset(values)) == values
     except EvaluationError:
         return False
+
+
+def describe_layouts(layouts: Layouts, problem: Problem) -> dict[str, Description]:
+    """Describe as JSON how each variable is packed into bits, by the name of the variable."""
+    variables = problem.module.variables
+    return {variables[index].name: describe(layout) for index, layout in layouts.variables.items()}
+
+
+def describe(layout: Layout) -> Description:
+    match layout:
+        case Integers():
+            return ["numbers", layout.low, layout.high]
+        case Enumeration():
+            return ["values", *map(encode, layout.values)]
+        case BitSet():
+            return ["mask", describe(layout.element)]
+        case Array():
+            return ["array", [*map(encode, layout.domain.keys_in_order)], *map(describe, layout.parts)]
+        case _:
+            return ["booleans"]
 
 
 def model_layouts(program: AnalysedProblem, has_bit_sets: bool = True) -> Layouts:

@@ -18,7 +18,7 @@ from _blake2 import blake2b  # not from hashlib, because importing hashlib loads
 from collections.abc import Callable, Iterator, Sequence
 from contextlib import contextmanager, suppress
 from functools import cache, partial
-from itertools import chain
+from itertools import chain, islice
 from pathlib import Path
 from threading import Lock
 from typing import IO
@@ -29,7 +29,7 @@ from ....model.structs import Struct, field, replace
 from ...engine.interrupts import interruptible
 from ...engine.notices import warn
 from ...engine.workers import processors
-from .cache import PROGRAM, Make, find_in, find_or_make, make_in
+from .cache import PROGRAM, Make, digest_of, find_in, find_or_make, make_in
 from .translation import HEADERS, Translation
 
 RUNTIME = Path(__file__).parent.parent / "runtime"
@@ -79,6 +79,8 @@ DISABLED_PASSES = (
 FLAGS_VARIABLE = "COMITIA_CXXFLAGS"
 COMPILERS = ("c++", "g++", "clang++")
 COMPILED_HEADER = ".hpp.gch"
+BUILDS_BEFORE_HEADERS = 3
+"""Precompiling the headers costs as much as it saves in so many builds. Many caches see fewer, as in CI."""
 GRACE_SECONDS = 2.0
 """How long a compiler may take to exit after SIGTERM before it is killed."""
 GNU = "Free Software Foundation"
@@ -262,14 +264,23 @@ def build(
     Raises CompilerMissing, CompilationFailed, or OSError if no folder can hold the executable.
     """
     compiler = compiler or find_compiler()
-    key = _digest(compiler, SPECIFICATION_OPTIMISATION, *compiler.quick_build_flags, translation.text)
     own = replace(compiler, jobs=compiler.jobs.subgroup())
 
     def make(target: Path, folder: Path) -> None:
-        work = partial(_compile_parts, own, translation.parts(processors()), folder, target)
+        work = partial(_compile_program, own, translation, folder, target)
         interruptible(work, own.jobs.stop, lambda: progress(own.jobs.count()) if progress else None)
 
-    return find_or_make(key, PROGRAM, make)
+    return find_or_make(_specification_key(compiler, translation.digest), PROGRAM, make)
+
+
+def find_program(source: str, compiler: Compiler) -> Path | None:
+    """Return the cached executable for the translation with the digest `source`, if there is one."""
+    key = _specification_key(compiler, source)
+    return next(filter(None, (find_in(folder, key, PROGRAM) for folder in cache_folders())), None)
+
+
+def _specification_key(compiler: Compiler, text: str) -> str:
+    return _digest(compiler, SPECIFICATION_OPTIMISATION, *compiler.quick_build_flags, text)
 
 
 def describe_exit(status: int) -> str:
@@ -282,7 +293,20 @@ def describe_exit(status: int) -> str:
     return f"it ended with status {status}"
 
 
-def _compile_parts(compiler: Compiler, parts: Sequence[str], folder: Path, target: Path) -> None:
+def _compile_program(compiler: Compiler, translation: Translation, folder: Path, target: Path) -> None:
+    if not translation.is_incremental:
+        _compile_parts(compiler, translation.parts(processors()), (), folder, target)
+        return
+    from .incremental import IncrementalBuild
+
+    plan = IncrementalBuild(translation, folder.parent, _specification_key(compiler, ""), processors())
+    plan.keep(_compile_parts(compiler, plan.sources, plan.reused, folder, target))
+
+
+def _compile_parts(
+    compiler: Compiler, parts: Sequence[str], reused: Sequence[Path], folder: Path, target: Path
+) -> list[Path]:
+    """Compile the parts, and link them with the object files `reused`. Return the object file of each part."""
     commands: list[list[str]] = []
     objects: list[str] = []
     for index, text in enumerate(parts):
@@ -291,14 +315,15 @@ def _compile_parts(compiler: Compiler, parts: Sequence[str], folder: Path, targe
         objects.append(str(source.with_suffix(".o")))
         commands.append(["-I", str(RUNTIME), "-c", str(source), "-o", objects[-1]])
     with _runtime_in_background(compiler) as runtime:
-        # Precompiling the headers costs more than it saves in one build, and many caches see only one, as in CI.
-        headers = _headers(compiler) if any(folder.parent.glob(f"*{PROGRAM}")) else []
+        is_busy = len(list(islice(folder.parent.glob(f"*{PROGRAM}"), BUILDS_BEFORE_HEADERS))) == BUILDS_BEFORE_HEADERS
+        headers = _headers(compiler) if is_busy else []
         _compile_with_fallback(compiler, [*compiler.quick_build_flags, *headers], *commands)
         library = _standard_library(compiler)
-        objects = [*map(str, runtime()), *objects]
+        linked = [*map(str, [*runtime(), *reused]), *objects]
     # The linker keeps the first copy of an inline function. The runtime's copies are better optimised, so they go
     # first.
-    _compile_with_fallback(compiler, [*library, *_linker(compiler)], [*objects, "-o", str(target)])
+    _compile_with_fallback(compiler, [*library, *_linker(compiler)], [*linked, "-o", str(target)])
+    return list(map(Path, objects))
 
 
 @contextmanager
@@ -326,7 +351,7 @@ def _headers(compiler: Compiler) -> list[str]:
     """
     if not compiler.is_gnu:
         return []
-    key = _digest(compiler, SPECIFICATION_OPTIMISATION, *compiler.quick_build_flags, HEADERS)
+    key = _specification_key(compiler, HEADERS)
 
     def make(made: Path, folder: Path) -> None:
         header = folder / "runtime.hpp"
@@ -437,8 +462,7 @@ def runtime_digest() -> str:
 def _digest(compiler: Compiler, optimisation: str, *texts: str) -> str:
     """Return a cache key that covers the platform, the compiler, its flags, the runtime's sources and `texts`."""
     tools = (machine(), *compiler.command, compiler.version, *compiler.flags(optimisation))
-    whole = "\0".join((*tools, runtime_digest(), *texts))
-    return blake2b(whole.encode()).hexdigest()[:32]
+    return digest_of(*tools, runtime_digest(), *texts)
 
 
 @cache

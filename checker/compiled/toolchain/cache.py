@@ -10,10 +10,12 @@ import os
 import shutil
 import tempfile
 import zlib
+from _blake2 import blake2b  # not from hashlib, because importing hashlib loads OpenSSL
 from collections.abc import Callable
 from contextlib import suppress
 from pathlib import Path
 
+from ....model.cache_limit import note_use, note_write
 from ....model.caching import cache_folders, is_writable
 
 PROGRAM = ".check"
@@ -23,6 +25,11 @@ ROOM_BYTES = 32 << 20
 
 Make = Callable[[Path, Path], None]
 """A function that builds a file, given the file's path and a scratch folder."""
+
+
+def digest_of(*texts: str) -> str:
+    """Return a 128-bit hash of some texts, for use as a key."""
+    return blake2b("\0".join(texts).encode(errors="surrogatepass")).hexdigest()[:32]
 
 
 def find_or_make(key: str, suffix: str, make: Make) -> Path:
@@ -52,6 +59,7 @@ def find_in(folder: Path, key: str, suffix: str) -> Path | None:
     for path in (folder / name for name in names if name.startswith(f"{key}-") and name.endswith(suffix)):
         with suppress(OSError):
             if path.name == _name(key, path, suffix) and (suffix != PROGRAM or os.access(path, os.X_OK)):
+                note_use(path)
                 return path
             path.unlink()
     return None
@@ -83,4 +91,12 @@ def make_in(folder: Path, key: str, suffix: str, make: Make) -> Path:
     with tempfile.TemporaryDirectory(dir=folder) as name:
         made = Path(name) / f"{key}{suffix}"
         make(made, Path(name))
-        return made.replace(folder / _name(key, made, suffix))
+        return move_in(folder, key, suffix, made)
+
+
+def move_in(folder: Path, key: str, suffix: str, made: Path) -> Path:
+    """Move a finished file from a scratch folder into `folder`."""
+    entry = made.replace(folder / _name(key, made, suffix))
+    note_use(entry)
+    note_write(entry, entry.stat().st_size)
+    return entry

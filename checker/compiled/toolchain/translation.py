@@ -2,12 +2,17 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Mapping, Sequence
+from functools import cached_property
 
-from ....model.structs import Struct
+from ....model.structs import Struct, field
+from .cache import digest_of
 
 HEADERS = '#include "prelude.hpp"\n'
 """The include line with which every generated translation unit starts."""
+OPENING = HEADERS + "\nnamespace specification {\n"
+INCREMENTAL_CHARACTERS = 25_000
+"""The minimum code size for which object files are kept. That takes one more compiler process."""
 PART_CHARACTERS = 1_500
 """The minimum code size, in characters, that justifies another compiler process."""
 TAIL_COST = 50
@@ -17,16 +22,28 @@ The time is relative: compiling one function call or branch costs 1.
 """
 
 
-class Declaration(Struct):
-    """A global variable or a function prototype, without `static` or `extern`."""
+class GlobalArray(Struct):
+    """A global array. Compiled functions depend neither on its size nor on its initial `items`."""
 
-    text: str
-    is_variable: bool
+    type: str
+    name: str
+    size: int
+    items: str = ""
+
+    @property
+    def declaration(self) -> str:
+        return f"extern {self.type} {self.name}[];"
+
+    @property
+    def definition(self) -> str:
+        return f"{self.type} {self.name}[{self.size + 1}]{self.items and f' = {{{self.items}}}'};"
 
 
 class Definition(Struct):
     """A top-level function, without `static`."""
 
+    name: str
+    prototype: str
     text: str
     cost: Callable[[], int]
     """Returns the estimated time to compile this C++ function, where one call or branch costs 1.
@@ -39,33 +56,49 @@ class Translation(Struct):
     """The sections of a generated translation unit, in order. `head` opens a namespace, and `tail` closes it."""
 
     head: str
-    declarations: Sequence[Declaration]
+    arrays: Sequence[GlobalArray]
     functions: Sequence[Definition]
     tail: str
     may_split: bool = True
+    tables: Mapping[str, str] = field(default_factory=dict)
+    """The definitions of the constant arrays, by name. Each part has its own copy."""
+    lineage: str | None = None
+    """Names the model whose earlier versions may have compiled some of the functions."""
 
     @property
     def text(self) -> str:
         """The whole program as one translation unit, in which everything has internal linkage."""
-        declared = [f"static {one.text}" for one in self.declarations]
-        return "\n".join([self.head, *declared, "", *(f"static {one.text}" for one in self.functions), self.tail])
+        return self._part(self.functions, has_data=True, linkage="static ")
+
+    @cached_property
+    def digest(self) -> str:
+        return digest_of(self.text)
+
+    @property
+    def is_incremental(self) -> bool:
+        return self.lineage is not None and sum(len(one.text) for one in self.functions) >= INCREMENTAL_CHARACTERS
 
     def parts(self, most: int) -> list[str]:
         """Split the program into at most `most` translation units with similar compile times."""
-        count = max(1, min(most, sum(len(one.text) for one in self.functions) // PART_CHARACTERS))
-        if count == 1 or not self.may_split:
-            return [self.text]
-        shares: list[list[str]] = [[] for _ in range(count)]
-        costs = [TAIL_COST] + [0] * (count - 1)
-        functions = sorted(((one.cost(), one.text) for one in self.functions), reverse=True)
-        for index, (cost, text) in enumerate(functions):
-            least = index if index < count else costs.index(min(costs))
-            shares[least].append(text)
-            costs[least] += cost
-        return [self._part(share, owns_variables=share is shares[0]) for share in shares]
+        split = shares(self.functions, most if self.may_split else 1, TAIL_COST)
+        return [self._part(share, has_data=share is split[0]) for share in split] if len(split) > 1 else [self.text]
 
-    def _part(self, functions: Sequence[str], *, owns_variables: bool) -> str:
-        declared = [
-            f"extern {one.text}" if one.is_variable and not owns_variables else one.text for one in self.declarations
-        ]
-        return "\n".join([self.head, *declared, "", *functions, self.tail if owns_variables else "}", ""])
+    def _part(self, functions: Sequence[Definition], *, has_data: bool, linkage: str = "") -> str:
+        arrays = [one.definition if has_data else one.declaration for one in self.arrays]
+        linked = [*arrays, *(f"{one.prototype};" for one in self.functions), *(one.text for one in functions)]
+        ending = self.tail if has_data else "}\n"
+        return "\n".join([self.head, *self.tables.values(), *(linkage + line for line in linked), ending])
+
+
+def shares(functions: Sequence[Definition], most: int, head_start: int) -> list[list[Definition]]:
+    """Divide functions among at most `most` compilers. The first has other work that costs `head_start`."""
+    count = min(most, len(functions), sum(len(one.text) for one in functions) // PART_CHARACTERS)
+    if count <= 1:
+        return [list(functions)]
+    found: list[list[Definition]] = [[] for _ in range(count)]
+    totals, costs = [head_start] + [0] * (count - 1), {one: one.cost() for one in functions}
+    for index, function in enumerate(sorted(functions, key=costs.__getitem__, reverse=True)):
+        least = index if index < count else totals.index(min(totals))
+        found[least].append(function)
+        totals[least] += costs[function]
+    return found

@@ -22,9 +22,10 @@ from typing import Any
 
 from ....model.diagnostics import InputError
 from ....model.problem import Problem
+from ...codegen.coverage import Coverage
 from ...codegen.optimisations import DISABLE_VARIABLE
 from ...compiled.driver.process import CheckpointArguments, Renumbered
-from ...compiled.generate.unit import Unit
+from ...compiled.interface import Interface
 from ...compiled.optimise.layouts import Layouts
 from ...engine.interface import COMPILED, Checkpointing, Options
 from ...interpreted.open_model import OpenModel
@@ -45,7 +46,7 @@ from .header import (
     warnings_about,
 )
 from .interpreted import literal_strings
-from .stored_layouts import adopt_layouts, describe_layouts
+from .stored_layouts import adopt_layouts
 
 WORD_BYTES = 8
 GRAPH_OPTIONS = ("--dump", "--why")
@@ -123,9 +124,9 @@ class Checkpoints:
         if self._header is not None and has_names(self._header):
             adopt_layouts(layouts, self.problem, self._header["variables"], self._header["strings"])
 
-    def saving(self, unit: Unit, *, packs: bool) -> CheckpointArguments:
+    def saving(self, unit: Interface, coverage: Coverage | None, *, packs: bool) -> CheckpointArguments:
         """Return the arguments that tell the C++ search process where to write checkpoints and which one to resume."""
-        labels, points = [name_at(label.span, label.name) for label in unit.labels], _point_names(unit)
+        labels, points = [name_at(label.span, label.name) for label in unit.labels], _point_names(unit, coverage)
         checkpointing, resume, numbers = self.checkpointing, None, b""
         if self._header is not None and checkpointing.resume is not None:
             path = checkpointing.resume / FILE
@@ -144,7 +145,7 @@ class Checkpoints:
             layouts=packs,
             ordered=unit.is_ordered,
             canonical=unit.has_canonical_states,
-            variables=describe_layouts(unit.layouts, self.problem),
+            variables=unit.packing,
             labels=labels,
             points=None if self.lacks_hits else points,
         )
@@ -154,7 +155,7 @@ class Checkpoints:
         )
 
     def _renumbering(
-        self, header: Mapping[str, Any], path: Path, unit: Unit, labels: list[str], points: list[str]
+        self, header: Mapping[str, Any], path: Path, unit: Interface, labels: list[str], points: list[str]
     ) -> bytes:
         """Return the bytes that tell the C++ search how to map the checkpoint's actions and coverage counters to its
         own.
@@ -185,11 +186,11 @@ class Checkpoints:
         return not_written(self.checkpointing.folder, reason)
 
 
-def _point_names(unit: Unit) -> list[str]:
+def _point_names(unit: Interface, coverage: Coverage | None) -> list[str]:
     """Return a name for each coverage counter of the generated code, in order, made from its expression's location."""
-    if unit.coverage is None:
+    if coverage is None:
         return []
-    points = unit.coverage.points.items()
+    points = coverage.points.items()
     names = {point.index: name_at(point.node.span, point.action, *map(str, key[2:])) for key, point in points}
     return [names[index] for index in unit.points]
 
@@ -198,7 +199,7 @@ def _byte_order(header: Mapping[str, Any]) -> str:
     return header["byte_order"] if has_names(header) else header["translation"].partition("-")[0]
 
 
-def _has_same_strings(header: Mapping[str, Any], path: Path, unit: Unit) -> bool:
+def _has_same_strings(header: Mapping[str, Any], path: Path, unit: Interface) -> bool:
     """Return whether the new C++ code is certain to number the TLA+ strings as the checkpoint does.
 
     Saved states refer to strings by number. The test also covers strings that the saved search created while it ran.

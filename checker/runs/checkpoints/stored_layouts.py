@@ -7,20 +7,20 @@ if it would infer others.
 from __future__ import annotations
 
 from collections.abc import Mapping
-from typing import Any
 
 from ....model.problem import Problem
 from ....model.values.core import domain_of
-from ...compiled.notation import Reader, encode
-from ...compiled.optimise.layouts import Array, BitSet, Booleans, Enumeration, Integers, Layout, Layouts
-
-Description = list[Any]
-
-
-def describe_layouts(layouts: Layouts, problem: Problem) -> dict[str, Description]:
-    """Describe as JSON how each variable is packed into bits, by the name of the variable."""
-    variables = problem.module.variables
-    return {variables[index].name: _describe(layout) for index, layout in layouts.variables.items()}
+from ...compiled.notation import Reader
+from ...compiled.optimise.layouts import (
+    BitSet,
+    Booleans,
+    Description,
+    Integers,
+    Layout,
+    Layouts,
+    describe,
+    describe_layouts,
+)
 
 
 def adopt_layouts(layouts: Layouts, problem: Problem, stored: Mapping[str, Description], names: list[str]) -> None:
@@ -37,26 +37,12 @@ def adopt_layouts(layouts: Layouts, problem: Problem, stored: Mapping[str, Descr
             layouts.variables[index] = _build(layouts, stored[variable.name], names)
 
 
-def _describe(layout: Layout) -> Description:
-    match layout:
-        case Integers():
-            return ["numbers", layout.low, layout.high]
-        case Enumeration():
-            return ["values", *map(encode, layout.values)]
-        case BitSet():
-            return ["mask", _describe(layout.element)]
-        case Array():
-            return ["array", [*map(encode, layout.domain.keys_in_order)], *map(_describe, layout.parts)]
-        case _:
-            return ["booleans"]
-
-
 def _build(layouts: Layouts, description: Description, names: list[str]) -> Layout:
     """Return the packed layout (how a value is stored in bits) for a JSON description.
 
     An equal layout is reused if one exists, because the code generator compares layouts by identity.
     """
-    known = next((layout for layout in layouts.all if _describe(layout) == description), None)
+    known = next((layout for layout in layouts.all if describe(layout) == description), None)
     if known is not None:
         return known
     match description:

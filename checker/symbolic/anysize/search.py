@@ -12,6 +12,7 @@ from typing import NamedTuple
 
 import z3
 
+from ....model.cache_limit import PROOFS
 from ....model.caching import cache_folders, is_writable, read_entry, write_entry
 from ...engine.forks import run_each
 from .. import audit
@@ -74,7 +75,7 @@ class Search:
 
     def __init__(self, options: SolverOptions) -> None:
         self._options = options
-        self._cache = next(filter(is_writable, (folder / "proofs" for folder in cache_folders())), None)
+        self._cache = next(filter(is_writable, (folder / PROOFS for folder in cache_folders())), None)
         self._names: dict[Term, frozenset[str]] = {}
         self.assumptions: list[Term] = []
         self.facts: list[Fact] = []

@@ -11,7 +11,7 @@ from comitia.checker.compiled.generate.outlining import SHORTEST_LINES, paramete
 from comitia.checker.compiled.generate.writer import Writer
 from comitia.checker.compiled.toolchain import build
 from comitia.checker.compiled.toolchain import translation as translations
-from comitia.checker.compiled.toolchain.translation import Declaration, Definition, Translation
+from comitia.checker.compiled.toolchain.translation import Definition, GlobalArray, Translation
 from comitia.checker.engine.interface import Options
 from comitia.checker.runs.compiled import CompiledEngine, translation
 from comitia.checker.runs.interpreted import InterpretedEngine
@@ -22,13 +22,11 @@ from ..interpreted.models import problem
 
 PIECES = Translation(
     "namespace specification {",
+    [GlobalArray("V", "C", 1), GlobalArray("__thread Memo", "m", 1)],
     [
-        Declaration("V C[2];", True),
-        Declaration("void f(V a);", False),
-        Declaration("__thread Memo<1> m;", True),
-        Declaration("void g();", False),
+        Definition("f", "void f(V a)", "void f(V a) {\n}\n", lambda: 100),
+        Definition("g", "void g()", "void g() {\n}\n", lambda: 1),
     ],
-    [Definition("void f(V a) {\n}\n", lambda: 100), Definition("void g() {\n}\n", lambda: 1)],
     "}\nthe tail",
 )
 
@@ -78,11 +76,11 @@ def test_parts_declare_everything_and_define_it_once(monkeypatch: pytest.MonkeyP
     first, second = PIECES.parts(2)
     for declaration in ("void f(V a);", "void g();"):
         assert f"\n{declaration}" in first and f"\n{declaration}" in second
-    for variable in ("V C[2];", "__thread Memo<1> m;"):
-        assert f"\n{variable}" in first and f"\nextern {variable}" in second
+    for variable in ("V C", "__thread Memo m"):
+        assert f"\n{variable}[2];" in first and f"\nextern {variable}[];" in second
     assert "void f(V a) {" in first and "void f(V a) {" not in second
     assert "void g() {" in second and "void g() {" not in first
-    assert first.endswith("the tail\n") and "the tail" not in second
+    assert first.endswith("the tail") and "the tail" not in second
     assert "static" not in first + second
 
 

@@ -1,0 +1,54 @@
+"""Numbers the names and table entries of generated code, so that an edit leaves the text of other functions as it was.
+
+A number is identified by its kind, a key, and how many numbers that key has had. The default key is the scope: the
+action or definition being translated. Keys decide only which numbers stay the same. No number is ever given twice.
+"""
+
+from __future__ import annotations
+
+import marshal
+from collections import defaultdict
+from collections.abc import Iterator
+from contextlib import contextmanager
+
+from ....model import caching
+
+MOST_KNOWN_PER_USED = 3
+"""Numbers that fall out of use leave gaps in the tables. Beyond this ratio, the next translation starts afresh."""
+FORMAT = b"1"
+
+
+class Numbering:
+    """Gives the numbers of earlier translations of the model `lineage`. New ones follow in the order of request."""
+
+    def __init__(self, lineage: str | None = None) -> None:
+        self.lineage, self.scope = lineage, ""
+        stored = lineage and caching.load(caching.entry_name("numbers", lineage), FORMAT)
+        self._known = defaultdict[str, dict[tuple[str, int], int]](dict, marshal.loads(stored) if stored else {})
+        self._requests = defaultdict[tuple[str, str], int](int)
+        self.sizes = defaultdict[str, int](int)
+        """For each kind, the size of a table that has room for the numbers given."""
+
+    def new(self, kind: str, key: str | None = None) -> int:
+        """Return a number of this kind that this translation has not used."""
+        key, known = self.scope if key is None else key, self._known[kind]
+        self._requests[kind, key] += 1
+        number = known.setdefault((key, self._requests[kind, key]), len(known))
+        if number >= self.sizes[kind]:
+            self.sizes[kind] = number + 1
+        return number
+
+    @contextmanager
+    def within(self, scope: str) -> Iterator[None]:
+        outer, self.scope = self.scope, scope
+        try:
+            yield
+        finally:
+            self.scope = outer
+
+    def save(self) -> None:
+        """Store the numbers for the next translation."""
+        assert self.lineage is not None
+        is_sparse = sum(map(len, self._known.values())) > MOST_KNOWN_PER_USED * sum(self._requests.values())
+        kept = {} if is_sparse else dict(self._known)
+        caching.store(caching.entry_name("numbers", self.lineage), FORMAT, marshal.dumps(kept))

@@ -1,0 +1,39 @@
+"""Identifies a model across edits, and remembers whether its last search was too long for the interpreter."""
+
+from __future__ import annotations
+
+from ...model import caching
+from ...model.verifying import is_verifying
+from ..engine.interface import Limits, Simulation
+from .run import Run
+
+
+def lineage_of(run: Run) -> str | None:
+    """Return a name that the versions of a model share, or None if this run must not build on earlier ones.
+
+    A run that verifies the generated code has to generate it. Checkpoints need numbers without gaps.
+    """
+    problem = run.problem
+    if is_verifying() or not run.program.optimisations.earlier_runs or problem.schema or run.checkpointing:
+        return None
+    paths = [one.path for one in problem.sources if one.path and one not in problem.module.sources[1:]]
+    return " ".join(str(path.absolute()) for path in paths) or None
+
+
+class LastHandover:
+    """Records how many states the interpreter had generated when it last handed a task over to compiled code."""
+
+    def __init__(self, run: Run, task: Limits | Simulation) -> None:
+        lineage, size = lineage_of(run), task if isinstance(task, Limits) else task.behaviours
+        self._name = lineage and caching.entry_name("long", f"{lineage} {size}")
+        stored = self._name and caching.load(self._name, b"")
+        self.generated = int(stored) if stored else None
+
+    def record(self, generated: int) -> None:
+        if self._name:
+            caching.store(self._name, b"", str(generated).encode())
+
+    def forget_if_short(self, generated: int) -> None:
+        """Let the interpreter begin next time, if it would have finished a search of so many states."""
+        if self._name and self.generated is not None and generated < self.generated:
+            caching.store(self._name, b"", b"")

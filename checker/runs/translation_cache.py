@@ -1,0 +1,123 @@
+"""Lets an unchanged model start its executable without being translated.
+
+The key is a hash of the translator's code and of its input: the resolved model, the options and the order of strings.
+A model whose translation could read anything else, such as a file, or could print, is never stored.
+"""
+
+from __future__ import annotations
+
+import os
+import sys
+from collections.abc import Iterator, Sequence
+from contextlib import suppress
+from functools import cache, cached_property
+from pathlib import Path
+
+from ...model import caching
+from ...model.semantics import ir
+from ...model.semantics.operators import Operator
+from ...model.structs import values_of
+from ...model.values.order import string_order
+from ..analysis.reachable import evaluated, nodes_of
+from ..compiled.interface import Interface
+from ..compiled.optimise.effects import Dependence, dependence_of, needs_callback
+from ..compiled.toolchain import build
+from ..compiled.toolchain.cache import digest_of
+from ..liveness.plan import Obligation, atoms
+from ..operators import builtin_of, effect_of, key_of
+from .object_graph import ObjectGraph, Opaque
+from .plan import Plan
+from .run import Run
+
+UNREAD = frozenset({"module", "levels", "model_values", "seed", "deadline", "workers"})
+"""The fields of a `Problem` that follow from the rest of the key, or that only operators with effects read."""
+PRINTING = frozenset({("TLC", "Print"), ("TLC", "PrintT")})
+
+
+class TranslationCache:
+    """Holds the latest translation of the model `lineage` for each kind of attempt."""
+
+    def __init__(self, run: Run, plan: Plan, lineage: str, obligations: Sequence[Obligation]) -> None:
+        self._run, self._obligations = run, obligations
+        self._choices = f"{plan.packs} {plan.creates_strings} {run.program.registers.is_simulation}"
+        self._name = caching.entry_name("model", f"{lineage} {self._choices}")
+
+    @cached_property
+    def _graph(self) -> ObjectGraph | None:
+        """The input of the translator, or None if the run needs more of a translation than its `Interface`."""
+        run, program, module = self._run, self._run.program, self._run.problem.module
+        simulation = program.registers.simulation
+        is_scheduled = program.registers.schedule.split is not None or (simulation and simulation.generates)
+        if run.options.coverage or is_scheduled:
+            return None
+        model = {name: value for name, value in values_of(run.problem).items() if name not in UNREAD}
+        declared = (module.variables, module.assumptions, module.comparison_order, sorted(module.parameterised))
+        model["startup_values"] = module.startup_values
+        temporal = list(atoms(self._obligations))
+        with suppress(Opaque):
+            return ObjectGraph((model, declared, temporal, run.options, program.optimisations), program.resolve)
+
+    def _key(self, graph: ObjectGraph) -> bytes:
+        return digest_of(_version(), self._choices, graph.digest, repr(string_order())).encode()
+
+    def restore(self) -> tuple[Interface, Path] | None:
+        """Return the interface and the executable if both are cached, and prepare the run as translating would."""
+        program, graph = self._run.program, self._graph
+        if graph is None or (stored := caching.load(self._name, self._key(graph))) is None:
+            return None
+        source, attributes, labels, actions, points = graph.loads(stored)
+        if (executable := build.find_program(source, build.find_compiler())) is None:
+            return None
+        interface = Interface()
+        vars(interface).update(attributes)
+        program.labels += [label for label in labels if label not in program.labels]
+        program.action_labels |= dict.fromkeys(program.labels.index(labels[index]) for index in actions)
+        if program.coverage is not None:
+            indices = program.coverage.adopt(points)
+            interface.points = {indices[index]: place for index, place in interface.points.items()}
+        for expr in evaluated(program.problem):
+            program.analysis.facts(expr)  # tells the analysis which definitions belong to a LET
+        return interface, executable
+
+    def store(self, interface: Interface, source: str) -> None:
+        """Store a translation that has just ended. `source` is the digest of its C++."""
+        program, graph = self._run.program, self._graph
+        if graph is None or any(map(self._has_effect, nodes_of(program, *evaluated(program.problem)))):
+            return
+        attributes = {name: getattr(interface, name) for name in vars(Interface())}
+        points = program.coverage and program.coverage.exported(self._run.initial_hits())
+        with suppress(Opaque):
+            data = graph.dumps((source, attributes, program.labels, list(program.action_labels), points))
+            caching.store(self._name, self._key(graph), data)
+
+    def _has_effect(self, node: object) -> bool:
+        """Test whether translating a node may have an effect, or depend on more than the model."""
+        if isinstance(node, ir.Call):
+            return self._run.program.has_effects_once(node)
+        if isinstance(node, ir.Builtin):
+            return _is_external(node.operator) and dependence_of(node.operator, node.args) is not Dependence.LEVEL
+        if isinstance(node, ir.OperatorRef):
+            return isinstance(node.target, Operator) and _is_external(node.target)
+        return isinstance(node, ir.Definition) and _is_external(builtin_of(node) or node)
+
+
+def _is_external(target: Operator | ir.Definition) -> bool:
+    is_callback = isinstance(target, Operator) and needs_callback(target)
+    return (is_callback or bool(effect_of(target))) and key_of(target) not in PRINTING
+
+
+@cache
+def _version() -> str:
+    """Identify the translator by the version of Python, and by the paths, times and sizes of its source files."""
+    folders = (Path(__file__).parents[1], Path(caching.__file__).parent)
+    return digest_of(sys.version, *sorted(line for folder in folders for line in _sources(str(folder))))
+
+
+def _sources(folder: str) -> Iterator[str]:
+    with os.scandir(folder) as entries:
+        for entry in entries:
+            if entry.name.endswith(".py"):
+                found = entry.stat()
+                yield f"{entry.path} {found.st_mtime_ns} {found.st_ctime_ns} {found.st_size}"
+            elif entry.name != "__pycache__" and entry.is_dir():
+                yield from _sources(entry.path)

@@ -1,0 +1,59 @@
+"""Keeps a cache folder within its size limit, by deleting the entries that were used least recently."""
+
+from __future__ import annotations
+
+import os
+import re
+import time
+from collections.abc import Iterator
+from contextlib import suppress
+from pathlib import Path
+
+LIMIT_BYTES = 1 << 30
+BLOCK_BYTES = 4096
+"""The least space that a file takes."""
+SCANS = 64
+"""How often the folder is measured, on average, while LIMIT_BYTES are written."""
+KEPT_SHARE = 7 / 8
+"""The share of the limit that may stay in use. The rest is room for the writes until the next scan."""
+IN_USE_SECONDS = 600
+"""An entry that was used so recently stays, because another process may be about to link or run it."""
+PROOFS = "proofs"
+"""The subfolder for the answers of the solver."""
+PROOF = "[0-9a-f]{32,}"
+ENTRY = r"(tree|model|numbers|objects|long)-[0-9a-f]{8}|[0-9a-f]{32}-[0-9a-f]{8}\.[a-z.]+"
+"""The names of entries. $COMITIA_CACHE may hold other files, which are never deleted."""
+
+
+def note_use(entry: Path) -> None:
+    """Set the access time of an entry, which many file systems do not do."""
+    with suppress(OSError):  # the cache may be read-only
+        os.utime(entry, ns=(time.time_ns(), entry.stat().st_mtime_ns))
+
+
+def note_write(entry: Path, size: int) -> None:
+    """Prune the cache of a new entry, with a probability proportional to its size: processes need no shared count."""
+    if int.from_bytes(os.urandom(8)) % LIMIT_BYTES < max(size, BLOCK_BYTES) * SCANS:
+        _prune(entry.parent.parent if entry.parent.name == PROOFS and "-" not in entry.name else entry.parent)
+
+
+def _prune(folder: Path) -> None:
+    entries = sorted(_entries(folder))
+    excess = sum(size for _, size, _ in entries) - LIMIT_BYTES * KEPT_SHARE
+    for used, size, path in entries:
+        if excess <= 0 or used > time.time() - IN_USE_SECONDS:
+            break
+        with suppress(OSError):  # another process may prune too
+            os.unlink(path)
+        excess -= size
+
+
+def _entries(folder: Path) -> Iterator[tuple[float, int, str]]:
+    """Yield the time of the last use, the size and the path of each entry or abandoned draft."""
+    for one, pattern in ((folder, ENTRY), (folder / PROOFS, PROOF)):
+        with suppress(OSError), os.scandir(one) as files:
+            for file in files:
+                with suppress(OSError):
+                    if re.fullmatch(rf"({pattern})(\.[0-9a-f]{{16}})?", file.name):
+                        found = file.stat()
+                        yield found.st_atime, max(found.st_size, BLOCK_BYTES), file.path
