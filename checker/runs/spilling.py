@@ -166,7 +166,7 @@ class Spilling:
             checkpoints = Checkpoints(Checkpointing(saved.folder.parent), run.problem, run.options, records_graph=False)
             saving = checkpoints.saving(self._unit, run.program.coverage, packs=self._packs)
             hits = self._unit.without_gaps(saved.position.hits)
-            saved = saved._replace(position=replace(saved.position, hits=hits))
+            saved = saved._replace(position=saved.position._replace(hits=hits))
         publish(saving.line, saved)
 
     def _rescue(self, search: ExternalSearch) -> Path | None:
