@@ -40,7 +40,7 @@ MOST_SEVERE_FIRST = (exit_codes.REFUTED, exit_codes.UNUSABLE)
 @library_option
 @constant_option
 @click.option(
-    "--strict", is_flag=True, help="Refuse traces that leave a variable, an argument or a suspicious line unchecked."
+    "--strict", is_flag=True, help="Refuse a run with anything that is neither used nor excluded by the mapping."
 )
 @json_option
 @ci_options
@@ -119,7 +119,7 @@ def validate(
     if follow:
         _require_followable(judge, traces)
     paths = list(map(Path, traces)) if follow else list(traces_of(traces, judge.log()))
-    summary = Summary(len(paths), is_quiet=json_file == STANDARD_OUTPUT)
+    summary = Summary(len(paths), is_quiet=json_file == STANDARD_OUTPUT, shows_account=strict)
     found: list[Judgement] = []
     coverage: dict[str, Any] = {}
     codes: list[int] = []

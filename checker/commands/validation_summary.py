@@ -11,6 +11,7 @@ from typing import Any
 
 import click
 
+from ..conformance.account import COLUMNS
 from ..conformance.batch import Judgement
 from ..conformance.mutation import score_lines
 from ..conformance.replay.coverage import coverage_lines
@@ -36,6 +37,9 @@ class Summary:
 
     total: int
     is_quiet: bool = False
+    shows_account: bool = False
+    _account: dict[str, Counter[str]] = field(default_factory=dict)
+    """Kind of item → how many were used, excluded and unaccounted for, in all runs that conform."""
     _verdicts: Counter[Verdict] = field(default_factory=Counter)
     _scores: list[dict[str, Any]] = field(default_factory=list)
     _warnings: dict[str, list[tuple[str, str]]] = field(default_factory=dict)
@@ -65,6 +69,10 @@ class Summary:
         announced, self._announced = self._announced, ""
         if "checked" in judgement.data:
             self._add_scope(judgement.data)
+        if self.shows_account and verdict in (Verdict.CONFORMS, Verdict.UNCHECKED):
+            for kind, entries in judgement.data["account"].items():
+                counts = {column: sum(entry[column] for entry in entries) for column in COLUMNS}
+                self._account.setdefault(kind, Counter()).update(counts)
         if "mutations" in judgement.data:
             self._scores.append(judgement.data["mutations"])
         for text in judgement.warnings:
@@ -91,6 +99,11 @@ class Summary:
             self._checks[f"not checked: {names} (name them in the mapping's `invariants` or `properties`)"] = None
 
     def _scope_lines(self) -> Iterator[str]:
+        if self._account:
+            yield f"{'account':12}" + "".join(f"{column:>13}" for column in COLUMNS)
+        for kind, counts in self._account.items():
+            if counts.total():
+                yield f"  {kind:10}" + "".join(f"{counts[column]:13,}" for column in COLUMNS)
         yield from self._checks
         if self._ignored:
             yield f"ignored lines: {_listed([f'{count} × {name}' for name, count in self._ignored.most_common()])}"

@@ -10,7 +10,7 @@ from dataclasses import dataclass, field, replace
 from typing import Any, Literal, get_args
 
 Kind = Literal["files", "lines", "nodes", "fields", "times", "variables", "arguments", "properties"]
-UNACCOUNTED = "unaccounted"
+COLUMNS = ("used", "excluded", "unaccounted")
 
 
 @dataclass(slots=True)
@@ -80,7 +80,7 @@ class Account:
         """Return the entries of each kind as JSON data."""
         found: dict[str, list[dict[str, Any]]] = {kind: [] for kind in get_args(Kind)}
         for (kind, name), entry in self.entries.items():
-            counts = {"used": entry.used, "excluded": entry.excluded, UNACCOUNTED: entry.unaccounted}
+            counts = {column: getattr(entry, column) for column in COLUMNS}
             if any(counts.values()):
                 found[kind].append({"name": name, **counts, "reason": entry.reason if entry.unaccounted else None})
         return found

@@ -14,6 +14,7 @@ from dataclasses import dataclass, field, replace
 from ...model.diagnostics import InputError, SpecError, TraceError
 from ..interpreted.failures import prepared_interpreter
 from ..interpreted.program import State
+from .account import Account
 from .binding.events import Binder, BoundEvent
 from .binding.initial_state import start_mid_run
 from .replay.search import MAX_FRONTIER, BudgetsLeft, Search, StepLimitReached, steps_of
@@ -64,7 +65,7 @@ class Follower:
             for event in binder.events():
                 result = self._step(event, binder)
                 if result is not None:
-                    return run_result(replace(result, earlier=self.events), binder.subject, [], [])
+                    return run_result(replace(result, earlier=self.events), binder.subject, Account(), [])
                 self.events += 1
         return None
 

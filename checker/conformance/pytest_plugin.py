@@ -68,12 +68,16 @@ def pytest_configure(config: pytest.Config) -> None:
     config.stash[JUDGES] = {}
 
 
-def _settings(config: pytest.Config, test: pytest.Item | None, folder: Path) -> Settings:
+def _settings(
+    config: pytest.Config, test: pytest.Item | None, folder: Path, own: pytest.Mark | None = None
+) -> Settings:
     """Read the settings from the pytest markers of the test, its class and its module, or else from the command line.
 
-    The closest marker wins for each setting. Paths in a marker are relative to `folder`.
+    For each setting, the marker that names the trace (`own`) wins, and then the closest. Paths are relative to
+    `folder`.
     """
     markers = [] if test is None else list(test.iter_markers(MARKER))
+    markers = markers if own is None else [own, *markers]
     given = {name: value for marker in reversed(markers) for name, value in marker.kwargs.items()}
     spec, mapping, strict = given.pop("spec", None), given.pop("mapping", None), given.pop("strict", False)
     if given:
@@ -157,28 +161,30 @@ def pytest_collection_modifyitems(session: pytest.Session, config: pytest.Config
 
 def pytest_generate_tests(metafunc: pytest.Metafunc) -> None:
     """Parametrise a test that uses the `comitia_trace` fixture over the traces listed in the test's pytest marker."""
-    marker = metafunc.definition.get_closest_marker(MARKER)
-    is_asked_for = "comitia_trace" in metafunc.fixturenames
-    if is_asked_for:
+    test = metafunc.definition
+    closest = test.get_closest_marker(MARKER)
+    if "comitia_trace" in metafunc.fixturenames:
         from .batch import traces_of
 
-        folder = metafunc.definition.path.parent
-        named = [] if marker is None else marker.args
-        if not named:
-            raise pytest.UsageError(f"{metafunc.definition.nodeid}: no traces: use @pytest.mark.{MARKER}('runs', …)")
-        log = _judge(metafunc.config, _settings(metafunc.config, metafunc.definition, folder)).log()
-        paths = list(traces_of((str(folder / name) for name in named), log))
-        ids = [str(path.relative_to(folder)) if path.is_relative_to(folder) else str(path) for path in paths]
-        metafunc.parametrize("comitia_trace", paths, indirect=True, ids=ids)
-    elif marker is not None and marker.args:
+        folder = test.path.parent
+        found: list[tuple[Path, pytest.Mark]] = []
+        for marker in (one for one in test.iter_markers(MARKER) if one.args):
+            log = _judge(metafunc.config, _settings(metafunc.config, test, folder, marker)).log()
+            found += [(path, marker) for path in traces_of((str(folder / name) for name in marker.args), log)]
+        if not found:
+            raise pytest.UsageError(f"{test.nodeid}: no traces: use @pytest.mark.{MARKER}('runs', …)")
+        ids = [str(path.relative_to(folder)) if path.is_relative_to(folder) else str(path) for path, _ in found]
+        metafunc.parametrize("comitia_trace", found, indirect=True, ids=ids)
+    elif closest is not None and any(one.args for one in (closest, *test.own_markers) if one.name == MARKER):
         raise pytest.UsageError(f"{metafunc.definition.nodeid}: the test has to take the fixture comitia_trace")
 
 
 @pytest.fixture
 def comitia_trace(request: pytest.FixtureRequest) -> Judgement:
     """Validate one trace listed in the test's pytest marker, and fail the test if the trace does not conform."""
-    settings = _settings(request.config, request.node, request.path.parent)
-    judgement = _judge(request.config, settings)(request.param)
+    path, marker = request.param
+    settings = _settings(request.config, request.node, request.path.parent, marker)
+    judgement = _judge(request.config, settings)(path)
     _require(judgement)
     return judgement
 
@@ -215,7 +221,7 @@ class _Recorded:
 
     def judged(self) -> Judgement:
         """Validate the file unless it is unchanged, or pytest has removed it since the last call."""
-        files = sorted(self.path.iterdir()) if self.path.is_dir() else [self.path] if self.path.exists() else []
+        files = filter(Path.exists, sorted(self.path.rglob("*")) if self.path.is_dir() else [self.path])
         version = [(status.st_size, status.st_mtime_ns) for status in map(Path.stat, files)] or None
         if self._judgement is None or version not in (None, self._version):
             self._judgement, self._version, self._kept = self.judge(self.path), version, None

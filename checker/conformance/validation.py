@@ -25,6 +25,7 @@ from ...model.values.order import ORDER_LOCK
 from ..interpreted.failures import prepared_interpreter
 from ..interpreted.program import State
 from ..targets.catalog import suite_folder
+from .account import Account
 from .binding.events import Binder
 from .binding.initial_state import start_mid_run
 from .binding.subject import Checks, Subject
@@ -90,11 +91,7 @@ class Result:
     seconds: float = 0.0
     warnings: tuple[str, ...] = ()
     gaps: tuple[str, ...] = ()
-    """The warnings about things that the trace leaves unchecked, such as a variable that no event observes.
-
-    With `--strict`, any such warning fails the trace. Omissions that the mapping declares as intended are
-    not listed.
-    """
+    """The reasons for the items that are unaccounted for. With `--strict`, each fails the trace."""
     error: SpecError | None = None
     """The error, if evaluating the specification failed while an event was being matched."""
     silent_steps: tuple[SilentStep, ...] = ()
@@ -117,6 +114,7 @@ class Result:
     """The events of the mapping that the run does not contain."""
     is_interrupted: bool = False
     """True if the user stopped `--follow`. The verdict is then inconclusive."""
+    account: Account = field(default_factory=Account, repr=False)
 
     @property
     def exit_code(self) -> int:
@@ -204,7 +202,7 @@ class Validator:
         with subject.active():
             binder = Binder(subject, trace)
             events = binder.events()
-            warnings = binder.finish()
+            account = binder.finish()
             if initial is None and self.mapping.begins_anywhere and not trace.is_behaviour:
                 events = start_mid_run(subject, events)
             recorder = self._recorder_of(subject) if covering else None
@@ -227,7 +225,7 @@ class Validator:
             )
             if searched is not None:
                 searched(search)
-            result = run_result(_searched(search, trace), subject, warnings, absent_events(self.mapping, trace))
+            result = run_result(_searched(search, trace), subject, account, absent_events(self.mapping, trace))
             result = replace(result, seconds=time.perf_counter() - started)
             if result.verdict is Verdict.CONFORMS and trace.loop and not closes_loop(trace.loop, states):
                 if trace.loop.start < len(trace.events) < trace.loop.start + MAX_UNROLLED_EVENTS:
@@ -364,13 +362,14 @@ def evaluation_warning(error: SpecError) -> str:
     return f"the specification cannot be evaluated in a behaviour that was not needed: {error.message}{place}"
 
 
-def run_result(result: Result, subject: Subject, warnings: Sequence[tuple[str, bool]], absent: Sequence[str]) -> Result:
-    """Add to `result` what the run checked and left unchecked. `warnings` come from `Binder.finish`."""
-    read = result.trace.warnings
+def run_result(result: Result, subject: Subject, account: Account, absent: Sequence[str]) -> Result:
+    """Add to `result` what the run checked and left unchecked. `account` comes from `Binder.finish`."""
+    account = result.trace.account | account
     return replace(
         result,
-        warnings=(*read, *(text for text, _ in warnings), *result.warnings),
-        gaps=(*read, *(text for text, is_gap in warnings if is_gap)),
+        warnings=(*account.warnings, *result.warnings),
+        gaps=account.gaps,
+        account=account,
         checks=subject.checks,
         absent=tuple(absent),
     )

@@ -20,6 +20,7 @@ SPACE = re.compile(r"(?:[\s,]+|;[^\n]*)*")
 STRING = re.compile(r'"(?:[^"\\]+|\\.)*+"', re.DOTALL)
 ATOM = re.compile(r'\\.[^\s,;"()\[\]{}]*|[^\s,;"()\[\]{}]+')
 INTEGER = re.compile(r"([+-]?(?:0|[1-9][0-9]{0,999}))N?")
+HEXADECIMAL = re.compile(r"([+-]?0[xX][0-9a-fA-F]{1,800})N?")
 FLOAT = re.compile(r"([+-]?[0-9]+(?=[.eEM])(?:\.[0-9]*)?(?:[eE][+-]?[0-9]{1,4})?)M?")
 MAX_DEPTH = 100
 LITERALS = {"nil": None, "true": True, "false": False}
@@ -54,8 +55,8 @@ def parse(text: str, at: int = 0, depth: int = 0) -> tuple[Any, int]:
         return _tagged(text, word[1:], skip_space(text, atom.end()), depth)
     if word in LITERALS:
         return LITERALS[word], atom.end()
-    if number := INTEGER.fullmatch(word):
-        return int(number[1]), atom.end()
+    if number := INTEGER.fullmatch(word) or HEXADECIMAL.fullmatch(word):
+        return int(number[1], 0), atom.end()
     if number := FLOAT.fullmatch(word):
         return (_decimal if word.endswith("M") else read_number)(number[1]), atom.end()
     return word.removeprefix(":"), atom.end()

@@ -12,6 +12,7 @@ from typing import Any
 from ...model.diagnostics import TraceError
 from ...model.source import Source, Span
 from ..conformance.logs.files import read_recording
+from ..conformance.logs.times import NUMERAL, Times
 from .formats import NEMESIS, TYPES, Entry, line_place, read_entries
 from .values import canonical
 
@@ -129,9 +130,33 @@ def _check_order(history: History, entries: list[Entry]) -> None:
             gaps.append(line)
     if gaps:
         history.warnings.append(f"`index` shows that entries are missing, first before line {gaps[0]}")
-    early = [line for (_, before), (line, time) in pairwise(_numbers(entries, "time")) if time < before]
+    early = [line for (_, before), (line, time) in pairwise(_times(history, entries)) if time < before]
     if early:
         history.warnings.append(f"`time` goes back in line {early[0]}: the order of the lines is used, not the times")
+
+
+def _times(history: History, entries: list[Entry]) -> list[tuple[int, float]]:
+    """Return (line, time) for the entries that have a time. Warn at the first that cannot be compared."""
+    found: list[tuple[int, float]] = []
+    times, forms = Times(), set[bool]()
+    for entry in entries:
+        value = entry.fields.get("time")
+        if isinstance(value, dict):
+            value = value.get("_value", value)  # EDN's #inst
+        if isinstance(value, str) and NUMERAL.fullmatch(value):
+            value = int(value) if value.isdecimal() else float(value)
+        if value is None or (isinstance(value, int | float) and value < 0):
+            continue
+        try:
+            time, problem = (value, None) if isinstance(value, int | float) else (times.read(value), times.problem)
+        except TraceError:
+            time, problem = 0, "cannot be read"
+        forms.add(isinstance(value, str))
+        if problem or len(forms) > 1:
+            history.warnings.append(f"`time` in line {entry.line} {problem or 'has another form than the first'}")
+            break
+        found.append((entry.line, time))
+    return found
 
 
 def _numbers(entries: list[Entry], name: str) -> list[tuple[int, float]]:

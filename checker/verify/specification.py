@@ -110,7 +110,7 @@ class Specification:
         """Describe what the events leave unchecked. Raise SpecError if they check nothing."""
         if not self._search_for.cache_info().currsize:
             raise CodeError(f"no handler calls `trace`, so nothing is compared with {self.name}")
-        return [text for text, is_gap in self._binder.finish() if is_gap]
+        return list(self._binder.finish().gaps)
 
     def refusal(self, events: Sequence[str]) -> str:
         """Explain why the specification refuses the events of a run."""

@@ -19,11 +19,13 @@ from ....model.source import Span
 from ....model.values import Value, show
 from ...interpreted.program import State
 from ...interpreted.runtime import EVALUATION_FAILURES
+from ..account import Account
 from ..conditions import selected
 from ..logs.json_places import Path
 from ..logs.placeholders import unmarked
 from ..mapping import NODE, OPEN, Alternative, Budget, MappingError, Member, Rule
 from ..trace import Event, Trace
+from .expectations import enter_nodes, enter_properties, enter_variables
 from .messages import Messages, check_messages
 from .nodes import EVENT_NODE, Nodes
 from .subject import Expression, Given, Steps, Subject
@@ -187,12 +189,13 @@ class Binder:
                 (self._idle if event.checks_nothing else self._blind).add(event.event)
         return bound
 
-    def finish(self) -> list[tuple[str, bool]]:
-        """Return the warnings about the whole run, each with True if it is a gap that `--strict` refuses.
+    def finish(self) -> Account:
+        """Return the account of the nodes, variables, arguments and properties of the whole run.
 
         Raises TraceError if the run checks nothing, or if no event's node matches its arguments.
         """
-        found = [(text, True) for text in (*self._nodes.check_guess(), *self._nodes.missing_fields())]
+        account = Account()
+        self._nodes.enter(account)
         if self._idle.count == self._count:
             raise TraceError(
                 "the trace checks nothing",
@@ -202,37 +205,41 @@ class Binder:
             )
         subject = self.subject
         unfollowed = (subject.unfollowed(action.name) for action in self._named)
-        return [*((text, False) for text in (*subject.warnings, *unfollowed) if text), *found, *self._gaps()]
+        account.remarks += filter(None, (*subject.warnings, *unfollowed))
+        enter_nodes(account, subject, self.trace)
+        enter_variables(account, subject, self.observed)
+        enter_properties(account, subject)
+        self._enter_events(account)
+        return account
 
-    def _gaps(self) -> Iterator[tuple[str, bool]]:
-        for name in self.subject.variables:
-            if name not in self.observed and name not in self.subject.mapping.unobserved:
-                yield f"no event observes `{name}`", True
-        problem = self.subject.problem
-        later = {one.name for one in (*problem.invariants, *problem.action_properties, *problem.temporal_properties)}
-        for name in dict.fromkeys(one.name for one in problem.initial_properties if one.name not in later):
-            yield f"the property `{name}` is checked only in the initial state; list it under `invariants`", True
+    def _enter_events(self, account: Account) -> None:
         idle, blind = self._idle, self._blind
         if idle.first is not None:
             words = "1 event checks" if idle.count == 1 else f"{idle.count} events check"
-            yield f"{words} nothing, the first in {self._line(idle.first)}", True
+            text = f"{words} nothing, the first in {self._line(idle.first)}"
+            account.expect("lines", "(checking nothing)", text, idle.count)
         if blind.first is not None:
             words = "1 event observes nothing, and checks"
             if blind.count > 1:
                 words = f"{blind.count} events observe nothing, and check"
-            yield f"{words} only that an action is possible, the first in {self._line(blind.first)}", False
+            account.remarks.append(f"{words} only that an action is possible, the first in {self._line(blind.first)}")
+        members = (one for rule in self.subject.mapping.events.values() for one in rule.members)
+        free = {(one.action, name) for one in members for name, origin in one.args.items() if origin == OPEN}
+        for key in ((action.name, param.name) for action in self._named for param in action.params):
+            if key not in self.open:
+                (account.exclude if key in free else account.use)("arguments", f"{key[1]} of {key[0]}")
         for (action, parameter), event in self.open.items():
             text = (
                 f"`{parameter}` of {action} is not given ({self._line(event)}): any value that fits will do;"
                 f' set `args = {{ {parameter} = "*" }}` in the mapping if that is intended'
             )
-            yield text, True
+            account.expect("arguments", f"{parameter} of {action}", text)
         for (action, name), event in self._state_names.items():
             text = (
                 f"`{name}` in `where` of {action} is no field of the event ({self._line(event)}), so it means the"
                 f' variable; set `from_spec = ["{name}"]` beside `where` if that is intended'
             )
-            yield text, True
+            account.expect("fields", f"{name} in `where` of {action}", text)
 
     def _line(self, event: Event) -> str:
         """Return `line N` for an event, or `file:N` if the trace spans several files."""

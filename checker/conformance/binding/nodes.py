@@ -16,6 +16,7 @@ from ....model.diagnostics import TraceError, did_you_mean
 from ....model.semantics import ir
 from ....model.semantics.ir import Level
 from ....model.values import Value, show
+from ..account import Account
 from ..mapping import OPEN, MappingError
 from ..trace import Event
 from .subject import Given, Subject
@@ -119,11 +120,14 @@ class Nodes:
             return " /\\ ".join(tests) + f" => {text} = {EVENT_NODE}"
         return None
 
-    def missing_fields(self) -> Iterator[str]:
-        """Yield a warning for each field in `node_is` that none of the arguments in question has."""
+    def enter(self, account: Account) -> None:
+        """Enter the comparisons of nodes with arguments. Raises TraceError if no event agrees with the guess."""
+        for reason in self._check_guess():
+            account.expect("fields", f"node_is {self.guessed}", reason)
         for text, is_found in self._has_field.items():
-            if not is_found:
-                yield f"no argument has the field `{text}` that `node_is` names, so the node was not checked"
+            reason = f"no argument has the field `{text}` that `node_is` names, so the node was not checked"
+            account.expect("fields", f"node_is {text}", reason)
+            account.use("fields", f"node_is {text}", int(is_found))
 
     def refuse(self, event: Event, alternatives: int) -> None:
         """Raise TraceError for an event whose `node` contradicts its arguments."""
@@ -136,7 +140,7 @@ class Nodes:
             got=event.node,
         )
 
-    def check_guess(self) -> Iterator[str]:
+    def _check_guess(self) -> Iterator[str]:
         """Compare each event's node with the action parameter that is guessed to name the node.
 
         Yield a warning if they differ for some events. Raise TraceError if they agree for none.

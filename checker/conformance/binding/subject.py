@@ -27,6 +27,7 @@ from ..mapping import OBSERVED, Mapping, MappingError
 from ..trace import Trace
 from .constants import Constants, constants_of, model_config, unused_replacements
 from .disjuncts import ARGUMENTS_REGISTER, CallGraph, Occurrence, equality, occurrences, unfollowed_call
+from .monitor import Monitor
 from .trace_program import TraceProgram
 from .values import INTEGER, NAME, Reading, renamed
 
@@ -133,6 +134,16 @@ class Retry:
         return [after for after, holds in results if holds] if results else None
 
 
+class MonitoredSteps(Steps):
+    """A successor function whose states carry the obligations of temporal properties."""
+
+    def __init__(self, steps: Steps, monitor: Monitor) -> None:
+        self._steps, self._monitor = steps, monitor
+
+    def __call__(self, state: State, values: tuple[Value, ...]) -> list[State]:
+        return [self._monitor.monitored(after, state) for after in self._steps(state, values)]
+
+
 def initial_states(program: Program, init: ir.Expr | None = None) -> list[State]:
     """Return the distinct states that satisfy `init` (default: Init). Raises SpecError if evaluation fails."""
     found: list[tuple[State, int]] = []
@@ -178,15 +189,15 @@ class Subject(OpenModel):
         self._expressions: dict[str, Expression] = {}
         self._nodes: dict[str, Value] = {}
         named = (*mapping.invariants, *mapping.properties)
-        temporal = dict.fromkeys(item.name for item in self.problem.temporal_properties)
+        monitor = Monitor(self.program, begins_anywhere=mapping.begins_anywhere)
+        self.monitor, self.unchecked_parts = monitor if monitor.names else None, monitor.unchecked
         problem = self.problem
         safety = [*problem.invariants, *problem.initial_properties, *problem.action_properties]
         self.checks = Checks(
-            tuple(dict.fromkeys(item.name for item in safety)),
+            tuple(dict.fromkeys([*(item.name for item in safety), *monitor.names])),
             tuple(one.name for one in (*config.invariants, *config.properties) if one.name not in named),
             config_name,
         )
-        self.warnings += [f"the temporal part of `{name}` cannot be checked on a finite trace" for name in temporal]
         self.warnings += self._misplaced_formulas()
 
     def _misplaced_formulas(self) -> Iterator[str]:
@@ -298,14 +309,14 @@ class Subject(OpenModel):
     @cached_property
     def _listed_strings(self) -> frozenset[str]:
         """Return the string literals that are elements of a set enumeration in the model."""
-        sets = (node for node in self._formula_nodes() if isinstance(node, ir.SetEnumeration))
+        sets = (node for node in self.formula_nodes() if isinstance(node, ir.SetEnumeration))
         literals = (one.value for node in sets for one in node.elements if isinstance(one, ir.Literal))
         return frozenset(value for value in literals if isinstance(value, str))
 
     @cached_property
     def computes_strings(self) -> bool:
         """Return True if the model builds strings, so that a state may hold one that no literal spells."""
-        calls = (node for node in self._formula_nodes() if isinstance(node, ir.Builtin))
+        calls = (node for node in self.formula_nodes() if isinstance(node, ir.Builtin))
         return any(
             call.operator.name == "ToString"
             or (call.operator.name in ("\\o", "\\circ", "SubSeq") and any(map(self._is_string, call.args)))
@@ -320,7 +331,7 @@ class Subject(OpenModel):
         node = target.body if isinstance(target, ir.Definition) else node
         return isinstance(node, ir.Literal) and isinstance(node.value, str)
 
-    def _formula_nodes(self) -> Iterator[ir.Node]:
+    def formula_nodes(self) -> Iterator[ir.Node]:
         """Yield the nodes of the model's formulas, and of the definitions that they use."""
         pending: list[ir.Node] = [expr for expr, _ in self.problem.formulas()]
         seen: set[ir.Definition] = set()
@@ -370,7 +381,8 @@ class Subject(OpenModel):
 
     def initial_states(self) -> list[State]:
         """Return the states in which the trace may begin. Raises SpecError if evaluation fails."""
-        return initial_states(self.program, self._beginning)
+        states = initial_states(self.program, self._beginning)
+        return states if self.monitor is None else list(map(self.monitor.monitored, states))
 
     def begin_with(self, known: dict[str, Value]) -> None:
         """Let the trace begin in any state that satisfies the invariants and has the variable values in `known`."""
@@ -436,6 +448,8 @@ class Subject(OpenModel):
         found = self._steps.get((action, given))
         if found is None:
             found = self._steps[action, given] = self.compiled(self.program, action, given)
+            if self.monitor is not None:
+                found = self._steps[action, given] = MonitoredSteps(found, self.monitor)
         return found
 
     def compiled(self, program: Program, action: ir.Definition | None, given: Given) -> Steps:

@@ -15,6 +15,7 @@ from typing import Any, NoReturn
 from ....model.diagnostics import TraceError
 from ....model.source import Source
 from ....model.values import from_itf
+from ..account import Account
 from ..trace import Event, Header, Trace
 from .files import Recording
 from .json_lines import LOG_DECODER, DuplicateKey
@@ -69,8 +70,19 @@ def parse_itf(recording: Recording) -> Trace:
         events.append(event)
         before = values
     header = Header(0, "", {name: rows[0][name] for name in parameters}, None, None)
-    warnings = tuple(recording.warnings)
-    return Trace(source, header, events, warnings=warnings, is_mapped=True, is_behaviour=True, loop=repeated)
+    account = Account()
+    account.use("files", source.name)
+    account.add_damage(recording.warnings)
+    return Trace(
+        source,
+        header,
+        events,
+        warnings=account.warnings,
+        account=account,
+        is_mapped=True,
+        is_behaviour=True,
+        loop=repeated,
+    )
 
 
 def closes_loop(loop: range, states: Sequence[Hashable]) -> bool:

@@ -84,6 +84,9 @@ def sorted_by_time(lines: Iterable[Line], disorder: int) -> Iterator[Line]:
     """Sort a log in which no event is more than `disorder` nanoseconds older than one before it."""
     held: list[tuple[int, int, Line]] = []
     for index, line in enumerate(lines):
+        if not disorder:
+            yield line
+            continue
         heapq.heappush(held, (line.time, index, line))
         while held and held[0][0] <= line.time - disorder:
             yield heapq.heappop(held)[2]
@@ -100,6 +103,8 @@ def after_by_time(lines: Iterable[Line], skew: int) -> Iterator[tuple[Line, tupl
     previous: dict[Hashable, tuple[int, int]] = {}
     settled = streak = 0
     for index, line in enumerate(lines):
+        if recent and line.time < recent[-1].time:
+            raise TraceError("this event cannot be ordered: it lacks its node, or the log has changed", line.place)
         while recent and recent[0].time < line.time - skew:
             last_settled[recent.popleft().chain] = settled
             settled += 1

@@ -37,6 +37,8 @@ class LogState:
 
     chains: dict[Hashable, int] = field(default_factory=dict)
     """Each node with events → its latest time. The log's path stands for events without a node."""
+    starts: dict[Hashable, int] = field(default_factory=dict)
+    """Each node → its first time."""
     latest: int | None = None
     disorder: int = 0
     """The most nanoseconds by which an event is older than one of another node before it."""
@@ -102,6 +104,9 @@ class LogReader:
         if log.time is not None:
             is_excluded = self.order != "time" and (log.order or log.clock)
             (account.exclude if is_excluded else account.use)("times", self._times.form, self._names.total())
+        ranges = ((start, one.chains[chain]) for one in self.logs.values() for chain, start in one.starts.items())
+        if self.order == "time" and self._times.are_apart(ranges):
+            account.expect("times", "(far apart)", "the times of the nodes lie far apart; log one unit, or the zone")
         self._enter_fields(account)
         return account
 
@@ -134,8 +139,11 @@ class LogReader:
         log = self.log
         if any(sum(isinstance(one, str) for one in state.chains) > 1 for state in self.logs.values()):
             return False
-        if log.is_folder or log.run is not None:
-            return log.is_folder and log.order != "file" and bool(log.node or log.time)
+        if log.run == "file" or (log.is_folder and log.order == "file"):
+            return False
+        is_only_rotated = len(self.logs) == 1 and not (self.is_alone or log.time or log.order)
+        if log.is_folder and not is_only_rotated:
+            return bool(log.node or log.time)
         return any(state.chains.keys() & {_stem(path), path.parent.name} for path, state in self.logs.items())
 
     def lines(self, recording: Recording, path: Path) -> list[Line]:
@@ -299,6 +307,7 @@ class LogReader:
         except TraceError as error:
             raise TraceError(f"the field `{name}` does not hold a time", line.place, expected=error.expected) from None
         time = max(logged, state.chains.get(line.chain, logged))
+        state.starts.setdefault(line.chain, time)
         if state.latest is None or time > state.latest:
             state.latest = time
         state.disorder = max(state.disorder, state.latest - time)

@@ -26,6 +26,7 @@ from .itf import is_itf, parse_itf
 from .merging import Line, after_by_time, ordered, sorted_by_time
 from .reader import LogReader
 from .rotation import origin_of, rotations, uncompressed
+from .table import FILE, FOLDER
 from .times import SECOND
 
 BATCH_EVENTS = 2_000
@@ -98,7 +99,7 @@ def _ordered_by_nodes(trace: Trace) -> Trace:
 
 
 class _Run:
-    """The logs of one run. They are read twice if constants are collected, or if they are merged by time."""
+    """The logs of one run. They are read twice if constants are collected, or nodes share a log in time order."""
 
     def __init__(self, path: Path, files: list[Path], mapping: Mapping, spec: str, actions: Iterable[str]) -> None:
         self.path, self.mapping = path, mapping
@@ -161,14 +162,15 @@ class _Run:
         return "nodes" if log.time is None else "time"
 
     def _survey(self, scout: LogReader) -> None:
-        """Let `scout` read the whole run, and collect the constants."""
+        """Collect the constants, and let `scout` measure how far the nodes in each log are out of order."""
         if not os.path.isfile(self.logs[0][0]):
             self._piped = list(recordings(self.logs[0][0]))
         found: dict[str, dict[str, Any]] = {name: {} for names in self.log.collect.values() for name in names}
         node = self.log.node or NODE
         sources = [(node if name == NODE else name, values) for name, values in found.items()]
         paths = [(name, name.split("."), values) for name, values in sources]
-        for line in chain.from_iterable(self._lines(scout, parts) for parts in self.logs):
+        limits = (None if found or not self._has_one_node(parts) else 1 for parts in self.logs)
+        for line in chain.from_iterable(map(islice, (self._lines(scout, parts) for parts in self.logs), limits)):
             for name, keys, values in paths:
                 if (value := line.fields.get(name)) is not None:
                     values[repr(value)] = value
@@ -184,6 +186,23 @@ class _Run:
             if constant not in self.mapping.constants and not any(map(found.get, names)):
                 reason = f"no event has a value for `{constant}`; give it a set under [constants] if none need have"
                 self.account.expect("fields", f"{names[0]} for {constant}", reason)
+
+    def _has_one_node(self, parts: list[Path]) -> bool:
+        """Return True if the text shows, without parsing, that all events of a log are of one node."""
+        log = self.log
+        if log.node is None or log.node in (FILE, FOLDER):
+            return True
+        if log.format != "json" or log.wrapper or log.patterns or log.node in log.defaults:
+            return False
+        value = re.compile(rf'"{re.escape(log.node)}"\s*:\s*("[^"\\]*"|\d+(?=[,}}]))?')
+        found: set[str] = set()
+        for recording in self._piped or chain.from_iterable(map(recordings, parts)):
+            objects = [text for text in recording.source.lines if "{" in text]
+            values = value.findall(recording.source.text)
+            found.update(values)
+            if len(found) > 1 or "" in found or len(values) != len(objects):
+                return False
+        return True
 
     def _enter_files(self, others: list[Path]) -> None:
         account, advice = self.account, "list it in `ignore_files` under [log] if it is no part of the run"

@@ -5,7 +5,9 @@ from __future__ import annotations
 import json
 import math
 import re
+from collections.abc import Iterable
 from datetime import UTC, datetime, time, timedelta
+from itertools import accumulate
 from typing import Any
 
 from ....model.diagnostics import TraceError
@@ -14,6 +16,8 @@ SECOND = 1_000_000_000
 DAY = 86_400 * SECOND
 YEAR = 366 * DAY
 UNITS = {"s": SECOND, "ms": 1_000_000, "us": 1_000, "ns": 1}
+UNIT_RATIO = 100
+ZONE_STEP = 15 * 60 * SECOND
 EPOCH = datetime(1970, 1, 1, tzinfo=UTC)
 MICROSECOND = timedelta(microseconds=1)
 NUMERAL = re.compile(r"-?[0-9]{1,30}(\.[0-9]+)?([eE][+-]?[0-9]+)?")
@@ -54,6 +58,16 @@ class Times:
         elif not is_near:
             self.problem = f"is more than {'a year' if self._span == YEAR else '12 hours'} from the first"
         return moment
+
+    def are_apart(self, ranges: Iterable[tuple[int, int]]) -> bool:
+        """Test whether the nodes' first and last times form two groups, as in different units or unstated zones."""
+        spans = sorted(ranges)
+        for end, (start, _) in zip(accumulate((end for _, end in spans), max), spans[1:], strict=False):
+            if self.form in UNITS and 0 < end * UNIT_RATIO < start:
+                return True
+            if self.form.endswith("without a zone") and start - end > max(ZONE_STEP, end - spans[0][0]):
+                return True
+        return False
 
     def _parsed(self, value: Any) -> tuple[str, int]:
         stated = self.stated

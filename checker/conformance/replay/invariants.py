@@ -286,7 +286,7 @@ class Invariants:
         self._steps = [(item, program.compile_test(item.expr, action=True)) for item in problem.action_properties]
 
     def __bool__(self) -> bool:
-        return bool(self.all or self._initial or self._steps)
+        return bool(self.all or self._initial or self._steps or self.subject.monitor)
 
     def false_in(self, state: State, before: State | None) -> tuple[str, str] | None:
         """Return the kind and name of the first check that fails for the step from `before` to `state`, or None.
@@ -304,6 +304,8 @@ class Invariants:
                 holds = self._checked(item.expr, failure, states)
             if not holds:
                 return "property", item.name
+        if self.subject.monitor is not None and (name := self.subject.monitor.false_in(state)):
+            return "property", name
         return None
 
     def holds(self, invariant: Invariant, state: State) -> bool:

@@ -311,6 +311,7 @@ def result_object(result: Result) -> dict[str, Any]:
         "events": len(result.trace.events) + result.earlier,
         "ignored": result.trace.ignored,
         "ignored_names": result.trace.ignored_names,
+        "account": result.account.data(),
         "absent_events": list(result.absent),
         "checked": list(result.checks.checked),
         "not_checked": list(result.checks.unchecked),

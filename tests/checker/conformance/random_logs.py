@@ -20,6 +20,16 @@ MAX_VISITED = 120
 Line = dict[str, Any]
 """The fields of an event. `node` and `key` hold positions in `Spec.nodes` until the line is written."""
 
+NOISE = ("Traceback (most recent call last):", "listening on port 80")
+TIME_FORMS: dict[str, Callable[[int], int | str]] = {
+    "seconds": lambda time: 1_777_636_800 + time,
+    "milliseconds": lambda time: (1_777_636_800 + time) * 1000,
+    "boot": lambda time: (95 + time) * 10**9,
+    "iso": lambda time: f"2026-05-01T12:00:{time:02}Z",
+    "go": lambda time: f"2026-05-01 14:00:{time:02} +0200 CEST",
+    "local": lambda time: f"2026/05/01 14:00:{time:02}",
+    "day": lambda time: f"12:00:{time:02}",
+}
 SOURCES: dict[str, Callable[[int, int], bool]] = {
     'args = { v = "val" }': lambda v, val: v == val,
     'args = { v = "*" }': lambda v, val: True,
@@ -62,14 +72,29 @@ class Setup:
     format: str
     order: str
     is_folder: bool
+    stays: bool
+    """True if the temporal property `Stays` is checked."""
+    time_form: str
+    has_subfolders: bool
+    omits_zeros: bool
+    lists_noise: bool
+    """True if the mapping has `ignore`."""
+    allows_idle: bool
+
+    @property
+    def has_log_per_node(self) -> bool:
+        return self.is_folder and self.order != "file"
 
     # --- the reference ------------------------------------------------------------------------------------------------
 
     def is_valid(self, state: State) -> bool:
+        if state.was_two and state.x == 0:
+            return False
         return all(INVARIANTS[number][1](state) for number in self.invariants)
 
     def steps(self, action: str, state: State, nodes: tuple[int, ...], values: list[int], checked: bool) -> set[State]:
         found = {after for i in nodes for v in values for after in self.spec.successors(action, state, i, v)}
+        found = {one._replace(was_two=self.stays and (state.was_two or state.x == 2)) for one in found}
         properties = [PROPERTIES[number][1] for number in self.properties]
         return {
             after
@@ -135,10 +160,15 @@ class Setup:
         lines = [
             'node_is = "i"\nunobserved = ["x", "f", "log", "net"]',
             f"invariants = {json.dumps([f'Inv{number}' for number in self.invariants])}",
-            f"properties = {json.dumps([f'Prop{number}' for number in self.properties])}",
+            f"properties = {json.dumps([f'Prop{number}' for number in self.properties] + ['Stays'] * self.stays)}",
             f'[log]\nformat = "{self.format}"\norder = "{self.order}"\nnode = "node"\nskew = {SKEW}',
             {"time": 'time = "ts"', "clocks": 'clock = "vc"'}.get(self.order, ""),
             'run = "folder"' if self.is_folder else "",
+            f'files = "{"*/" * self.has_subfolders}*.log"',
+            'time_format = "ns"' if self.order == "time" and self.time_form == "boot" else "",
+            f"ignore = {json.dumps(NOISE)}" if self.lists_noise else "",
+            'idle_nodes = ["*"]' if self.allows_idle else "",
+            "defaults = { val = 0, now = 0 }" if self.omits_zeros else "",
             "[silent]",
             *(f"{name} = {{ gap = {gap}, total = {total} }}" for name, (gap, total) in self.silent.items()),
         ]
@@ -153,6 +183,9 @@ class Setup:
         nodes = self.spec.nodes
         clock = {str(node): tick for node, tick in zip(nodes, line["vc"], strict=True)}
         fields = line | {"node": nodes[line["node"]], "key": nodes[line["key"]], "vc": clock}
+        fields["ts"] = TIME_FORMS[self.time_form](line["ts"])
+        if self.omits_zeros:
+            fields = {name: value for name, value in fields.items() if value or name not in ("val", "now")}
         if self.format != "trace":
             return fields
         args = {name: value for name, value in fields.items() if name not in ("event", "node", "ts", "vc")}
@@ -169,7 +202,8 @@ class Setup:
         if self.format == "trace":
             found["run.log"] = [{"kind": "header", "format": 1, "spec": "Random", "constants": {}}]
         for seq, line in enumerate(lines, 1):
-            name = f"node{line['node']}.log" if self.is_folder and self.order != "file" else "run.log"
+            name = f"node{line['node']}.log" if self.has_log_per_node else "run.log"
+            name = name.replace(".", "/app.") if self.has_subfolders else name
             found.setdefault(name, []).append(self.written(line, seq))
         return found
 
@@ -188,8 +222,9 @@ def random_setup(random: Random, spec: Spec) -> Setup:
         return [Member(random.choice(ACTIONS), one, count > 1 and random.random() < 0.4) for one in sources]
 
     format_ = random.choice(["json", "logfmt", "trace"])
-    orders = ["file", "file", "nodes", *([] if format_ == "trace" else ["file", "time", "clocks"])]
+    orders = ["file", "file", "nodes", *([] if format_ == "trace" else ["time", "time", "clocks"])]
     budgets = [(1, 1), (1, 1), (1, 2), (2, 2)]
+    is_folder = format_ != "trace" and random.random() < 0.6
     return Setup(
         spec,
         {event: [members() for _ in range(random.choice([1, 1, 2]))] for event in EVENTS},
@@ -199,7 +234,13 @@ def random_setup(random: Random, spec: Spec) -> Setup:
         random.sample(range(len(PROPERTIES)), random.choice([0, 0, 1])),
         format_,
         random.choice(orders),
-        format_ != "trace" and random.random() < 0.5,
+        is_folder,
+        stays=random.random() < 0.3,
+        time_form=random.choice(list(TIME_FORMS)),
+        has_subfolders=is_folder and random.random() < 0.4,
+        omits_zeros=format_ == "json" and random.random() < 0.3,
+        lists_noise=random.random() < 0.5,
+        allows_idle=random.random() < 0.3,
     )
 
 
@@ -219,7 +260,7 @@ def _walk(random: Random, setup: Setup) -> Iterator[Line]:
 
 
 def _choice(random: Random, states: set[State]) -> State | None:
-    return random.choice(sorted(states, key=lambda one: (*one[:3], sorted(one.net)))) if states else None
+    return random.choice(sorted(states, key=lambda one: (*one[:3], sorted(one.net), one.was_two))) if states else None
 
 
 def random_run(random: Random, setup: Setup, length: int) -> list[Line]:
@@ -252,9 +293,10 @@ def random_run(random: Random, setup: Setup, length: int) -> list[Line]:
 
 def decided_run(random: Random, setup: Setup) -> tuple[list[Line], bool] | None:
     """Return a random run that is small enough for the reference, and its verdict. Return None if none is found."""
-    for length in range(random.randint(3, 7), 0, -1):
+    for length in sorted([*range(1, random.randint(4, 8))] * 2, reverse=True):
         lines = random_run(random, setup, length)
         verdict = setup.conforms(lines)
-        if verdict is not None:
+        has_all = setup.allows_idle or not setup.has_log_per_node or len(setup.files(lines)) == 2
+        if verdict is not None and has_all:
             return lines, verdict
     return None

@@ -22,6 +22,8 @@ class State(NamedTuple):
     f: tuple[int, ...]
     log: tuple[tuple[int, ...], ...]
     net: frozenset[tuple[int, int]]
+    was_two: bool = False
+    """True if x was 2 in an earlier state. It is recorded only if the property `Stays` is checked."""
 
 
 def put(values: tuple[Any, ...], at: int, value: Any) -> tuple[Any, ...]:
@@ -137,4 +139,5 @@ def random_spec(random: Random) -> Spec:
     lines += ["Next == \\E i \\in Node, v \\in 0..2 : " + " \\/ ".join(f"{name}(i, v)" for name in ACTIONS), HELPERS]
     lines += [f"Inv{number} == {text}" for number, (text, _) in enumerate(INVARIANTS[:count])]
     lines += [f"Prop{number} == {text}" for number, (text, _) in enumerate(PROPERTIES)]
+    lines.append("Stays == [](x = 2 => [](x # 0))")
     return Spec("\n".join([*lines, "====\n"]), nodes, initial, actions, count)

@@ -93,7 +93,7 @@ def test_a_file_and_a_followed_stream_get_the_right_verdict(enter, folder, argum
 @pytest.mark.parametrize(
     ("log", "line", "plain", "strict"),
     [
-        ("", '{"event": "tick"}', 0, 0),
+        ("", '{"event": "tick"}', 0, 2),
         ("", '{"event": "lock.wrote"}', 0, 2),
         ("", '{"event": "next"}', 0, 2),
         ("", '{"client": "c2", "ev', 0, 2),

@@ -93,7 +93,7 @@ def test_common_observations_apply_to_an_event_that_the_mapping_does_not_list():
 )
 def test_an_unread_rotated_file_is_a_gap(tmp_path, name, run):
     (tmp_path / name).touch()
-    (gap,) = check(tmp_path, [VOTED], log=f'run = "{run}"\nfiles = "*.log"').gaps
+    (gap,) = check(tmp_path, [VOTED], log=f'run = "{run}"\nfiles = "*.log"\nidle_nodes = ["r2"]').gaps
     assert gap.startswith(f"{name} is an older part")
 
 

@@ -6,7 +6,7 @@ from pathlib import Path
 
 import pytest
 
-from ...tools.campaigns.validation import run_block
+from ...tools.campaigns.validation import RUNS, run_block
 
 
 @pytest.mark.sampled(3)
@@ -16,4 +16,4 @@ def test_every_mode_gives_the_verdict_of_the_reference(seed: int, tmp_path: Path
     differences: list[str] = []
     counts = run_block(seed, tmp_path, differences.append)
     assert differences == []
-    assert 0 < counts["broken"] < counts["cases"] == counts["plugin"]
+    assert 0 < counts["broken"] < counts["cases"] == counts["file"] and counts["plugin"] == RUNS

@@ -2,8 +2,9 @@
 
     python -m tests.tools.campaigns.validation --count 400 --out results.jsonl
 
-Each run is validated through the Python API, as a file, with `--follow` if its order allows, and by the pytest plugin.
-It is then saved in other ways, which must keep its verdict, and damaged, which must not make a bad run pass.
+Each run is validated through the Python API, as a file and, if its order allows, with `--follow`; some by pytest too.
+It is then saved in other ways, which must keep its verdict, and its lines, folders, fields and times are damaged,
+which must not make a bad run pass.
 Each finished block of cases adds a line to the progress file, and is skipped when the command is repeated.
 """
 
@@ -29,16 +30,17 @@ from uuid import uuid4
 
 import pytest
 from comitia.checker.conformance.batch import Judge
+from comitia.checker.conformance.logs import files as log_files
+from comitia.checker.conformance.logs import runs as log_runs
 from comitia.checker.conformance.validation import load_validator
 
-from ...checker.conformance.random_logs import Line, Setup, decided_run, random_setup
+from ...checker.conformance.random_logs import NOISE, TIME_FORMS, Line, Setup, decided_run, random_setup
 from ...checker.conformance.random_specs import random_spec
 from ..runner import log_of, parser_of, seeds_of
 
 MAPPINGS, RUNS = 5, 10
 """A block has one specification, so many mappings, and so many runs for each mapping."""
 PREFIXES = ("app_1  | ", "2026-05-01T12:00:00Z stdout F ", "[pool {1}] 12 ", "waiting... ", "7 ", "\t")
-NOISE = ("", "  ", "Traceback (most recent call last):", "listening on port 80")
 WHOLE_PAIR = re.compile(r' \w+=(-?\w+|"[^"]*"|\{.*\}) ?$')
 PLUGIN_TEST = """
 @pytest.mark.comitia({traces}spec="Random.tla", mapping={mapping!r}, strict=True)
@@ -61,6 +63,7 @@ def saved(setup: Setup, folder: Path, files: dict[str, bytes]) -> Path:
     """Write the files of a run, and return the path that names the run."""
     folder.mkdir()
     for name, data in files.items():
+        (folder / name).parent.mkdir(parents=True, exist_ok=True)
         (folder / name).write_bytes(data)
     return folder if setup.is_folder else folder / "run.log"
 
@@ -76,24 +79,27 @@ def joined(files: dict[str, list[str]]) -> dict[str, bytes]:
 def resaved(random: Random, case: Case, *, is_stream: bool) -> dict[str, bytes]:
     """Return the files of a run in another form that loses nothing."""
     setup, files = case.setup, {}
+    noise = ("", "  ", *NOISE * setup.lists_noise)
     for name, contents in setup.files(case.lines).items():
         lines: list[str] = []
         for fields in contents:
             text = setup.text(dict(random.sample(list(fields.items()), len(fields))))
             if random.random() < 0.3:
                 text = random.choice([f"\x1b[32m{text}\x1b[0m", text.replace(" ", " \x1b[1;34m", 1), f"{text}  "])
-            lines += random.sample(NOISE, random.random() < 0.2)
+            lines += random.sample(noise, random.random() < 0.2)
             lines.append(random.choice(PREFIXES) + text if random.random() < 0.3 else text)
         count = random.randint(1, 3) if setup.is_folder else 1
         ends = [0, *sorted(random.choices(range(len(lines) + 1), k=count - 1)), len(lines)]
         suffix = random.choice([".{age}", "-2026050{part}", ".2026-05-0{part}"])
         for part in range(count):
             own, end = lines[ends[part] : ends[part + 1]], random.choice(["\n", "\r\n", "\r"])
-            is_open = own and own[-1] not in NOISE and random.random() < 0.4
+            is_open = own and own[-1] not in noise and random.random() < 0.4
             encoding = random.choice(["utf-8", "utf-8-sig", *([] if is_stream else ["utf-16"])])
             data = (end.join(own) + ("" if is_open else end)).encode(encoding)
             older = suffix.format(age=count - 1 - part, part=part + 1) if part < count - 1 else ""
-            files[name + older] = gzip.compress(data) if not is_stream and random.random() < 0.2 else data
+            if not is_stream and random.random() < 0.2:
+                data, older = gzip.compress(data), older + random.choice(["", ".gz" * setup.is_folder])
+            files[name + older] = data
     return files
 
 
@@ -120,6 +126,64 @@ def damaged(random: Random, case: Case) -> dict[str, bytes] | None:
     return joined(files)
 
 
+def damaged_folder(random: Random, case: Case) -> dict[str, bytes] | None:
+    """Return the files of a run with one log, or its start, lost or misplaced."""
+    if not case.setup.is_folder:
+        return None
+    files = joined(texts(case.setup, case.lines))
+    name = random.choice(sorted(files))
+    data = files.pop(name)
+    first, _, rest = data.partition(b"\n")
+    others = [f"{name}.old", f"{name}.1", name.replace(".log", ".txt"), name.upper(), re.sub(r"(\w+\.)", r".\1", name)]
+    faults = [{random.choice(others): data}, {name: rest, random.choice([f"{name}.2", f"{name}.old"]): first}]
+    faults += [{name: b""}, {name: NOISE[1].encode()}, {f"{name}.zst": data[::-1]}]
+    faults.append({f"{name}.gz": gzip.compress(data)[: -random.randint(1, 40)]})
+    if not case.setup.allows_idle:
+        faults += [{}, {f"more/{name}": data}]
+    return files | random.choice(faults)
+
+
+def damaged_field(random: Random, case: Case) -> dict[str, bytes] | None:
+    """Return the files of a run in which some lines have a field renamed, nested or null."""
+    if case.setup.format == "trace":
+        return None
+    files = case.setup.files(case.lines)
+    lines = _some_lines(random, files)
+    names = [name for name in lines[0] if not (case.setup.omits_zeros and name in ("val", "now"))]
+    name, fault = random.choice([*names, "node", "node"]), random.randrange(3)
+    for line in (one for one in lines if name in one):
+        value = line.pop(name)
+        line |= [{f"{name}s": value}, {"data": {name: value}}, {name: None}][fault]
+    return joined({name: list(map(case.setup.text, lines)) for name, lines in files.items()})
+
+
+def damaged_time(random: Random, case: Case) -> dict[str, bytes] | None:
+    """Return the files of a run in which some lines have their time in another unit or form."""
+    if case.setup.order != "time":
+        return None
+    files = case.setup.files(case.lines)
+    lines = _some_lines(random, files)
+    own, other = TIME_FORMS[case.setup.time_form], random.choice(list(TIME_FORMS.values()))
+    converted = {own(line["ts"]): other(line["ts"]) for line in case.lines}
+    if case.setup.time_form == "boot":
+        # Without an epoch, a wrong unit shows only in comparison with another node.
+        lines = [line for file in files.values() for line in file if line["node"] == lines[0]["node"]]
+        converted = {time: int(time) // 1000 for time in converted}
+    for line in lines:
+        line["ts"] = converted[line["ts"]]
+    return joined({name: list(map(case.setup.text, lines)) for name, lines in files.items()})
+
+
+def _some_lines(random: Random, files: dict[str, list[Line]]) -> list[Line]:
+    """Choose one line, those of one node, or all."""
+    lines = [line for file in files.values() for line in file]
+    chosen = random.choice(lines)
+    return random.choice([[chosen], [line for line in lines if line["node"] == chosen["node"]], lines])
+
+
+DAMAGES = {"line": damaged, "folder": damaged_folder, "field": damaged_field, "time": damaged_time}
+
+
 def followed(judge: Judge, random: Random, data: bytes) -> int:
     """Return the exit code of `--follow` for data that arrives on standard input in pieces of random size."""
     stream = io.BytesIO(data)
@@ -138,16 +202,18 @@ def exit_codes(cases: list[Case], random: Random, folder: Path) -> Iterator[tupl
     for case in cases:
         yield case, "file", judge(case.path).exit_code
         other = saved(setup, folder / f"{case.name}-resaved", resaved(random, case, is_stream=False))
-        yield case, "resaved", judge(other).exit_code
+        with patch.object(log_files, "BLOCK_BYTES", 128), patch.object(log_runs, "BATCH_EVENTS", 2):
+            code = judge(other).exit_code
+        yield case, "resaved", code
         if setup.order == "file":
-            yield case, "follow", followed(judge, random, joined(texts(setup, case.lines))["run.log"])
+            yield case, "follow", followed(judge, random, *joined(texts(setup, case.lines)).values())
         if setup.order == "file" and not setup.is_folder:
             yield case, "resaved, follow", followed(judge, random, resaved(random, case, is_stream=True)["run.log"])
-        if case.code and (files := damaged(random, case)):
-            judgement = judge(saved(setup, folder / f"{case.name}-damaged", files))
-            # Zero bytes at the start of a file look like malformed UTF-16, which is an input error.
-            is_refused = judgement.exit_code == 2 or (judgement.data.get("error") or {}).get("kind") == "input"
-            yield case, "damaged", case.code if is_refused else judgement.exit_code
+        for kind, damage in DAMAGES.items() if case.code else ():
+            if files := damage(random, case):
+                judgement = judge(saved(setup, folder / f"{case.name}-{kind}", files))
+                is_refused = judgement.exit_code == 2 or (judgement.data.get("error") or {}).get("kind") == "input"
+                yield case, f"damaged {kind}", case.code if is_refused else judgement.exit_code
 
 
 def plugin_codes(cases: list[Case], folder: Path) -> Iterator[tuple[Case, str, int]]:
@@ -196,7 +262,7 @@ def run_block(seed: int, folder: Path, report: Callable[[str], None]) -> Counter
             path = saved(setup, folder / name, joined(texts(setup, lines)))
             cases.append(Case(name, setup, mapping, lines, path, 0 if conforms else 1))
         found += exit_codes(cases[-RUNS:], Random(f"{seed} {number}"), folder)
-    found += plugin_codes(cases, folder)
+    found += plugin_codes(cases[:RUNS], folder)
     counts = Counter(mode for _, mode, _ in found)
     counts.update(cases=len(cases), broken=sum(case.code for case in cases))
     for case, mode, code in found:

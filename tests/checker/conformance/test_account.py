@@ -1,0 +1,230 @@
+"""Tests the account that `--strict` requires, and the forms in which systems write their logs."""
+
+from __future__ import annotations
+
+import bz2
+import gzip
+import json
+import lzma
+from collections.abc import Callable
+from pathlib import Path
+from random import Random
+from typing import Any
+
+import pytest
+from click.testing import CliRunner
+from comitia.checker.commands.validate import validate
+from comitia.checker.conformance.batch import Judge, Judgement, traces_of
+from comitia.checker.conformance.logs import files, runs
+from comitia.checker.conformance.logs.merging import Line, after_by_time
+from comitia.checker.histories import edn
+from comitia.checker.histories.history import read_history
+from comitia.model.source import Source
+
+from .harness import mapping_of
+
+pytest_plugins = ["pytester"]
+
+SPEC = r"""---- MODULE Door ----
+CONSTANT Client
+VARIABLE owner
+Init == owner = "none"
+Take(c) == owner = "none" /\ owner' = c
+Give(c) == owner = c /\ owner' = "none"
+Step(d) == Take(d) \/ Give(d)
+Next == \E c \in Client : Step(c)
+TypeOK == owner \in Client \cup {"none"}
+P == %s
+====
+"""
+FOLDER = 'node = "node"\nrun = "folder"\ntime = "ts"\n'
+LOGS = FOLDER + 'files = "*.log"\n'
+PACK = {".gz": gzip.compress, ".bz2": bz2.compress, ".xz": lzma.compress}
+Check = Callable[..., Judgement]
+
+
+def take(node: str, ts: Any = 0, **more: Any) -> str:
+    return json.dumps({"ts": ts, "event": "take", "node": node, "owner": node, **more}) + "\n"
+
+
+def give(node: str, ts: Any = 0) -> str:
+    return take(node, ts, event="give", owner="none")
+
+
+A, B, LATE = take("a", 1) + give("a", 4), take("b", 2) + give("b", 3), take("b", 5) + give("b", 6)
+
+
+@pytest.fixture
+def check(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Check:
+    """Return a function that writes logs, validates them strictly, and returns the mildest judgement."""
+    monkeypatch.chdir(tmp_path)
+
+    def check(logs: dict[str, str], log: str = 'node = "node"', top: str = "", formula: str = "TRUE") -> Judgement:
+        Path("Door.tla").write_text(SPEC % formula)
+        Path("Door.cfg").write_text('CONSTANT Client = {"a", "b"}')
+        events = '[log.observe]\nowner = "owner"\n[events]\ntake = "Take"\ngive = "Give"'
+        Path("Door.trace.toml").write_text(f'node_is = "c"\n{top}\n[log]\n{log}\n{events}')
+        for name, text in logs.items():
+            path = Path("run", name)
+            path.parent.mkdir(parents=True, exist_ok=True)
+            path.write_bytes(PACK.get(path.suffix, bytes)(text.encode()))
+        judge = Judge("Door.tla", is_strict=True, hint_seconds=0)
+        return min(map(judge, traces_of(["run"], judge.log())), key=lambda one: one.exit_code)
+
+    return check
+
+
+@pytest.mark.parametrize(
+    ("first", "second", "log"),
+    [
+        ("a/app.log", "b/app.log", FOLDER + 'files = "*/app.log"'),
+        ("7/a/app.log", "7/b/app.log.xz", 'node = "$folder"\ntime = "ts"'),
+        ("a.log", "x/y/b.log", FOLDER + 'files = "**/*.log"'),
+        ("a.log.bz2", "b.log.gz", LOGS),
+        ("a.log", "a.log.1.gz", LOGS + 'order = "time"'),
+        ("a.log.gz", "a-2026-05-01T12-00-00.000.log.gz", LOGS + 'order = "time"'),
+    ],
+)
+def test_the_files_of_a_run_are_merged(check: Check, first: str, second: str, log: str) -> None:
+    assert [check({first: A, second: text}, log).exit_code for text in (LATE, B)] == [0, 1]
+
+
+@pytest.mark.parametrize(
+    ("logs", "log", "reason", "exclusion"),
+    [
+        ({"a/app.log": A, "b/app.log": B}, FOLDER, "no log has an event of `b`", 'idle_nodes = ["b"]'),
+        ({"a.log": A, "b.log": B}, 'node = "node"', 'run = "folder"', 'run = "file"'),
+        ({"a.log": A}, FOLDER + 'collect.Client = "$node"', "only one node", 'idle_nodes = ["*"]'),
+        ({"x.log": A + LATE, "y.log": ""}, LOGS, "y.log has no event", 'ignore_files = ["y.*"]'),
+        ({"x.log": A + LATE, "y.log.zst": "?"}, LOGS, "y.log.zst may be a log", 'ignore_files = ["*.zst"]'),
+        ({"x.log": A + LATE, "old/y": B, "disk": "\0\1"}, LOGS, "old/y may be a log", 'ignore_files = ["old/**"]'),
+        ({"x.log": A + "hello\n"}, 'node = "node"', "a line is no event", 'ignore = ["hello"]'),
+        ({"x.log": A + B}, 'node = "node"\ntime = "ts"', "the time goes back", 'order = "file"'),
+        ({"x.log": take("a", c="a")}, "", "`node_is` has no effect", 'node = "node"'),
+        ({"x.log": take("a", c="a")}, 'node = "who"', "no event has the field `who`", 'defaults.who = "a"'),
+        ({"x.log": A + take("b", c="b").replace("node", "n")}, 'node = "node"', "x.log:3", 'defaults.node = "b"'),
+        ({"x.log": A}, 'node = "node"\nmessage = "id"', "no event has the field `id`", "defaults.id = 0"),
+        ({"a.log": take("a", 99e9) + give("a", 99e9), "b.log": take("b", 101e9)}, LOGS, "of ms", 'time_format = "ns"'),
+    ],
+)
+def test_an_item_is_refused_until_the_mapping_settles_it(check: Check, logs, log, reason, exclusion) -> None:
+    refused = check(logs, log)
+    assert refused.verdict == "checks too little" and reason in refused.text
+    assert check(logs, f"{log}\n{exclusion}").exit_code == 0
+
+
+@pytest.mark.parametrize(
+    ("early", "late"),
+    [
+        (1777636800, 1777636801000),
+        (7, 7000),
+        ("2026-05-01T12:00:00Z", "2026-05-01 12:00:01"),
+        ("2026-05-01 12:00:00", "2026-05-01 13:00:00"),
+        ("00:00:01", "23:59:59"),
+    ],
+)
+def test_times_that_cannot_be_compared_are_refused(check: Check, early: Any, late: Any) -> None:
+    judgement = check({"a.log": take("a", early) + give("a", early), "b.log": take("b", late)}, LOGS)
+    assert judgement.exit_code == 2 and any(one["unaccounted"] for one in judgement.data["account"]["times"])
+
+
+@pytest.mark.parametrize(
+    ("form", "log"), [("2026-05-01 12:00:00.00000000{} +0000 UTC", ""), ("May 1 12:0{}", 'time_format = "%b %d %H:%M"')]
+)
+def test_times_in_text_order_events(check: Check, form: str, log: str) -> None:
+    first = take("a", form.format(1)) + give("a", form.format(3))
+    logs = [{"a.log": first, "b.log": take("b", form.format(time))} for time in (4, 2)]
+    assert [check(one, f"{LOGS}skew = 0\n{log}").exit_code for one in logs] == [0, 1]
+
+
+def test_the_report_shows_the_account(check: Check) -> None:
+    account = check({"a.log": A + "hi\n", "b.log": LATE, "disk": ""}, LOGS).data["account"]
+    assert [(one["used"], one["excluded"]) for one in account["files"]] == [(1, 0), (1, 0), (0, 1)]
+    strict, plain = (CliRunner().invoke(validate, ["run", "--spec", "Door.tla", *more]) for more in (["--strict"], []))
+    assert "files 2 1 0 lines 4 0 1 nodes 2 0 0" in " ".join(strict.stdout.split())
+    assert (strict.exit_code, plain.exit_code, "warning" in plain.output) == (2, 0, False)
+
+
+def test_docker_splits_and_interleaves_lines(check: Check) -> None:
+    pieces = [(take("a")[:20], "stdout"), ("oops\n", "stderr"), (take("a")[20:], "stdout"), (take("b"), "stdout")]
+    lines = [json.dumps({"log": text, "stream": to, "time": "2026-05-01T12:00:00Z"}) + "\n" for text, to in pieces]
+    log = 'node = "node"\nwrapper = "docker"\ntime = "docker.time"\nignore = ["oops"]'
+    assert "x.log:4:1: does not conform" in check({"x.log": "".join(lines)}, log).text
+    assert 'wrapper = "docker"' in check({}).text
+    ends = ("", lines[0], lines[3][:30], "take\n")
+    assert [check({"x.log": "".join(lines[:3]) + end}, log).exit_code for end in ends] == [0, 2, 2, 2]
+
+
+def test_defaults_and_collected_constants(check: Check) -> None:
+    text = take("x", peers=[{"id": "y"}, {}]) + '{"event": "give", "node": "x"}\n'
+    log = 'node = "node"\ncollect.Client = ["$node", "peers.*.id"]\ndefaults = { owner = "none", "peers.*.id" = "z" }'
+    top = 'invariants = ["P"]\nconstants.Client = { "#set" = ["w"] }'
+    assert check({"1.log": text}, log, top, r'TypeOK /\ Client = {"w", "x", "y", "z"}').exit_code == 0
+    assert "has no constant `Clients`" in check({}, log.replace("Client", "Clients")).text
+
+
+@pytest.mark.parametrize(
+    ("formula", "top", "text"),
+    [
+        ('[](owner = "a" => [](owner # "b"))', "", "P is false after event 3"),
+        ('[](owner = "b" => [](owner # "a"))', "", "conforms"),
+        (r"\E c \in Client : [](owner # c)", "", "P is false after event 3"),
+        (r"""\A c \in Client : [](owner = c => [][owner' \in {c, "none"}]_owner)""", "", "false after event 3"),
+        ('~<><<Give("b")>>_owner', "", "P is false after event 4"),
+        ('[](owner = "a" => [](owner.x))', "", "cannot be evaluated"),
+        ('[](owner = "c" => [](owner.x))', "", "conforms"),
+        ('owner = "a" ~> owner = "c"', "", "checks too little: the liveness part"),
+        ("Init => []TypeOK", 'init = "observed"\ninvariants = ["TypeOK"]', "speaks of the initial state"),
+    ],
+)
+def test_temporal_properties(check: Check, formula: str, top: str, text: str) -> None:
+    assert text in check({"x.log": A + LATE}, top=f'properties = ["P"]\n{top}', formula=formula).text
+
+
+def test_equal_states_with_different_pasts_are_distinct(check: Check) -> None:
+    formula = """[](owner = "b" => [][owner # "a"]_owner)"""
+    logs = {"1.log": LATE, "2.log": A + A}
+    assert check(logs, 'node = "node"\nrun = "folder"', 'properties = ["P"]', formula).exit_code == 0
+
+
+def test_the_streamed_order_is_exactly_that_of_the_times() -> None:
+    random, source = Random(0), Source("", "")
+    times = sorted(random.choices(range(300), k=200))
+    lines = [Line(source, 0, random.randrange(3), None, "", {}, time=time) for time in times]
+    before: list[set[int]] = []
+    for index, (line, after, settled) in enumerate(after_by_time(lines, 3)):
+        before.append(set(range(index)) if after is None else set(after).union(*(before[one] for one in after)))
+        assert before[-1] == {at for at in range(index) if lines[at].chain == line.chain or times[at] + 3 < line.time}
+        assert settled == sum(time + 3 < line.time for time in times)
+
+
+def test_a_long_log_is_read_in_small_pieces(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(files, "BLOCK_BYTES", 256)
+    monkeypatch.setattr(runs, "BATCH_EVENTS", 10)
+    (tmp_path / "x.log").write_text("".join(take(node, time) for node in "ab" for time in range(50)), newline="\r\n")
+    batches = list(runs.read_batches(tmp_path, mapping_of(f'[log]\n{LOGS}order = "time"\n[events]\ntake = "T"'), ""))
+    events = [event for batch in batches for event in batch.events]
+    assert [event.line for event in events] == [line + more for line in range(1, 51) for more in (0, 50)]
+    assert all(json.loads(one.place().text) == one.fields and len(one.source.text) < 512 for one in events)
+    assert (len(batches), batches[-1].account.gaps) == (11, ())
+
+
+def test_each_marker_keeps_its_traces_and_settings(pytester: pytest.Pytester, check: Check) -> None:
+    check({"x.log": A + "hi\n"})
+    marker = '@pytest.mark.comitia("run", spec="Door.tla", strict={})\n'.format
+    Path("test_two.py").write_text(f"import pytest\n{marker(True)}{marker(False)}def test_it(comitia_trace): ...")
+    assert pytester.runpytest(Path("test_two.py").absolute()).parseoutcomes() == {"passed": 1, "errors": 1}
+
+
+@pytest.mark.parametrize(
+    ("time", "warning"),
+    [('"2026-01-01T00:00:01Z"', "goes back"), ('"soon"', "cannot be read"), ("0x10", "another form"), ("-1", "")],
+)
+def test_the_times_of_a_history_are_compared(tmp_path: Path, time: str, warning: str) -> None:
+    entry = "{{:process 0 :type :{} :f :read :time {}}}\n".format
+    (tmp_path / "h").write_text(entry("invoke", '#inst "2026-01-01T00:00:02Z"') + entry("ok", time))
+    assert [warning in text for text in read_history(tmp_path / "h").warnings] == [True] * bool(warning)
+
+
+def test_hexadecimal_edn() -> None:
+    assert edn.parse("[0x1F -0XaN 0xg]")[0] == [31, -10, "0xg"]
