@@ -40,6 +40,8 @@ from .target_options import cinit_option, retranslate_option, settings_options, 
 if TYPE_CHECKING:
     from ..results.outcome import Outcome
 
+TOOLBOX_SUFFIX = ".launch"
+
 
 @click.command(short_help="Check a model.")
 @target_options
@@ -68,7 +70,7 @@ def check(
     """Check TARGET: a .tla file, a Toolbox model (.launch), or a name from `comitia list`."""
     settings = Settings(constants, invariants, properties, retranslates=retranslate, cinit=cinit)
     parsed = parse_check_options(given)
-    is_toolbox_model = target.endswith(".launch")
+    is_toolbox_model = target.endswith(TOOLBOX_SUFFIX)
     if is_toolbox_model and config is not None:
         raise click.UsageError("--config cannot be used with a Toolbox model")
 
@@ -114,6 +116,8 @@ def _check(target: str, find: Callable[[], Target], parsed: CheckOptions, page: 
     with STOP_REQUESTS.stopping(parsed.interruption, parsed.seconds):
         result, name = _run(target, find, parsed.request, page)
         STOP_REQUESTS.report()
+        if result.checked is not None and target.endswith(TOOLBOX_SUFFIX):  # its generated files are temporary
+            result = replace(result, checked=replace(result.checked, module=target, config=target))
         _report(result, name, parsed)
         if page is not None:
             page.write(result, name)

@@ -73,7 +73,7 @@ def replay_saved(
     _warn_of_properties(session.problem)
     for name, index in violated.items():
         click.echo(f"invariant {name} is violated in state {index + 1}")
-    is_decided = violated or refusal or trace.invariant in (one.name for one in session.problem.invariants)
+    is_decided = violated or refusal or trace.invariant in [one.name for one in session.problem.invariants]
     if expect is not None and not is_decided:
         click.echo("undecided: all steps are possible, and the file names no invariant that was checked", err=True)
     code = exit_codes.INVARIANT if violated else exit_codes.REFUTED if refusal else exit_codes.SUCCESS

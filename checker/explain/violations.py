@@ -91,7 +91,7 @@ def with_explanations(program: Program, result: CheckResult) -> CheckResult:
 def _false_assumption(program: Program, span: Span) -> Explanation | None:
     """Explain the assumption at `span`. Each instance of a module has its own copy, and only some may be FALSE."""
     module = program.problem.module
-    steps = [Step(dict.fromkeys(variable.name for variable in module.variables))]
+    steps = [Step({variable.name: None for variable in module.variables})]
     found = (why_false(program, one.expr, steps) for one in module.assumptions if one.span == span)
     return next((Explanation(None, reasons) for reasons in found if reasons), None)
 

@@ -156,7 +156,7 @@ class Repl:
         session, path = self._open_model(), None
         lines = [f"reloaded {session.name}"]
         with self._session.active():
-            saved = self._path and json.dumps(to_itf(Counterexample(tuple(self._path)), session.name))
+            saved = json.dumps(to_itf(Counterexample(tuple(self._path)), session.name)) if self._path else ""
         with session.active():
             if saved and set(session.variables) <= set(self._session.variables):
                 path, text = _follow(session, parse_trace(saved, INPUT))

@@ -46,8 +46,9 @@ def checked_lines(checked: Checked) -> Iterator[str]:
     config = checked.config or "no configuration"
     if os.path.dirname(config) == os.path.dirname(checked.module):
         config = os.path.basename(config)
+    files = checked.module if checked.config == checked.module else f"{checked.module} with {config}"
     limits = _listed({"within": checked.constraints, "up to": checked.reductions})
-    yield f"  model: {'; '.join([f'{checked.module} with {config}', *limits])}"
+    yield f"  model: {'; '.join([files, *limits])}"
     if constants := [_assignment(name, value) for name, value in checked.constants.items() if name != value]:
         yield f"  constants: {', '.join(constants)}"
     kinds = {

@@ -29,6 +29,8 @@ class Verdict(StrEnum):
 
 UNNAMED_ACTION = "Next"
 """The name that reports give to the disjuncts of Next that are not inside a named definition."""
+NO_FINAL_CHECK = "not checked, since the search did not finish"
+"""Ends the warning about the temporal properties of an interrupted search."""
 
 EXIT_CODES: dict[Verdict, int] = {
     Verdict.PASS: exit_codes.SUCCESS,
@@ -283,7 +285,7 @@ class CheckResult(Struct, eq=True):
     bounds: tuple[str, ...] = ()
     """The limits of a symbolic check other than its depth, each as a phrase."""
     unchecked: tuple[str, ...] = ()
-    """Those of `warnings` that say that a temporal property was skipped. The verdict is then never `pass`."""
+    """Those of `warnings` that say that a property or a depth was skipped. The verdict is then never `pass`."""
     expected_warnings: tuple[str, ...] = ()
     """Those of `warnings` that the entry of a bundled model expects."""
     has_exited: bool = False
@@ -298,7 +300,8 @@ class CheckResult(Struct, eq=True):
     def is_violated(self) -> bool | None:
         """True if a behaviour is wrong, and False if none was found. None if the check failed or skipped a property."""
         if self.verdict is Verdict.INCOMPLETE:
-            return False if (self.stats.generated or self.stats.depth) and not self.unchecked else None
+            has_gap = self.unchecked or any(warning.endswith(NO_FINAL_CHECK) for warning in self.warnings)
+            return False if (self.stats.generated or self.stats.depth) and not has_gap else None
         return None if self.verdict in (Verdict.ERROR, Verdict.ASSUMPTION) else self.verdict is not Verdict.PASS
 
     @property

@@ -38,7 +38,7 @@ from ..interpreted.search import SearchRecord
 from ..interpreted.symmetry_group import Group, generating_set, lists_permutations, symmetry_group
 from ..interpreted.vacuity import Implication, implications, missing_arguments, vacuity_warnings
 from ..liveness.plan import Obligation, atoms, make_plan, soundness_warnings
-from ..results.check_result import UNNAMED_ACTION, CheckResult, Stats, Verdict, Violation
+from ..results.check_result import NO_FINAL_CHECK, UNNAMED_ACTION, CheckResult, Stats, Verdict, Violation
 from .errors import locate_failure, verdict_of
 from .growth import GrowthWatch
 from .plan import Plan
@@ -476,7 +476,7 @@ class Run(OpenModel):
         """Say that the temporal properties get no final check. Without early checks, they had none at all."""
         names = dict.fromkeys(one.name for one in self.obligations())
         if self.checks_early():
-            self.warnings.append(f"{', '.join(names)}: not checked, since the search did not finish")
+            self.warnings.append(f"{', '.join(names)}: {NO_FINAL_CHECK}")
         else:
             self.skip(names, "the search did not finish")
 

@@ -12,6 +12,7 @@ from ...model.problem import Problem
 from ...model.semantics.resolved import ResolvedModule
 from ...model.source import Source
 from ..engine.interface import Simulation
+from ..engine.notices import warn
 from .catalog import NO_SETTINGS, Target, specs_folder
 
 DEFAULT = "<default configuration>"
@@ -100,11 +101,24 @@ def configuration(target: Target, module: ResolvedModule) -> Source:
 
 def _adjusted(target: Target, module: ResolvedModule, text: Source) -> Problem:
     """Build the problem of a target that has settings, or no configuration file. `text` is its `configuration`."""
-    from .settings import add_checks, default_configuration, default_notice, option_name, with_true_places
+    from .settings import (
+        add_checks,
+        constant_options,
+        default_configuration,
+        default_notice,
+        lost_quotes,
+        option_name,
+        with_true_places,
+    )
 
     settings, has_file = target.settings, is_file(target.config)
     original = read_source(target.config) if has_file else default_configuration(DEFAULT, module)
     config = with_true_places(text, original, settings, module)
+    entry = target.model or target.proof
+    if typed := [text for text in settings.constants if entry is None or text not in entry.settings.constants]:
+        for warning in lost_quotes(constant_options(typed, module), read_config(original), module):
+            config.warnings.append(warning)
+            warn(warning)  # also in the commands that print no warnings of the configuration
     cinit = None if settings.cinit is None else option_name("--cinit", settings.cinit)
     problem = build_problem(module, config, cinit=cinit, action_invariants=settings.action_invariants)
     add_checks(problem, settings)

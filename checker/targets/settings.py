@@ -21,7 +21,6 @@ from ...model.semantics.resolved import ResolvedModule
 from ...model.source import Source, Span
 from ...model.structs import replace
 from ...model.syntax.parser import parse_expression
-from ..engine.notices import warn
 from .catalog import CONSTANT, NO_SETTINGS, Settings, Target
 
 NAME = re.compile(r"(?!(?:TRUE|FALSE)$)[A-Za-z0-9_!]*[A-Za-z][A-Za-z0-9_!]*")
@@ -150,9 +149,6 @@ def with_true_places(edited: Source, original: Source, settings: Settings, modul
     replacements = [one for option in options for one in option.replacements]
     invariants = [option_name("--invariant", name) for name in settings.invariants]
     properties = [option_name("--property", name) for name in settings.properties]
-    unquoted = list(lost_quotes(options, written, module))
-    for warning in unquoted:
-        warn(warning)  # also in the commands that print no warnings of the configuration
     placed = {
         "assignments": _twins(config.assignments, written.assignments, assignments),
         "replacements": _twins(config.replacements, written.replacements, replacements),
@@ -161,7 +157,6 @@ def with_true_places(edited: Source, original: Source, settings: Settings, modul
         "warnings": [
             *written.warnings,
             *(warning for option in options for warning in option.warnings),
-            *unquoted,
         ],
         "end": written.end,
     }

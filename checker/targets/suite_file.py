@@ -42,7 +42,7 @@ def _are_constants(table: object) -> bool:
 
 
 def _are_topics(value: object) -> bool:
-    return value is True or (isinstance(value, list) and all(_matches(r"[^*]+(\*\d+)?", one) for one in value))
+    return isinstance(value, list) and all(_matches(r"[^*]+(\*\d+)?", one) for one in value)
 
 
 TEXT = Shape("a string that is not empty", lambda value: isinstance(value, str) and value.strip() and "\0" not in value)

@@ -66,6 +66,7 @@ def test_lost_quotes_get_a_warning(command):
 def test_only_suspicious_model_values_get_a_warning():
     assert """'People={a,"loose"}'""" in run("check Gate.tla --constant People={a,loose}").stderr
     assert run("check Gate.tla --constant People={a,c}").stderr == ""
+    assert comitia.load("paxos/answers-two-servers").warnings == ()  # no shell has touched models.toml
 
 
 def test_a_sweep_warns_of_the_vacuity_of_all_rows():
@@ -74,6 +75,7 @@ def test_a_sweep_warns_of_the_vacuity_of_all_rows():
     assert "never TRUE" not in some and "1 vacuity warning of only some rows" in some
 
 
+@pytest.mark.slow
 def test_a_sweep_continues_after_the_time_limit():
     Path("Up.tla").write_text(
         "---- MODULE Up ----\nEXTENDS Naturals CONSTANT N VARIABLE x\nInit == x = 0 Next == x' = x + N\n===="
@@ -81,6 +83,8 @@ def test_a_sweep_continues_after_the_time_limit():
     line = "-m comitia sweep Up.tla --constant N=1..2 --engine interpreted --stop-after 0.3 --json -"
     done = subprocess.run([sys.executable, *line.split()], capture_output=True, check=True)
     assert [row["verdict"] for row in json.loads(done.stdout)["results"]] == ["incomplete"] * 2
+    line += " --property <>(x<0) --expect no-violation"
+    assert subprocess.run([sys.executable, *line.split()], capture_output=True, check=False).returncode in (3, 13)
 
 
 @pytest.mark.parametrize(

@@ -64,6 +64,8 @@ def test_a_cluster_on_this_machine(tmp_path):
     assert client(folder, "cas", "colour", "red") == (1, "colour: there is such a key\n")
     assert client(folder, "cas", "shape", "round") == (0, "")
     assert client(folder, "keys") == (0, "colour\nshape\n")
+    assert json.loads(client(folder, "get", "colour", "--json", "-")[1]) == {"exit_code": 0, "value": "blue"}
+    assert json.loads(client(folder, "keys", "--count", "1", "--json", "-")[1])["keys"] == ["colour"]
     assert client(folder, "delete", "shape") == (0, "")
     code, text = client(folder, "status")
     members = {member["name"]: member for member in map(json.loads, text.splitlines())}

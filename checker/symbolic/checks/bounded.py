@@ -153,7 +153,7 @@ class _Search(EngineSearch):
         self._stats.seconds = time.monotonic() - self._started
         if answer is None:
             warning = f"the solver gave up at depth {self._stats.depth + 1}"
-            raise _Ended(self._result(Verdict.INCOMPLETE, warning))
+            raise _Ended(replace(self._result(Verdict.INCOMPLETE, warning), unchecked=(warning,)))
         return answer
 
     def _assume(self, lit: Lit) -> None:
