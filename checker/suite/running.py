@@ -139,6 +139,11 @@ def _check(model: CatalogModel, request: Request, *, records: bool) -> Finding:
         verdict = f"no violation in {stats.behaviours or 0:,} behaviours"
         if (stats.behaviours or 0) < model.simulate["num"]:
             return Finding(verdict, f"{verdict}, but {model.simulate['num']:,} were asked for", result.warnings)
+    if checked := result.checked:
+        names = [*checked.invariants, *checked.properties, *checked.possible, *checked.postconditions]
+        if not (names or checked.deadlock or problems[0].next is None):
+            result = replace(result, warnings=(*result.warnings, "the model checks no invariant, property or deadlock"))
+        verdict += f" ({len(names)} propert{'y' if len(names) == 1 else 'ies'}{', no deadlock' * checked.deadlock})"
     topics = count_topics(result.warnings)
     gone = [f"the expected warning `{' '.join(topic).strip()}` is gone" for topic in model.warnings - topics]
     warnings = (

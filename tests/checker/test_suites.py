@@ -205,6 +205,12 @@ def test_a_new_or_missing_warning_is_an_error_if_strict(fields: str) -> None:
     assert run_suite(MODEL + fields, "--strict").exit_code == 1
 
 
+def test_a_pass_says_how_much_it_checked() -> None:
+    assert "pass (1 property, no deadlock), 3 states" in run_suite(MODEL).stdout
+    edit("mine/C.cfg", "INVARIANT Small", "CHECK_DEADLOCK FALSE")
+    assert "warning: the model checks no invariant" in run_suite(MODEL).stdout
+
+
 def test_without_a_suite_each_configuration_must_pass() -> None:
     Path("setup.cfg").write_text("[metadata]")
     Path("mine/Bad.cfg").write_text(CONFIG + " NotTwo")
