@@ -111,7 +111,7 @@ def renumber_generated_code(monkeypatch: pytest.MonkeyPatch) -> None:
         unit.labels, unit.label_conditions = first.labels[::-1], first.label_conditions[::-1]
         unit._label_numbers = {key: len(first.labels) - 1 - number for key, number in first._label_numbers.items()}
         if unit.counts_all:
-            unit.points = {index: place for place, index in enumerate(reversed(first.points))}
+            unit.points = {index: unit.numbers.new("hits") for index in reversed(first.points)}
         return translation(unit)
 
     monkeypatch.setattr(Unit, "translation", reversed_translation)
