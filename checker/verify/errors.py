@@ -15,8 +15,6 @@ from ...model import exit_codes
 from ...model.diagnostics import SpecError
 from ...model.source import Source, Span
 
-FAILURES = (Exception, SystemExit)
-"""The exceptions of user code that are reported."""
 _CHECKER = str(Path(__file__).parents[1]) + os.sep
 _STANDARD = sysconfig.get_path("stdlib") + os.sep
 
@@ -71,7 +69,7 @@ def reportable(failure: BaseException) -> BaseException:
     """Return an exception that is a bug of the code under test. Raise it again if it must end the search instead."""
     if isinstance(failure, SpecError):
         raise failure.located(failure_span(failure))
-    if isinstance(failure, MemoryError) or type(failure).__name__ == "BdbQuit":
+    if isinstance(failure, MemoryError | KeyboardInterrupt) or type(failure).__name__ == "BdbQuit":
         raise failure
     return failure
 
@@ -80,7 +78,7 @@ def called(title: str, function: Any, *arguments: object) -> Any:
     """Call a function of the system's description. Raise CodeError if it fails."""
     try:
         return function(*arguments)
-    except FAILURES as failure:
+    except BaseException as failure:
         raise CodeError(f"{title} raised {failure_text(reportable(failure))}", failure_span(failure)) from failure
 
 

@@ -10,16 +10,16 @@ from __future__ import annotations
 import dataclasses
 import logging
 import re
-from collections import deque
-from collections.abc import Callable, Iterable, Iterator
+from collections import OrderedDict, defaultdict, deque
+from collections.abc import Callable, Iterable
 from enum import Enum
 from functools import cached_property, partial
-from operator import attrgetter
+from operator import attrgetter, is_
 from types import BuiltinFunctionType, CellType, FunctionType, MemberDescriptorType, MethodType, ModuleType, NoneType
-from typing import Any
+from typing import Any, Generic
 from weakref import WeakKeyDictionary
 
-from .errors import CodeError
+from .errors import CodeError, failure_span, failure_text, reportable
 
 Frozen = Any
 """A `Shape`, or a value of a type in `PLAIN`, which stands for itself."""
@@ -34,12 +34,14 @@ class Form:
 
     `read` returns a hashable label and the parts. `create` gets the label and the parts. A mutable object exists
     before its parts, which may refer to it: `create` can use only the first `early` of them, and `fill` adds the rest.
+    For a set, `backwards` is the class that iterates in the opposite order.
     """
 
     read: Callable[[Any], tuple[Any, Iterable[Any]]]
     create: Callable[[Any, list[Any]], Any]
     fill: Callable[[Any, Any, list[Any]], object] | None = None
     early: int = 0
+    backwards: Any = None
 
 
 class Shape:
@@ -53,20 +55,24 @@ class Shape:
         self.parts = [one.value if type(one) is Shape else one for one in parts]
 
 
-class _Backwards(set[Any]):
-    """A set that iterates in the opposite order, to expose code that depends on the order."""
+def _backwards(base: Any) -> Any:
+    """Return a class of sets that iterate in the opposite order, as do the results of their operators."""
 
-    def __iter__(self) -> Iterator[Any]:
-        return reversed([*super().__iter__()])
+    def derived(method: Any) -> Any:
+        return lambda *sets: kind(result) if isinstance(result := method(*sets), base) else result
 
-    def __repr__(self) -> str:
-        return repr(set(self))
+    def pop(self: Any) -> Any:
+        self.remove(element := next(iter(self), "pop from an empty set"))
+        return element
 
-    def pop(self) -> Any:
-        for element in self:
-            self.remove(element)
-            return element
-        return super().pop()
+    names = [f"__{side}{name}__" for side in ("", "r") for name in ("and", "or", "sub", "xor")]
+    methods = {name: derived(getattr(base, name)) for name in (*names, "copy", "difference", "intersection", "union")}
+    methods |= {"__iter__": lambda self: reversed([*base.__iter__(self)]), "__repr__": lambda self: repr(base(self))}
+    kind: Any = type(base.__name__, (base,), methods | {"pop": pop} if base is set else methods)
+    return kind
+
+
+_BACKWARDS = {base: _backwards(base) for base in (set, frozenset)}
 
 
 class _Incomparable(Exception):
@@ -77,7 +83,8 @@ class _Incomparable(Exception):
 class Freezer:
     """Interns the shapes of one search. `visited` has the mutable objects of the last graph."""
 
-    def __init__(self) -> None:
+    def __init__(self, *, may_reverse: bool = False) -> None:
+        self._may_reverse = may_reverse
         self.visited: list[Any] = []
         self._numbers: dict[int, int] = {}
         self._shapes: dict[tuple[Any, ...], Shape] = {}
@@ -85,9 +92,13 @@ class Freezer:
         self._pinned: dict[int, Shape] = {}
         self._ranks: dict[Frozen, int] = {}
         self._is_local = False
-        self._set = Form(self._read_set, lambda *_: set(), lambda new, _, parts: new.update(parts))
-        self._forms: dict[type, Form | None] = {**_FORMS, set: self._set, _Backwards: self._set}
-        self._forms[frozenset] = Form(self._read_set, lambda _, parts: frozenset(parts))
+        self._forms: dict[type, Form | None] = {**_FORMS}
+        for base, form in (
+            (set, Form(self._read_set, lambda *_: set(), lambda new, _, parts: new.update(parts))),
+            (frozenset, Form(self._read_set, lambda _, parts: frozenset(parts))),
+        ):
+            form.backwards = _BACKWARDS[base]
+            self._forms[base] = self._forms[form.backwards] = form
 
     def constant(self, value: object) -> Shape:
         """Compare an object by identity from now on, and never copy it."""
@@ -139,10 +150,21 @@ class Freezer:
         shape = self._shapes.get(tuple(key))
         if shape is None:
             shape = self._shapes[tuple(key)] = Shape(form, label, key[2:])
-            if form.fill is None and not shape.holes:
-                shape.value = form.create(label, shape.parts)
+            if form.fill is None and not shape.holes and not (form.backwards and self._may_reverse):
+                # Keep the original where possible, so that `is` still recognises a constant.
+                is_usable = all(map(is_, parts, shape.parts))
+                shape.value = value if is_usable else form.create(label, shape.parts)
                 self._constants[id(shape.value)] = shape
         return shape
+
+    def check_constants(self) -> None:
+        """Raise CodeError if an object has changed that copies share because its class is immutable."""
+        for shape in self._constants.values():
+            if shape.form is not None and shape.form.backwards is None:
+                label, parts = shape.form.read(shape.value)
+                if label != shape.label or not all(map(is_, parts, shape.parts)):
+                    name = type(shape.value).__name__
+                    raise CodeError(f"the code changes an immutable {name}", hint="use a class that is not frozen")
 
     def _read_set(self, elements: Any) -> tuple[None, Iterable[Any]]:
         return None, sorted(elements, key=self._rank) if len(elements) > 1 else elements
@@ -160,30 +182,34 @@ class Freezer:
         """Return a new object graph with this shape. With `backwards`, its sets iterate in the opposite order."""
         if type(frozen) is not Shape:
             return frozen
-        return _build(frozen, [], self._set if backwards else None) if frozen.value is None else frozen.value
+        try:
+            return _build(frozen, [], backwards) if frozen.value is None else frozen.value
+        except Exception as failure:
+            text, hint = failure_text(reportable(failure)), "a key's hash may depend on an object that holds the key"
+            raise CodeError(f"an object cannot be copied: {text}", failure_span(failure), hint=hint) from failure
 
 
-def _build(shape: Shape, made: list[Any], reversed_form: Form | None) -> Any:
+def _build(shape: Shape, made: list[Any], backwards: bool) -> Any:
     form, parts, holes = shape.form, shape.parts, shape.holes
     if form is None:
         return made[shape.label]
-    if not parts and form is not reversed_form:
+    if not parts and form.fill is not None and not backwards:
         made.append(form.create(shape.label, parts))
         return made[-1]
     if holes:
         parts = parts.copy()
     if form.fill is None:
         for at, hole in holes:
-            parts[at] = _build(hole, made, reversed_form)
-        return form.create(shape.label, parts)
+            parts[at] = _build(hole, made, backwards)
+        return form.backwards(parts) if backwards and form.backwards else form.create(shape.label, parts)
     number = len(made)
     made.append(None)
     while holes and holes[0][0] < form.early:
         (at, hole), *holes = holes
-        parts[at] = _build(hole, made, reversed_form)
-    new = made[number] = _Backwards() if form is reversed_form else form.create(shape.label, parts)
+        parts[at] = _build(hole, made, backwards)
+    new = made[number] = form.backwards() if backwards and form.backwards else form.create(shape.label, parts)
     for at, hole in holes:
-        parts[at] = _build(hole, made, reversed_form)
+        parts[at] = _build(hole, made, backwards)
     if parts:
         form.fill(new, shape.label, parts)
     return new
@@ -194,9 +220,15 @@ def _build(shape: Shape, made: list[Any], reversed_form: Form | None) -> Any:
 
 def is_plain_class(kind: type) -> bool:
     """Return True if an instance has no state but its attributes."""
-    return not any(
-        base.__flags__ & _IMMUTABLE_TYPE or isinstance(vars(base).get("__new__"), BuiltinFunctionType)
-        for base in kind.__mro__[:-1]
+    return _native_base(kind) is object
+
+
+def _native_base(kind: type) -> type:
+    return next(
+        base
+        for base in kind.__mro__
+        if base.__flags__ & _IMMUTABLE_TYPE or isinstance(vars(base).get("__new__"), BuiltinFunctionType)
+        if base is not Generic
     )
 
 
@@ -243,10 +275,13 @@ def _form_of(kind: Any) -> Form | None:
         return Form(lambda value: (value, ()), lambda value, _: value)
     if tuple in kind.__mro__ and hasattr(kind, "_fields") and not kind.__dictoffset__:
         return Form(lambda value: (None, value), lambda _, parts: tuple.__new__(kind, parts))
-    if not is_plain_class(kind):
+    if (base := _native_base(kind)) in _CONTENTS:
+        return _container_form(kind, base)
+    if base is not object:
         return _REDUCED
     options = vars(kind).get("__dataclass_params__")
-    if options is not None and options.frozen and options.eq:
+    has_cache = any(isinstance(one, cached_property) for parent in kind.__mro__ for one in vars(parent).values())
+    if options is not None and options.frozen and options.eq and not has_cache:
         read = partial(_read_record, tuple(one.name for one in dataclasses.fields(kind)))
         return Form(read, lambda names, parts: _set_attributes(object.__new__(kind), names, parts))
     if slots := _slots(kind):
@@ -269,14 +304,41 @@ def _read_slots(slots: tuple[str, ...], read_all: Callable[[Any], Any], value: A
 
 
 def _read_record(fields: tuple[str, ...], value: Any) -> tuple[Any, Iterable[Any]]:
-    """Read a frozen dataclass. Its cached properties follow from the rest."""
-    if not type(value).__dictoffset__:
-        return fields, [getattr(value, name) for name in fields]
-    found = attributes(value).items()
-    return _labelled({name: part for name, part in found if type(getattr(type(value), name, 0)) is not cached_property})
+    if type(value).__dictoffset__:
+        return _labelled(attributes(value))
+    return fields, [getattr(value, name) for name in fields]
 
 
 # --- built-in types ---------------------------------------------------------------------------------------------------
+
+
+_CONTENTS: dict[type, Callable[[Any], tuple[Any, ...]]] = {
+    list: lambda value: (list.copy(value),),
+    set: lambda value: (set.copy(value),),
+    deque: lambda value: ([*deque.__iter__(value)], value.maxlen),
+    dict: lambda value: ([*dict.items(value)],),
+    defaultdict: lambda value: (value.default_factory, [*dict.items(value)]),
+    OrderedDict: lambda value: ([(key, dict.get(value, key)) for key in OrderedDict.__iter__(value)],),
+}
+"""The arguments with which `__init__` of each container restores its content."""
+
+
+def _container_form(kind: type, base: Any) -> Form:
+    """Return the form of a subclass of a container. It calls no method that the subclass may override."""
+
+    def read(value: Any) -> tuple[Any, Iterable[Any]]:
+        own = attributes(value)
+        return tuple(own), (_CONTENTS[base](value), *own.values())
+
+    def fill(new: Any, names: tuple[str, ...], parts: list[Any]) -> None:
+        if base is OrderedDict:  # Its `__init__` calls `__setitem__` of the subclass.
+            for pair in parts[0][0]:
+                base.__setitem__(new, *pair)
+        else:
+            base.__init__(new, *parts[0])
+        _set_attributes(new, names, parts[1:])
+
+    return Form(read, lambda *_: base.__new__(kind), fill)
 
 
 def _is_global(value: Any) -> bool:
@@ -308,25 +370,19 @@ def _fill_reduced(new: Any, names: tuple[str, ...], parts: list[Any]) -> None:
         new.append(item)
     for key, item in pairs:
         new[key] = item
-    _set_attributes(new, names, own)  # A subclass may have counted those calls.
 
 
+@dataclasses.dataclass(frozen=True)
 class _Globals:
     """Makes the global variables of a function hashable, by identity."""
 
-    def __init__(self, variables: dict[str, Any]) -> None:
-        self.variables = variables
-
-    def __hash__(self) -> int:
-        return id(self.variables)
-
-    def __eq__(self, other: object) -> bool:
-        return isinstance(other, _Globals) and other.variables is self.variables
+    address: int
+    variables: dict[str, Any] = dataclasses.field(compare=False)
 
 
 def _read_function(value: FunctionType) -> tuple[Any, Iterable[Any]]:
     parts = value.__closure__, value.__defaults__, value.__kwdefaults__, vars(value) or None
-    return (value.__code__, _Globals(value.__globals__)), parts
+    return (value.__code__, _Globals(id(value.__globals__), value.__globals__)), parts
 
 
 def _create_function(label: Any, parts: list[Any]) -> FunctionType:

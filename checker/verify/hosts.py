@@ -6,24 +6,27 @@ import inspect
 import json
 import math
 import operator
-from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
+from collections.abc import Callable, Iterable, Mapping, Sequence
 from dataclasses import dataclass, field
-from itertools import takewhile
-from typing import Any, NamedTuple, TypeVar
+from functools import wraps
+from itertools import takewhile, zip_longest
+from typing import Any, NamedTuple, TypeVar, cast
 
 from ...impl.trace import encode
 from ...model.diagnostics import did_you_mean
-from .errors import FAILURES, CodeError, called, function_span, reportable, truth
+from .errors import CodeError, called, function_span, reportable, truth
 from .freezing import Freezer, Frozen
 from .system import System
 
 T = TypeVar("T")
+Method = TypeVar("Method", bound=Callable[..., Any])
 START, RECEIVE, DUPLICATE, FORGE, LOSE = "starts", "receives", "gets a copy of", "gets forged", "misses"
 TIMER, REQUEST, CRASH = "times out:", "is asked", "crashes and restarts"
 HANDLERS = {START: "on_start", CRASH: "on_start", TIMER: "on_timer", REQUEST: "on_request"}
 HANDLERS |= dict.fromkeys((RECEIVE, DUPLICATE, FORGE), "on_message")
 SEND, SAVE, RECORD, TRACE = "send", "save", "record", "trace"
 MAX_CHOICES = 100
+MAX_PAST = 20
 
 
 class Move(NamedTuple):
@@ -41,6 +44,8 @@ class Host:
     node: Any = None
     disk: Frozen = None
     timers: frozenset[str] = frozenset()
+    past: tuple[tuple[Move, list[int]], ...] = ()
+    """The first `MAX_PAST` moves that have led to this state, with their choices."""
 
 
 @dataclass(slots=True)
@@ -76,44 +81,58 @@ class Choices:
         self.widths.append(width)
         return self.taken[-1]
 
+    @property
+    def fits(self) -> bool:
+        """True if the step has offered every option that the script names."""
+        return all(wanted == taken for wanted, taken in zip_longest(self.script, self.taken, fillvalue=0))
 
-def all_choices(work: Callable[[Sequence[int]], tuple[Choices, T]]) -> Iterator[tuple[tuple[int, ...], T]]:
-    """Call `work` with one script for each way to make its choices. Yield the complete scripts with the results."""
-    script: list[int] = []
+
+def all_choices(work: Callable[[Choices], T | None]) -> dict[T, tuple[int, ...]]:
+    """Call `work` with each way to make its choices. Return its results other than None, with a script each."""
+    script, found = list[int](), dict[T, tuple[int, ...]]()
     while True:
-        choices, result = work(script)
-        yield tuple(choices.taken), result
+        if (result := work(choices := Choices(script))) is not None:
+            found.setdefault(result, tuple(choices.taken))
         script = choices.taken
         while script and script[-1] + 1 == choices.widths[len(script) - 1]:
             script.pop()
         if not script:
-            return
+            return found
         script[-1] += 1
 
 
+def _in_handler(method: Method) -> Method:
+    """Restrict a method to the handlers of its node, and keep its refusal in case a handler catches that."""
+
+    @wraps(method)
+    def guarded(self: Context, *arguments: Any, **named: Any) -> Any:
+        try:
+            if self._driver.host.name != self.name:
+                raise CodeError(f"`{method.__name__}` is used outside a handler of {self.name}")
+            return method(self, *arguments, **named)
+        except CodeError as error:
+            self._driver.refusal = error
+            raise
+
+    return cast(Method, guarded)
+
+
+@dataclass(frozen=True, eq=False)
 class Context:
     """A handler's access to the network, its disk and its timers. Messages and saved values are copied."""
 
-    __slots__ = ("_driver",)
-
-    def __init__(self, driver: Driver) -> None:
-        self._driver = driver
-
-    @property
-    def name(self) -> str:
-        """The name of this node."""
-        return self._driver.host.name
+    name: str
+    peers: tuple[str, ...]
+    """The names of all other members, including Byzantine ones."""
+    _driver: Driver = field(repr=False)
 
     @property
-    def peers(self) -> tuple[str, ...]:
-        """The names of all other members, including Byzantine ones."""
-        return tuple(name for name in self._driver.members if name != self.name)
-
-    @property
+    @_in_handler
     def saved(self) -> Any:
         """A copy of the value that this node has saved last, or None."""
-        return self._driver.freezer.thaw(self._driver.host.disk)
+        return self._driver.thaw(self._driver.host.disk)
 
+    @_in_handler
     def send(self, dest: str, message: object) -> None:
         """Send a message to a member, which may be this node."""
         if dest not in self._driver.members:
@@ -126,11 +145,13 @@ class Context:
         for peer in self.peers:
             self.send(peer, message)
 
+    @_in_handler
     def save(self, value: object) -> None:
         """Replace the content of the disk, atomically and durably."""
         self._driver.host.disk = self._driver.freezer.freeze(value, "a saved value")
         self._emit(SAVE, self._driver.host.disk)
 
+    @_in_handler
     def set_timer(self, name: str) -> None:
         """Start a timer. It may expire at any later moment, once."""
         if not isinstance(name, str):
@@ -138,10 +159,12 @@ class Context:
         self._driver.timer_names.add(name)
         self._driver.host.timers |= {name}
 
+    @_in_handler
     def cancel_timer(self, name: str) -> None:
         """Stop a timer, if it is running."""
         self._driver.host.timers -= {name}
 
+    @_in_handler
     def choose(self, options: Iterable[T]) -> T:
         """Return one of the options. The search tries each."""
         listed = sorted(options, key=repr) if isinstance(options, set | frozenset) else list(options)
@@ -149,16 +172,19 @@ class Context:
             raise IndexError("there is nothing to choose from")
         return listed[self._driver.choices.pick(len(listed))]
 
+    @_in_handler
     def postpone(self) -> None:
         """Declare that the node does not take this input now. The step is discarded, and the input stays available."""
         self._driver.output.is_possible = False
 
+    @_in_handler
     def record(self, event: object) -> None:
         """Pass an event to `on_record` of the system's history."""
         if self._driver.system.history is None:
             raise CodeError("`record` needs a system with a `history`")
         self._emit(RECORD, (self.name, self._driver.freezer.freeze(event, "a recorded event")))
 
+    @_in_handler
     def trace(
         self,
         action: str,
@@ -189,28 +215,35 @@ class Driver:
     def __init__(self, system: System, reads_messages: bool) -> None:
         self.system = system
         self.members = (*system.nodes, *system.faulty)
-        self.freezer = Freezer()
+        self.freezer = Freezer(may_reverse=not system.trusted)
         self.timer_names: set[str] = set()
         self.host, self.output, self.choices = Host(""), Output(), Choices()
         self.backwards = False
         """True while the sets in inputs are to iterate in the opposite order."""
         self.watch: Callable[..., Any] = operator.call
         """Calls a function that runs a handler."""
-        self._context = Context(self)
-        self.freezer.constant(self._context)
+        self.refusal: CodeError | None = None
+        self._contexts = {name: Context(name, tuple(filter(name.__ne__, self.members)), self) for name in system.nodes}
+        for context in self._contexts.values():
+            self.freezer.constant(context)
         is_lossy = system.keeps_messages or (system.capacity != math.inf and not system.ordered)
         self._may_lose_all = system.losses == math.inf or (is_lossy and not reads_messages)
 
+    def thaw(self, frozen: Frozen) -> Any:
+        return self.freezer.thaw(frozen, backwards=self.backwards)
+
     def give(self, host: Host, move: Move, choices: Choices) -> Output:
         """Change `host` by one move. `choices` also decides where handlers are cut short by a crash."""
-        output = Output()
+        output, given, chosen = Output(), move, len(choices.taken)
         self.host, self.output, self.choices = host, output, choices
         while move.kind is not LOSE:
             disk, first = host.disk, len(output.effects)
             try:
                 self.watch(self._handle, host, move)
-            except FAILURES as failure:
+            except BaseException as failure:
                 output.failure, output.is_possible = reportable(failure), True
+            if self.refusal is not None:
+                reportable(self.refusal)
             if output.failure is not None or not output.is_possible:
                 break
             may_crash = output.crashes + (move.kind is CRASH) < self.system.crashes
@@ -222,10 +255,11 @@ class Driver:
             del output.effects[first + points[choice - 1] :]
             host.disk = (disk, *output.of(SAVE))[-1]
             move = Move(START, host.name)
+        host.past, self.host = (*host.past, (given, choices.taken[chosen:]))[:MAX_PAST], Host("")
         return output
 
     def _handle(self, host: Host, move: Move) -> None:
-        name, arguments = HANDLERS[move.kind], [self.freezer.thaw(move.payload, backwards=self.backwards)]
+        name, arguments = HANDLERS[move.kind], [self.thaw(move.payload)]
         if name == "on_start":
             host.node = called(f"creating node {host.name}", self.system.nodes[host.name])
             host.timers, arguments = frozenset(), []
@@ -235,7 +269,7 @@ class Driver:
             arguments.insert(0, move.source)
         elif move.kind is TIMER:
             host.timers -= {move.payload}
-        call_handler(host.node, name, self._context, *arguments)
+        call_handler(host.node, name, self._contexts[host.name], *arguments)
 
     def _finish(self, host: Host, output: Output) -> None:
         for text, abstract in self.system.abstractions.items():
@@ -254,11 +288,7 @@ class Driver:
         points = [at for at, kind in enumerate(kinds) if kind in (SEND, SAVE)]
         if not self._may_lose_all:
             return points
-        return [
-            at
-            for at in points
-            if (move.kind is START or set(kinds[:at]) - {TRACE}) and set(takewhile(SAVE.__ne__, kinds[at:])) != {SEND}
-        ]
+        return [at for at in points if (at or move.kind is START) and set(takewhile(SAVE.__ne__, kinds[at:])) != {SEND}]
 
 
 def call_handler(target: object, name: str, *arguments: object) -> None:

@@ -2,27 +2,33 @@
 
 from __future__ import annotations
 
+import dis
 import inspect
 import operator
-import os
 import random
 import sys
-import time
+import traceback
 from collections import deque
 from collections.abc import Callable, Iterable, Iterator
-from functools import partial
+from contextvars import ContextVar
+from enum import Enum
+from functools import cache, partial
+from itertools import product
 from types import CellType, CodeType, FrameType, FunctionType, MethodType, ModuleType
 from typing import Any, TypeVar
 
 from .errors import CodeError, is_under_test, line_span, short_path
-from .freezing import BY_IDENTITY, PLAIN, attributes, cell_contents
+from .freezing import BY_IDENTITY, PLAIN, Freezer, attributes, cell_contents, is_plain_class
 
 T = TypeVar("T")
-_CLOCKS = ("time", "monotonic", "perf_counter", "process_time", "thread_time", "clock_gettime")
-_IMPURE = {getattr(time, name + unit) for name in _CLOCKS for unit in ("", "_ns")} | {os.urandom, open, os.open, input}
-_IMPURE |= {random.random, random.getrandbits}
-_DATES = ("datetime.now", "datetime.utcnow", "datetime.today", "date.today")
-_BOOKKEEPING = ("logging", "importlib", "_frozen_importlib", "warnings", "linecache", "pdb", "bdb")
+_IMPURE = {open, input, random.random, random.getrandbits}
+_IMPURE_MODULES = {"time", "posix", "select", "_socket", "_sqlite3", "_posixsubprocess"}
+_HARMLESS = {"fspath", "_path_normpath", "_path_splitroot_ex", "sleep", "strftime"}
+_IMPURE_NAMES = {"datetime.now", "datetime.utcnow", "datetime.today", "date.today"}
+_IMPURE_NAMES |= {"start_new_thread", "start_joinable_thread"}
+_CACHE = type(cache(len))
+_CONTAINERS = dict | list | set | deque | bytearray
+_BOOKKEEPING = ("logging", "importlib", "_frozen_importlib", "warnings", "linecache", "traceback", "pdb", "bdb")
 """Modules whose use of clocks and files does not reach the handler."""
 _ABSENT = object()
 
@@ -33,6 +39,9 @@ class SharedState:
     def __init__(self) -> None:
         self._watches: list[tuple[str, Callable[[], list[Any]], list[Any]]] = []
         self._known: dict[object, object] = {}
+        self._freezer = Freezer()
+        self.cached: set[CodeType | None] = set()
+        """The functions behind `functools.cache`, whose results all callers share."""
 
     def changed(self) -> str | None:
         """Return the name of something that has changed, if there is one."""
@@ -41,6 +50,25 @@ class SharedState:
             if len(now) != len(before) or not all(map(operator.is_, now, before)):
                 return name
         return None
+
+    def add_function(self, function: Any) -> None:
+        """Watch the data that a function names, also through other functions of its module."""
+        self.add(getattr(function, "__name__", type(function).__name__), function)
+        function = getattr(function, "func", function)
+        variables, codes = getattr(function, "__globals__", {}), [getattr(function, "__code__", None)]
+        for code in filter(None, codes):
+            self.add_names(variables, code.co_names)
+            named = [one for one in map(variables.get, code.co_names) if isinstance(one, FunctionType)]
+            inner = *code.co_consts, *(one.__code__ for one in named if one.__globals__ is variables)
+            codes += [one for one in inner if isinstance(one, CodeType) and one not in codes]
+
+    def add_imports(self, frame: FrameType, imported: Iterable[str]) -> None:
+        """Watch the variables that a function names in the modules that it imports itself."""
+        package = (frame.f_globals.get("__package__") or "").split(".")
+        for name, length in product(imported, range(len(package) + 1)):
+            module = sys.modules.get(".".join(filter(None, (*package[:length], name))))
+            if module is not None and _is_users(module):
+                self.add_names(vars(module), frame.f_code.co_names)
 
     def add_names(self, variables: dict[str, Any], names: Iterable[str]) -> None:
         """Watch some global variables of a module, and those with the same names in the modules among them."""
@@ -54,7 +82,7 @@ class SharedState:
                     pending += [vars(value)] if id(vars(value)) not in visited and _is_users(value) else []
                 elif (id(variables), name) not in self._known:
                     self._known[id(variables), name] = variables
-                    self._watch(name, lambda of=variables, name=name: [of.get(name, _ABSENT)])
+                    self._watch(name, partial(_variable, variables, name))
 
     def add(self, name: str, value: Any) -> None:
         """Watch an object and everything in it."""
@@ -76,20 +104,28 @@ class SharedState:
             self.add(name, (value.__func__, getattr(value, "__self__", None)))
         elif isinstance(value, partial):
             self.add(name, (value.func, value.args, value.keywords))
-        elif isinstance(value, random.Random) and not isinstance(value, random.SystemRandom):
-            state = value.getstate()
-            self._watch(name, lambda: [value.getstate() == state])
+        elif isinstance(value, _CACHE) and _is_users(sys.modules.get(value.__module__, sys)):
+            value.cache_clear()  # The monitor sees only results that are computed from now on.
+            self.cached.add(getattr(value.__wrapped__, "__code__", None))
+        elif isinstance(value, Enum):
+            self._watch(name, lambda: [value.value, *_own(value).values()])
         elif not isinstance(value, BY_IDENTITY) and not type(value).__module__.startswith(__package__ or ""):
             self._watch(name, partial(_parts, value))
+            is_open = is_plain_class(type(value)) or isinstance(value, _CONTAINERS | CellType)
+            if not is_open and not hasattr(type(value), "__get__") and self._shape(value) == self._shape(value):
+                self._watch(name, partial(self._shape, value))
+
+    def _shape(self, value: object) -> list[Any]:
+        """Return the state of an object of a C extension, or nothing if the object hides it."""
+        try:
+            return [self._freezer.freeze(value, "")]
+        except CodeError:
+            return []
 
     def _add_class(self, kind: type) -> None:
-        def public() -> list[Any]:
-            return [part for name, part in vars(kind).items() if not name.endswith("_")]
-
-        for name, part in list(vars(kind).items()):
-            if not name.endswith("_") or isinstance(part, FunctionType):
-                self.add(f"{kind.__name__}.{name}", part)
-        self._watch(kind.__name__, public)
+        for name, part in _own(kind).items():
+            self.add(f"{kind.__name__}.{name}", part)
+        self._watch(kind.__name__, lambda: list(_own(kind).values()))
 
     def _watch(self, name: str, read: Callable[[], list[Any]]) -> None:
         self._watches.append((name, read, read()))
@@ -97,12 +133,39 @@ class SharedState:
             self.add(name, part)
 
 
+def _variable(variables: dict[str, Any], name: str) -> list[Any]:
+    """Return the value of a global variable. A module counts as absent, since importing one changes no state."""
+    value = variables.get(name, _ABSENT)
+    return [_ABSENT if isinstance(value, ModuleType) else value]
+
+
 def _parts(value: Any) -> list[Any]:
     if isinstance(value, CellType):
         return cell_contents(value)
-    if isinstance(value, dict):
-        return [*value, *value.values()]
-    return list(value if isinstance(value, list | set | deque | bytearray) else attributes(value).values())
+    if isinstance(value, ContextVar):
+        return [value.get(_ABSENT)]
+    found = [*value] if isinstance(value, _CONTAINERS) else []
+    return [*found, *(value.values() if isinstance(value, dict) else ()), *attributes(value).values()]
+
+
+def _own(owner: object) -> dict[str, Any]:
+    """Return the attributes of a class or of a member of an enumeration, without Python's own data."""
+    found = vars(owner).items()
+    return {name: one for name, one in found if not name[0] == name[-1] == "_" or type(one) is FunctionType}
+
+
+def _is_impure(frame: FrameType, function: Any) -> bool:
+    name = function.__qualname__
+    if frame.f_code is random.Random.seed.__code__:
+        return function.__name__ == "seed" and frame.f_locals["a"] is None and not _is_copying(frame)
+    return name not in _HARMLESS and (
+        function in _IMPURE or function.__module__ in _IMPURE_MODULES or name in _IMPURE_NAMES
+    )
+
+
+def _is_copying(frame: FrameType) -> bool:
+    """Return True within the creation of a copy, whose state is set afterwards."""
+    return any(one.f_globals.get("__name__") in ("copy", Freezer.__module__) for one, _ in traceback.walk_stack(frame))
 
 
 def _is_users(owner: type | ModuleType) -> bool:
@@ -158,13 +221,13 @@ class Monitor:
                 raise self._impurity
 
     def _on_builtin(self, frame: Any, event: str, function: Any) -> None:
-        if event != "c_call" or not (function in _IMPURE or function.__qualname__ in _DATES):
+        if event != "c_call" or not _is_impure(frame, function):
             return
         frame = _responsible(frame)
         if frame is None:
             return
         self._impurity = CodeError(
-            f"a handler is not deterministic: it calls `{function.__qualname__}`",
+            f"the code is not deterministic: it calls `{function.__qualname__}`",
             line_span(frame.f_code.co_filename, frame.f_lineno),
             hint="use the context: `choose` for random values, timers for time, and `save` for files",
         )
@@ -179,10 +242,11 @@ class Monitor:
 
     def _first_call(self, frame: FrameType) -> Any:
         code = frame.f_code
-        lines = self._lines(code)
+        lines, imported = self._lines(code), list[str]()
         if is_under_test(code.co_filename) and code.co_flags & inspect.CO_OPTIMIZED:
             if not self._is_trusted:
                 self.shared.add_names(frame.f_globals, code.co_names)
+                imported = [one.argval for one in dis.get_instructions(code) if one.opname == "IMPORT_NAME"]
             if code.co_varnames[:1] == ("self",):
                 self.add_class(type(frame.f_locals.get("self")))
 
@@ -194,7 +258,15 @@ class Monitor:
                     self._tracers[id(code)] = None
             return on_line
 
-        return on_line if lines else None
+        def on_sharing(frame: FrameType, event: str, result: object) -> Any:
+            on_line(frame, event, result)
+            self._tracers[id(code)] = on_sharing
+            self.shared.add_imports(frame, imported)
+            if event == "return" and code in self.shared.cached and type(result).__hash__ in (None, object.__hash__):
+                self.shared.add(f"the result of {code.co_name}", result)
+            return on_sharing
+
+        return on_sharing if imported or code in self.shared.cached else on_line if lines else None
 
     def add_class(self, kind: type) -> None:
         """Expect all methods of a class to run, except for the special and the overridden ones."""

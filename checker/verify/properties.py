@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import inspect
-from collections.abc import Callable, Mapping
+from collections.abc import Callable, Sequence
 from typing import Any
 
 from ...model.diagnostics import ConfigError
@@ -30,9 +30,15 @@ class Property:
                 expected=f"some of {', '.join(allowed)}",
                 got=", ".join(self.reads) or "none",
             )
+        positional = tuple(name for name, one in parameters.items() if one.kind < one.VAR_POSITIONAL)
+        self._call = function if positional[: len(self.reads)] == self.reads else self._call_by_name
 
-    def holds(self, arguments: Mapping[str, Any]) -> bool:
-        result = self.function(**arguments)
+    def _call_by_name(self, *values: Any) -> bool:
+        return self.function(**dict(zip(self.reads, values, strict=True)))
+
+    def holds(self, values: Sequence[Any]) -> bool:
+        """Evaluate the function, given a value for each name in `reads`."""
+        result = self._call(*values)
         return result is True or truth(self.name, self.function, result)
 
 

@@ -49,7 +49,8 @@ class Replay:
             return False
         for move, script, network in steps:
             title = self._rules.title(move)
-            if move not in (namesakes := self._titled(title)) or not self.run.take(move, script, network.__ne__):
+            namesakes = self._titled(title)
+            if move not in namesakes or not self.run.take(move, Choices(script), network.__ne__):
                 return False
             step = {"step": title, "index": namesakes.index(move), "choices": list(script)}
             self.saved["steps"].append(step | {"in_flight": self._titles(network)})
@@ -58,13 +59,14 @@ class Replay:
     def follow(self, saved: dict[str, Any]) -> str | None:
         """Take saved steps, until something is violated. Return the title of a step that is impossible, if any."""
         self.saved = saved
-        if not self.run.begin(Choices(saved["choices"])):
+        if not self.run.begin(choices := Choices(saved["choices"])) or not choices.fits:
             return "the start"
         for step in saved["steps"]:
             if self.run.finding is not None:
                 break
-            moves = self._titled(step["step"])[step["index"] :]
-            if not moves or not self.run.take(moves[0], step["choices"], partial(self._distance, step["in_flight"])):
+            moves, choices = self._titled(step["step"])[step["index"] :], Choices(step["choices"])
+            distance = partial(self._distance, step["in_flight"])
+            if not (moves and self.run.take(moves[0], choices, distance) and choices.fits):
                 return step["step"]
         return None
 

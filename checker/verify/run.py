@@ -9,7 +9,7 @@ from typing import Any, NamedTuple
 from ...model.diagnostics import ConfigError
 from ...model.source import Span
 from ..results.check_result import Verdict
-from .errors import FAILURES, called, failure_span, failure_text, function_span, reportable
+from .errors import called, failure_span, failure_text, function_span, reportable
 from .hosts import (
     DUPLICATE,
     FORGE,
@@ -103,13 +103,13 @@ class Run:
     def _account(self, move: Move) -> int | None:
         return None if self._is_in_prefix and move.kind is not REQUEST else self.rules.account(move)
 
-    def take(self, move: Move, choices: Sequence[int], distance: Callable[[Network], int]) -> bool:
+    def take(self, move: Move, choices: Choices, distance: Callable[[Network], int]) -> bool:
         """Take a move that `moves` offers. Of the possible networks after it, keep the one with the least `distance`.
 
         Return False if the move turns out to be impossible. The run cannot go on then.
         """
         rests = [rest for other, rest in self.moves(move.kind is FORGE) if other == move]
-        output = self._give(move, (), Choices(choices)) if rests else None
+        output = self._give(move, (), choices) if rests else None
         if output is not None:
             options = (one for rest in rests for one in self.rules.trimmed(self.rules.joined(rest, self.network)))
             self.network = min(options, key=distance)
@@ -165,19 +165,20 @@ class Run:
         self._check()
 
     def _check(self) -> None:
-        state = {
+        state: dict[str, Any] = {
             "nodes": {name: host.node for name, host in self.hosts.items()},
             "disks": {name: self.rules.freezer.thaw(host.disk) for name, host in self.hosts.items()},
-            "messages": self.rules.envelopes(self.network),
             "history": self.history,
         }
         for one in self._properties:
             if self.finding is not None:
                 return
+            if "messages" in one.reads:
+                state["messages"] = self.rules.envelopes(self.network)
             try:
-                if not one.holds({name: state[name] for name in one.reads}) and one.is_invariant:
+                if not one.holds([state[name] for name in one.reads]) and one.is_invariant:
                     self.finding = Finding(Verdict.INVARIANT, one.name, function_span(one.function))
-            except FAILURES as failure:
+            except BaseException as failure:
                 self._fail(reportable(failure))
 
 
@@ -189,7 +190,7 @@ def tell(history: Any, records: Sequence[tuple[str, Any]], rules: Rules) -> Base
     """Pass recorded events to the history. Return the exception that it raises, if any."""
     try:
         for name, event in records:
-            rules.driver.watch(call_handler, history, "on_record", name, rules.freezer.thaw(event))
-    except FAILURES as failure:
+            rules.driver.watch(call_handler, history, "on_record", name, rules.driver.thaw(event))
+    except BaseException as failure:
         return reportable(failure)
     return None

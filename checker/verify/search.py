@@ -6,8 +6,9 @@ An array of states has one column for each, with the numbers that `transitions` 
 from __future__ import annotations
 
 import time
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Iterable, Iterator
 from functools import cache
+from itertools import repeat
 from types import MappingProxyType
 from typing import Any, NamedTuple
 
@@ -15,7 +16,7 @@ import numpy as np
 
 from ...model.diagnostics import ConfigError
 from ..results.check_result import Fingerprints, Stats
-from .errors import FAILURES, CodeError, reportable
+from .errors import CodeError, reportable
 from .freezing import Frozen
 from .properties import Property
 from .run import Step
@@ -172,35 +173,40 @@ class Search:
             if "messages" in reads:
                 keys ^= self._network_codes.of(states[NETWORK])
             new = checked.add(keys)
-            for at, row in zip(new.tolist(), states[:, new].T.tolist(), strict=True):
-                if not self._admits(group, {name: self._argument(name, row) for name in reads}):
-                    return at
+            # A property may consume the list of messages, so each gets its own.
+            shared = {name: self._arguments(name, states[:, new]) for name in reads if name != "messages"}
+            for one in group:
+                columns = [shared.get(name) or self._arguments(name, states[:, new]) for name in reads]
+                if (at := self._first_failure(one, zip(*columns, strict=True))) is not None:
+                    return int(new[at])
         return None
 
     def _is_open(self, one: Property) -> bool:
         return one.is_invariant or one in self.unmet
 
-    def _admits(self, group: list[Property], arguments: dict[str, Any]) -> bool:
-        try:
-            for one in group:
-                if one.is_invariant:
-                    if not one.holds(arguments):
-                        return False
-                elif one in self.unmet and one.holds(arguments):
-                    self.unmet.remove(one)
-        except FAILURES as failure:
-            reportable(failure)  # The replay raises it again, and reports it.
-            return False
-        return True
+    def _first_failure(self, one: Property, arguments: Iterable[tuple[Any, ...]]) -> int | None:
+        for at, values in enumerate(arguments):
+            try:
+                if one.holds(values) == one.is_invariant:
+                    continue
+            except BaseException as failure:
+                reportable(failure)  # The replay raises it again, and reports it.
+                return at
+            if one.is_invariant:
+                return at
+            self.unmet.remove(one)
+            break
+        return None
 
-    def _argument(self, name: str, row: list[int]) -> Any:
+    def _arguments(self, name: str, states: Array) -> list[Any]:
         transitions = self._transitions
         if name == "history":
-            return self._lend(transitions.worlds.listed[row[WORLD]].history)
+            return [self._lend(transitions.worlds.listed[world].history) for world in states[WORLD].tolist()]
         if name == "messages":
-            return transitions.rules.envelopes(transitions.networks.listed[row[NETWORK]])
-        values = map(self._node if name == "nodes" else self._disk, row)
-        return MappingProxyType(dict(zip(transitions.system.nodes, values, strict=False)))
+            return [transitions.rules.envelopes(transitions.networks.listed[one]) for one in states[NETWORK].tolist()]
+        read, names = self._node if name == "nodes" else self._disk, transitions.system.nodes
+        rows = zip(*(map(read, column) for column in states[:WORLD].tolist()), strict=True)
+        return list(map(MappingProxyType, map(dict, map(zip, repeat(names), rows))))
 
     def _lend(self, frozen: Frozen) -> Any:
         """Return the copy that all properties share. `run` checks in the end that they have not changed it."""

@@ -1,7 +1,7 @@
 """Numbers the parts of a system's states, and computes the transitions of each part.
 
 A state is a row of numbers: one for each host, then the world, then the network. The world holds all else that is
-global. A handler runs once for each pair of a host's state and a move, and once more to check that it is deterministic.
+global. A handler runs once for each pair of a host's state and a move, and again to check that it is deterministic.
 """
 
 from __future__ import annotations
@@ -15,7 +15,21 @@ from typing import Any, NamedTuple, TypeVar
 from ...model.source import Span
 from .errors import CodeError, function_span
 from .freezing import Frozen
-from .hosts import DUPLICATE, FORGE, HANDLERS, LOSE, RECEIVE, RECORD, SEND, TRACE, Choices, Host, Move, all_choices
+from .hosts import (
+    DUPLICATE,
+    FORGE,
+    HANDLERS,
+    LOSE,
+    MAX_PAST,
+    RECEIVE,
+    RECORD,
+    SEND,
+    TRACE,
+    Choices,
+    Host,
+    Move,
+    all_choices,
+)
 from .monitor import Monitor
 from .properties import Property
 from .rules import Budgets, Network, Numbering, Rules
@@ -73,6 +87,7 @@ class Transitions:
         self._changes = Numbering[tuple[int | None, Change]]()
         self._menus = Numbering[tuple[Budgets, tuple[tuple[Frozen, str], ...]]]()
         self._columns = {name: column for column, name in enumerate(self.system.nodes)}
+        self._pasts: dict[FrozenHost, tuple[tuple[Move, list[int]], ...]] = {}
         self._touched: dict[int, tuple[str, object]] = {}
         self._outcomes, self._told = cache(self._new_outcomes), cache(self._new_history)
         self._rows, self._menu = cache(self._new_rows), cache(self._new_menu)
@@ -80,8 +95,8 @@ class Transitions:
 
     # --- running code -------------------------------------------------------------------------------------------------
 
-    def _checked(self, work: Callable[[bool], T], blame: Callable[[], tuple[str, Span | None]]) -> T:
-        """Return the result of `work`, which builds its own objects, and is told whether to reverse their sets.
+    def _checked(self, work: Callable[[], T], blame: Callable[[], tuple[str, Span | None]]) -> T:
+        """Return the result of `work`, which builds its own objects.
 
         An audit runs it twice. An object that both results hold comes from outside. It is shared from then on instead
         of copied, and must never change.
@@ -110,10 +125,10 @@ class Transitions:
                 raise CodeError(f"the code is not deterministic: two runs differ when {title}", span, hint=hint)
             return result
 
-    def _watched(self, work: Callable[[bool], T], *, is_audit: bool) -> T:
+    def _watched(self, work: Callable[[], T], *, is_audit: bool) -> T:
         driver = self.rules.driver
         driver.backwards, driver.watch = is_audit, self.monitor.audited if is_audit else self.monitor.traced
-        result = work(is_audit)
+        result = work()
         driver.backwards, driver.watch = False, operator.call
         return result
 
@@ -124,7 +139,19 @@ class Transitions:
         return frozen
 
     def _frozen_host(self, host: Host) -> FrozenHost:
-        return FrozenHost(host.name, self._freeze(host.node, f"node {host.name}"), host.disk, host.timers)
+        frozen = FrozenHost(host.name, self._freeze(host.node, f"node {host.name}"), host.disk, host.timers)
+        self._pasts.setdefault(frozen, host.past)
+        return frozen
+
+    def _copy(self, host: FrozenHost) -> Host:
+        return Host(host.name, self.rules.driver.thaw(host.node), host.disk, host.timers, self._pasts[host])
+
+    def _original(self, host: FrozenHost) -> Host:
+        """Bring a new node to this state without copying it."""
+        new = Host(host.name)
+        for move, script in self._pasts[host]:
+            self.rules.driver.give(new, move, Choices(script))
+        return new
 
     def frozen(self, run: Run) -> tuple[tuple[FrozenHost, ...], World, Network]:
         world = World(run.budgets, self._freeze(run.history, "the history"), run.seen, run.position)
@@ -136,34 +163,33 @@ class Transitions:
     def beginnings(self) -> dict[Row, tuple[int, ...]]:
         """Return the states after the prefix, each with the choices that lead to it."""
 
-        def begin(is_audit: bool, script: Sequence[int]) -> tuple[Choices, Any]:
-            run, choices = Run(self.rules, self.properties if self.system.prefix else (), self._spec), Choices(script)
+        def begin(choices: Choices) -> Any:
+            run = Run(self.rules, self.properties if self.system.prefix else (), self._spec)
             is_possible = run.begin(choices)
             for host in run.hosts.values():
                 self.monitor.add_class(type(host.node))
-            return choices, self.frozen(run) if is_possible else None
+            return self.frozen(run) if is_possible else None
 
         if not self.system.trusted:
             for name, factory in self.system.nodes.items():
                 self.monitor.shared.add(f"an argument of node {name}", factory)
-        found = self._checked(partial(_results, begin), lambda: ("the nodes start", None))
+        found = self._checked(partial(all_choices, begin), lambda: ("the nodes start", None))
         return {self.row(*state): script for state, script in found.items()}
 
     def _new_outcomes(self, number: int, move: Move) -> dict[Outcome, tuple[int, ...]]:
         before, rules = self.hosts.listed[number], self.rules
 
-        def give(is_audit: bool, script: Sequence[int]) -> tuple[Choices, Outcome | None]:
-            host = Host(before.name, self.freezer.thaw(before.node, backwards=is_audit), before.disk, before.timers)
-            choices = Choices(script)
+        def give(make: Callable[[FrozenHost], Host], choices: Choices) -> Outcome | None:
+            host = make(before)
             output = rules.driver.give(host, move, choices)
             if not output.is_possible:
-                return choices, None
+                return None
             sent = output.of(SEND)
             posted = rules.posted(sent, self.system.paused)
             if output.failure is not None:
-                return choices, (before, posted, Change(output.crashes, has_failed=True))
+                return (before, posted, Change(output.crashes, has_failed=True))
             change = Change(output.crashes, output.of(RECORD), output.of(TRACE), rules.overheard(sent))
-            return choices, (self._frozen_host(host), posted, change)
+            return (self._frozen_host(host), posted, change)
 
         def blame() -> tuple[str, Span | None]:
             return rules.title(move), function_span(getattr(self.freezer.thaw(before.node), HANDLERS[move.kind], None))
@@ -172,11 +198,17 @@ class Transitions:
             gc.collect(0)
         if move.kind is LOSE:
             return {(before, (), _NO_CHANGE): ()}
-        return self._checked(partial(_results, give), blame)
+        found = self._checked(partial(all_choices, partial(give, self._copy)), blame)
+        is_compared = not self.system.trusted and len(self._pasts[before]) < MAX_PAST
+        if is_compared and found != all_choices(partial(give, self._original)):
+            title, span = blame()
+            hint = "it may depend on `is` (use `==`), on the order of a set, or on state inside a C extension"
+            raise CodeError(f"a copy of the node behaves unlike the original when {title}", span, hint=hint)
+        return found
 
     def _new_history(self, history: Frozen, records: tuple[tuple[str, Frozen], ...]) -> Frozen | None:
-        def work(is_audit: bool) -> Frozen | None:
-            live = self.freezer.thaw(history, backwards=is_audit)
+        def work() -> Frozen | None:
+            live = self.rules.driver.thaw(history)
             failure = tell(live, records, self.rules)
             return self._freeze(live, "the history") if failure is None else None
 
@@ -212,7 +244,8 @@ class Transitions:
         return [(self._menu(tuple(map(bool, budgets)), seen if may_forge else None), may_lose + 2 * may_copy)]
 
     def _new_menu(self, budgets: Budgets, seen: frozenset[int] | None) -> int:
-        return self._menus[budgets, () if seen is None else self.rules.forgeries(seen)]
+        call = operator.call if self.system.trusted else self.monitor.audited
+        return self._menus[budgets, () if seen is None else call(self.rules.forgeries, seen)]
 
     def history_of(self, world: int, _: int) -> list[Row]:
         return [(self.histories[self.worlds.listed[world].history],)]
@@ -243,18 +276,3 @@ class Transitions:
         if position == REFUSED:
             return [(FAILED,)]
         return [(self.worlds[World(budgets, history, seen | change.seen if change.seen else seen, position)],)]
-
-
-class _Results(dict[Any, tuple[int, ...]]):
-    """The distinct results of a step, each with choices that lead to it. A comparison ignores the choices."""
-
-    def __ne__(self, other: Any) -> bool:
-        return self.keys() != other.keys()
-
-
-def _results(work: Callable[[bool, Sequence[int]], tuple[Choices, Any]], is_audit: bool) -> _Results:
-    found = _Results()
-    for script, result in all_choices(partial(work, is_audit)):
-        if result is not None:
-            found.setdefault(result, script)
-    return found

@@ -30,7 +30,7 @@ from ..results.check_result import CheckResult, Counterexample, Stats, Verdict
 from ..results.plain_values import Converter
 from .errors import CodeError
 from .hosts import Driver
-from .monitor import Monitor
+from .monitor import Monitor, SharedState
 from .properties import properties_of
 from .replay import Replay, read_saved
 from .rules import Rules
@@ -98,12 +98,20 @@ class Verification:
                 return False
             return limits.max_states is None or stats.distinct < limits.max_states
 
+        system, outside = self.system, SharedState()
+        functions = *system.invariants, *system.sometimes, *system.constraints.values(), *system.abstractions.values()
+        for function in () if system.trusted else functions:
+            outside.add_function(function)
         transitions = Transitions(*self._parts, self.monitor)
         search = Search(transitions, limits.max_depth, goes_on)
         try:
             path = search.run()
         finally:
             self.result = replace(self.result, stats=search.stats())
+        transitions.freezer.check_constants()
+        if (name := outside.changed()) is not None:
+            hint = "states are not visited in the order of a run; use the system's `history` to remember the past"
+            raise CodeError(f"a property or a bound uses `{name}`, which changes during the search", hint=hint)
         # Even without a violation, one run on objects that are never copied must agree with the search.
         replay = Replay(Run(*self._parts))
         is_same = replay.take(path.choices, path.steps) and search.is_violated == (replay.run.finding is not None)

@@ -28,10 +28,11 @@ def test_a_model_passes_with_its_recorded_states(name):
 
 
 @pytest.mark.full
-@pytest.mark.parametrize("name", CHEAP)
+@pytest.mark.parametrize("name", MODELS)
 def test_the_cores_deserve_to_be_trusted(name):
-    result = comitia.verify(replace(system_of(MODELS[name]), trusted=False))
-    assert result and result.distinct == MODELS[name].distinct
+    """Check determinism and shared state: on a whole model of each core, and on the start of the others."""
+    result = comitia.verify(replace(system_of(MODELS[name]), trusted=False), max_states=None if name in CHEAP else 50)
+    assert result.distinct == MODELS[name].distinct if result else result.verdict == "incomplete" and name not in CHEAP
 
 
 KILLERS = {

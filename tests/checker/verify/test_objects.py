@@ -1,12 +1,15 @@
 """Checks that any state of a node is copied and compared faithfully, or refused with a clear error."""
 
+import array
 import collections
+import contextvars
 import dataclasses
 import datetime
 import decimal
 import enum
 import functools
 import logging
+import os
 import random
 import threading
 import time
@@ -50,6 +53,21 @@ class Tally(collections.Counter):
     pass
 
 
+def strict(base):
+    """Return a subclass whose methods must not be used to copy it."""
+    return type("Strict", (base,), dict.fromkeys(("__init__", "__iter__", "__setitem__", "append", "extend", "update")))
+
+
+STRICT = {base: strict(base) for base in (list, set, dict, collections.deque)}
+
+
+@dataclasses.dataclass(frozen=True)
+class Lazy:
+    @functools.cached_property
+    def votes(self):
+        return []
+
+
 def distinct_values():
     shared, cycle, tally = [], Box(), Tally()
     cycle.content, tally.extra = (cycle.__init__,), 1
@@ -60,6 +78,11 @@ def distinct_values():
         yield from (Box(one), {Box(one), 0}, Record(one), Record([one]), Slotted(one), Pair(one, []), (one, []))
         yield from (random.Random(one), decimal.Decimal(one), bytearray(one), range(one), uuid.UUID(int=one))
         yield from (collections.OrderedDict(a=one), Tally(a=one), functools.partial(max, one), closure(one))
+        (lazy := Lazy()).votes.append(one)
+        yield lazy
+        for base, kind in STRICT.items():
+            base.__init__(new := base.__new__(kind), [(one, 0)])
+            yield new
 
 
 def closure(value):
@@ -76,16 +99,20 @@ def test_values_have_the_same_shape_exactly_if_they_are_alike():
 
 
 SEEN, NOTHING, COUNT = set(), Box(), 0
+VALUES, NUMBERS, CURRENT, TALLY = [], array.array("i"), contextvars.ContextVar("current"), Tally()
+IDLE = Record("idle")
 
 
 def system_of(step, shared=None, **fields):
     """Return two nodes that each call `step` once."""
 
     class Node:
-        votes = []  # noqa: RUF012
+        votes, ids_ = [], []
 
         def on_start(self, ctx):
             self.ctx, self.shared, self.value, self.names = ctx, shared, None, {"x", "y"}
+            self.fixed, self.twins = frozenset("xy"), (Record(0), Record(0))
+            ctx.save(self.names)
             ctx.set_timer("t")
 
         def on_timer(self, ctx, name):
@@ -103,6 +130,29 @@ def with_default(node, seen=set()):  # noqa: B006
     seen.add(1)
 
 
+def with_import(node):
+    from . import imported
+
+    imported.SEEN.add(1)
+
+
+@functools.cache
+def registry():
+    return set()
+
+
+def swallowing(node):
+    try:
+        node.ctx.send("a", {}.keys())
+    except Exception:
+        return "dropped"
+
+
+def remembering(nodes):
+    VALUES.append(nodes["a"].value)
+    return VALUES[-2:] != [True, None]
+
+
 @pytest.mark.parametrize(
     ("step", "message"),
     [
@@ -111,6 +161,20 @@ def with_default(node, seen=set()):  # noqa: B006
         (lambda node: datetime.datetime.now().year, "not deterministic: it calls `datetime.now`"),
         (lambda node: bool(uuid.uuid4()), "not deterministic: it calls `urandom`"),
         (lambda node: next(iter(node.names)), "two runs differ when . times out: t"),
+        (lambda node: random.Random().random() < 1e-9, "it calls `Random.seed`"),
+        (lambda node: os.path.exists("absent"), "it calls `stat`"),
+        (lambda node: threading.Thread().start(), "not deterministic: it calls"),
+        (lambda node: next(iter(node.fixed)), "two runs differ"),
+        (lambda node: (node.names - {"z"}).pop(), "two runs differ"),
+        (lambda node: node.ctx.saved.pop(), "two runs differ"),
+        (lambda node: node.twins[0] is node.twins[1], "behaves unlike the original"),
+        (with_import, "`SEEN` is shared"),
+        (lambda node: registry().add(1), "`the result of registry` is shared"),
+        (lambda node: node.ids_.append(1), "`Node.ids_` is shared"),
+        (lambda node: NUMBERS.append(1), "`NUMBERS` is shared"),
+        (lambda node: not CURRENT.set(1), "`CURRENT` is shared"),
+        (lambda node: setattr(TALLY, "extra", 1), "`TALLY` is shared"),
+        (swallowing, "a message holds an object of type dict_keys"),
         (id, "two runs differ"),
         (lambda node: SEEN.add(1), "`SEEN` is shared"),
         (set_global, "`COUNT` is shared"),
@@ -153,6 +217,9 @@ def test_constants_keep_their_identity_and_logging_is_harmless(monkeypatch):
     [
         ({"invariants": [lambda nodes: (False for _ in nodes)]}, "must return True or False"),
         ({"invariants": [lambda nodes: not nodes["a"].names.clear()]}, "a property changes the Node"),
+        ({"invariants": [remembering]}, "uses `VALUES`, which changes"),
+        ({"invariants": [lambda nodes: not nodes["a"].ctx.saved]}, "outside a handler of a"),
+        ({"byzantine": comitia.Byzantine(["d"], lambda *_: [random.random()])}, "not deterministic"),
         ({"invariants": [lambda state: True]}, "must name what it reads"),
         ({"abstractions": {"none": lambda node: node}}, "must change the node, and return nothing"),
         ({"constraints": {"none": lambda node: False}}, "no initial state"),
@@ -164,6 +231,58 @@ def test_constants_keep_their_identity_and_logging_is_harmless(monkeypatch):
 def test_mistakes_in_the_description_are_refused(fields, message):
     with pytest.raises(comitia.SpecError, match=message):
         comitia.verify(system_of(bool, **fields))
+
+
+def test_a_change_of_a_frozen_object_is_refused():
+    with pytest.raises(comitia.SpecError, match="changes an immutable Record"):
+        comitia.verify(system_of(lambda node: object.__setattr__(node.twins[0], "content", 1), trusted=True))
+
+
+def test_a_node_may_hold_a_seeded_generator():
+    def step(node):
+        node.ctx.save(random.Random(1))
+        return node.ctx.saved.random()
+
+    assert comitia.verify(system_of(step))
+
+
+def test_properties_see_the_context_of_each_node_and_the_identity_of_constants():
+    def is_faithful(*, nodes):
+        return all(node.ctx.name == name and node.shared is IDLE for name, node in nodes.items())
+
+    assert comitia.verify(system_of(bool, IDLE, invariants=[is_faithful]))
+
+
+def test_a_property_cannot_hide_messages_from_another():
+    invariants = [lambda messages: not messages.clear(), lambda messages: not messages]
+    assert comitia.verify(system_of(lambda node: node.ctx.send("a", 1), invariants=invariants)).verdict == "invariant"
+
+
+def test_a_replay_does_not_substitute_another_choice(tmp_path):
+    def choosing(options):
+        return system_of(lambda node: node.ctx.choose(options) == "z" and pytest.fail("no ordinary exception"))
+
+    comitia.verify(choosing("xyz")).save(tmp_path / "steps.json")
+    systems = choosing("xyz"), choosing("xy"), system_of(bool)
+    verdicts = [comitia.verify(system, replay=tmp_path / "steps.json").verdict for system in systems]
+    assert verdicts == ["assert", "incomplete", "incomplete"]
+
+
+@pytest.mark.parametrize("losses", [0, float("inf")])
+def test_a_crash_strikes_between_an_event_and_a_save(losses, tmp_path):
+    class Node:
+        def on_start(self, ctx):
+            ctx.set_timer("t")
+
+        def on_timer(self, ctx, name):
+            if not ctx.saved:
+                ctx.trace("Next")
+                ctx.save(1)
+
+    path = tmp_path / "Once.tla"
+    path.write_text("---- MODULE Once ----\nVARIABLE x\nInit == x = 0\nNext == x = 0 /\\ x' = 1\n====\n")
+    system = comitia.System(nodes={"a": Node}, crashes=1, losses=losses, spec=comitia.Spec(path))
+    assert comitia.verify(system).verdict == "action"
 
 
 def test_a_coroutine_is_no_handler():

@@ -1,0 +1,3 @@
+"""State that a handler reaches only through an import within it."""
+
+SEEN = set()
