@@ -16,6 +16,7 @@ from ...model.source import Span
 from .errors import CodeError, function_span
 from .freezing import Frozen
 from .hosts import (
+    CRASH,
     DUPLICATE,
     FORGE,
     HANDLERS,
@@ -40,6 +41,7 @@ T = TypeVar("T")
 Row = tuple[int, ...]
 YOUNG_OBJECTS = 20_000
 """The garbage collector is paused, but copies of nodes may have cycles. So it visits new objects once."""
+MAX_SPARES = 5_000
 FAILED = 0
 """The number of the world after an exception, or after a step that the specification refuses."""
 
@@ -88,6 +90,9 @@ class Transitions:
         self._menus = Numbering[tuple[Budgets, tuple[tuple[Frozen, str], ...]]]()
         self._columns = {name: column for column, name in enumerate(self.system.nodes)}
         self._pasts: dict[FrozenHost, tuple[tuple[Move, list[int]], ...]] = {}
+        self._spares: dict[FrozenHost, Host] = {}
+        """The live results of trusted steps. The next step from such a state takes one instead of a copy."""
+        self._restarting: dict[tuple[str, Frozen], int] = {}
         self._touched: dict[int, tuple[str, object]] = {}
         self._outcomes, self._told = cache(self._new_outcomes), cache(self._new_history)
         self._rows, self._menu = cache(self._new_rows), cache(self._new_menu)
@@ -144,6 +149,8 @@ class Transitions:
         return frozen
 
     def _copy(self, host: FrozenHost) -> Host:
+        if host in self._spares:
+            return self._spares.pop(host)
         return Host(host.name, self.rules.driver.thaw(host.node), host.disk, host.timers, self._pasts[host])
 
     def _original(self, host: FrozenHost) -> Host:
@@ -189,7 +196,10 @@ class Transitions:
             if output.failure is not None:
                 return (before, posted, Change(output.crashes, has_failed=True))
             change = Change(output.crashes, output.of(RECORD), output.of(TRACE), rules.overheard(sent))
-            return (self._frozen_host(host), posted, change)
+            after = self._frozen_host(host)
+            if self.system.trusted and len(self._spares) < MAX_SPARES:
+                self._spares[after] = host
+            return after, posted, change
 
         def blame() -> tuple[str, Span | None]:
             return rules.title(move), function_span(getattr(self.freezer.thaw(before.node), HANDLERS[move.kind], None))
@@ -221,6 +231,8 @@ class Transitions:
         account = self.rules.account(move)
         consumes = move.kind is LOSE or (move.kind is RECEIVE and not self.system.keeps_messages)
         idle = None if consumes else (self.hosts.listed[host], (), _NO_CHANGE)
+        if move.kind is CRASH:  # A restart depends only on the disk.
+            host = self._restarting.setdefault((move.node, self.hosts.listed[host].disk), host)
         outcomes = self._outcomes(host, move._replace(kind=RECEIVE) if move.kind is DUPLICATE else move)
         return [
             (self.hosts[one[0]], self._changes[account, one[2]], self.networks[one[1]], self.labels[move, script])
