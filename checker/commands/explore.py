@@ -33,16 +33,11 @@ def explore(
 
     On the page you can take steps, evaluate expressions, search for states and ask why an action is disabled.
     """
-    from ..interactive.explorer import Explorer
+    from ..interactive.reloading import ReloadingExplorer
     from ..interactive.server import HOST, ExplorerServer
-    from ..interactive.session import Session
-    from ..page.description import describe
 
-    session = Session.open(find_target(target, config, library, Settings(constants, invariants)))
     diagram = DiagramOptions(processes, messages)
-    with session.active():
-        describe(session.problem, diagram)
-    explorer = Explorer(session, diagram)
+    explorer = ReloadingExplorer(lambda: find_target(target, config, library, Settings(constants, invariants)), diagram)
     try:
         server = ExplorerServer(explorer, port)
     except OSError as error:

@@ -9,18 +9,20 @@ from __future__ import annotations
 import json
 from collections.abc import Callable
 from functools import cached_property, lru_cache
-from typing import Any
+from typing import Any, NamedTuple
 
-from ...model.diagnostics import InputError
+from ...model.diagnostics import InputError, SpecError
+from ...model.values import show
 from ..explain.violations import why_disabled, why_false
 from ..interpreted.program import State
 from ..page.data import Data, Encoder, run_data
+from ..page.description import describe
 from ..page.options import DiagramOptions
 from ..page.run import MAX_FRAMES, ShownRun
 from ..report.explanation_text import action_lines, reason_lines
 from ..report.itf import typed_itf
 from ..report.page import conjunct_marks, guard_marks, next_as_test, plain_text, step_frames
-from ..results.check_result import Counterexample
+from ..results.check_result import Counterexample, Step
 from ..results.difference import state_changes
 from .prefix import Prefix
 from .saved import STUTTERING, parse_trace, replay
@@ -32,6 +34,27 @@ MAX_GRAPH_STATES = 300
 MAX_SEARCHED_STATES = 100_000
 
 
+class StepText(NamedTuple):
+    """A step as text, which can be compared between two versions of a model."""
+
+    action: str | None
+    arguments: tuple[str, ...]
+    state: frozenset[tuple[str, str]]
+
+
+def _as_text(step: Step) -> StepText:
+    state = frozenset((name, show(value)) for name, value in step.state.items())
+    return StepText(step.action, tuple(map(show, step.arguments.values())), state)
+
+
+def parse_request(request: Any) -> tuple[list[int], str]:
+    """Return the path and the text of a request. Raise InputError if it is malformed."""
+    path, text = (request.get("path", []), request.get("text", "")) if isinstance(request, dict) else (None, None)
+    if not isinstance(path, list) or not isinstance(text, str):
+        raise InputError("this is not a request of the explorer")
+    return path, text
+
+
 class Explorer:
     """The commands on one open model."""
 
@@ -39,6 +62,7 @@ class Explorer:
         self._session, self._diagram = session, diagram
         self._successors = lru_cache(maxsize=2 * MAX_FRAMES)(session.successors)
         with session.active():
+            describe(session.problem, diagram)
             session.require_assumptions()
             self._initial = session.initial_states()
             self._allows = next_as_test(session.problem)
@@ -46,7 +70,7 @@ class Explorer:
     def answer(self, command: str, request: Any) -> Data:
         """Run a command. Raise SpecError if the request is invalid or an evaluation fails."""
         commands: dict[str, Callable[[list[int], str], Data]] = {
-            "start": lambda _path, _text: self._show([0] if len(self._initial) == 1 else []),
+            "start": lambda path, _text: self._show(path or ([0] if len(self._initial) == 1 else [])),
             "path": lambda path, _text: self._show(path),
             "choices": lambda path, _text: self._choices(path),
             "graph": lambda _path, _text: self._graph_data(),
@@ -56,11 +80,44 @@ class Explorer:
             "find": self._find,
             "why": self._why,
         }
-        path, text = (request.get("path", []), request.get("text", "")) if isinstance(request, dict) else (None, None)
-        if command not in commands or not isinstance(path, list) or not isinstance(text, str):
+        if command not in commands:
             raise InputError("this is not a request of the explorer")
         with self._session.active():
-            return commands[command](path, text)
+            return commands[command](*parse_request(request))
+
+    def trail(self, path: list[int]) -> list[StepText]:
+        """Return the steps of a path, for `retrace`."""
+        with self._session.active():
+            return [_as_text(step) for step in self._follow(path) or ()]
+
+    def retrace(self, trail: list[StepText] | None) -> Data:
+        """Show the path of an earlier version of the model, or as much of it as is still possible.
+
+        A step must keep its action and arguments, or else its state. Of several, the most similar one is taken.
+        """
+        path: list[int] = []
+        last, note = None, "The earlier path is no longer known." if trail is None else ""
+        with self._session.active():
+            for number, old in enumerate(trail or (), 1):
+                try:
+                    options = self._after(last)
+                except SpecError as error:
+                    note = f"Step {number} fails: {error}"
+                    break
+                ranked = [
+                    (new[:2] == old[:2], len(new.state & old.state), -index)
+                    for index, new in enumerate(_as_text(one.step) for one in options)
+                    if new[:2] == old[:2] or new.state == old.state
+                ]
+                if not ranked:
+                    note = f"Step {number}, {old.action or 'the initial state'}, is no longer possible."
+                    break
+                _, equal, index = max(ranked)
+                path.append(-index)
+                last = options[-index]
+                if equal < len(old.state) and not note:
+                    note = f"The path has other values from state {number} on."
+            return self._show(path, f"The model was reloaded. {note}".strip())
 
     def _after(self, last: Prefix | None) -> list[Prefix]:
         """Return the ways to extend a behaviour by one step, or the initial states if there is none yet."""

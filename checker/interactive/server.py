@@ -1,13 +1,14 @@
 """Serves the explorer's page and commands on the loopback interface.
 
 An expression can read and write files, so only the user who started the server may send one. Each request needs the
-token from the printed address. It must also name this server as its host, which defeats DNS rebinding, and must not
-come from another origin.
+token from the printed address. It must also name a loopback host, which defeats DNS rebinding, and must not come from
+another origin. Any port is accepted, as a tunnel may change it.
 """
 
 from __future__ import annotations
 
 import json
+import re
 import secrets
 from http import HTTPStatus
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
@@ -15,9 +16,10 @@ from urllib.parse import parse_qs
 
 from ...model.diagnostics import InternalError, SpecError
 from ..page.document import explorer_page
-from .explorer import Explorer
+from .reloading import ReloadingExplorer
 
 HOST = "127.0.0.1"
+LOOPBACK = re.compile(r"(127\.0\.0\.1|localhost|\[::1\])(:[0-9]{1,5})?")
 MAX_REQUEST_BYTES = 64_000_000
 HEADERS = {
     "Cache-Control": "no-store",
@@ -30,7 +32,7 @@ HEADERS = {
 class ExplorerServer(ThreadingHTTPServer):
     """The server for one model. Port 0 selects a free port. Raises OSError if the port is taken."""
 
-    def __init__(self, explorer: Explorer, port: int = 0) -> None:
+    def __init__(self, explorer: ReloadingExplorer, port: int = 0) -> None:
         super().__init__((HOST, port), _Handler)
         self.explorer = explorer
         self.token = secrets.token_urlsafe(24)
@@ -74,10 +76,11 @@ class _Handler(BaseHTTPRequestHandler):
 
     def _is_admitted(self) -> bool:
         """Check the host, origin and token of the request, and refuse it if one is wrong."""
-        server, origin = self.server, f"http://{self.server.host}"
+        server, host = self.server, ",".join(self.headers.get_all("Host", []))
+        origin = f"http://{host}"
         token = parse_qs(self.path.partition("?")[2]).get("token", [""])[0]
-        if self.headers.get_all("Host") != [server.host] or self.headers.get("Origin", origin) != origin:
-            self._refuse(HTTPStatus.FORBIDDEN, f"this server answers only its own page at {origin}")
+        if not LOOPBACK.fullmatch(host) or self.headers.get("Origin", origin) != origin:
+            self._refuse(HTTPStatus.FORBIDDEN, f"this server answers only its own page at http://{server.host}")
         elif not secrets.compare_digest(token.encode(), server.token.encode()):
             self._refuse(HTTPStatus.FORBIDDEN, "open the whole address that `comitia explore` printed, with its token")
         else:

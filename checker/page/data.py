@@ -122,6 +122,7 @@ def _diagram_data(
         lines.append({"name": description.others, "value": None})
     return {
         "lines": lines,
+        "inferredFrom": None if description.messages or description.processes else list(diagram.channels),
         "actors": diagram.actors,
         "restarts": [step for step, frame in enumerate(frames) if RESTART.search(frame.action or "")],
         "bands": list(diagram.bands()),

@@ -57,14 +57,16 @@ class Diagram:
         self.actors: list[int | None] = []
         self.messages: list[Message] = []
         self.necessity = Necessity()
-        self._channels = self._channel_readers()
+        self.channels = self._read_channels() if self.processes else {}
+        self._tables = {kind: inference.tables_in(values, self._lines) for kind, values in self.channels.items()}
+        self._has_self = any("self" in frame.arguments for frame in frames)
         self._conditions = {kind: self._test(formula) for kind, formula in description.received.items()}
         self._actor = None if description.actor is None else self._test(description.actor)
         self._bands = {role: self._test(formula) for role, formula in description.bands.items()}
         self._boxes: dict[tuple[str, tuple[Value, ...]], Mailbox] = {}
         self._pending: dict[Key, list[Message]] = {}
         """The messages in the network. Each has its sendings, oldest first."""
-        self._own = [dict.fromkeys(self._channels, frozenset[Value]()) for _ in self.processes]
+        self._own = [dict.fromkeys(self.channels, frozenset[Value]()) for _ in self.processes]
         self._roles: list[list[set[str]]] = []
         for step in range(len(frames) if self.processes else 0):
             self._take(step)
@@ -73,6 +75,8 @@ class Diagram:
         """Yield (line, role, first step, last step) for each stretch of states in which a process has a role."""
         for line in range(len(self.processes)):
             for role in BANDS:
+                if role == "down" and not self._bands and role in self._roles[0][line] and line in self.actors:
+                    continue  # This is rather a client that `alive` does not cover, or a phase of that name.
                 first = 0
                 for has_role, group in groupby(role in roles[line] for roles in self._roles):
                     length = len(list(group))
@@ -110,25 +114,27 @@ class Diagram:
             found |= dict.fromkeys(display_order(value))
         return list(found)
 
-    def _channel_readers(self) -> dict[str, Callable[[int], Value]]:
-        """Return, for each kind of message, the function from a step to the value that holds the messages after it."""
+    def _read_channels(self) -> dict[str, list[Value]]:
+        """Return, for each kind of message, the value that holds the messages in each state."""
         compiled = {kind: self._value(formula) for kind, formula in self._description.messages.items()}
         if compiled:
-            return {kind: lambda step, value=value: value(self._states[step]) for kind, value in compiled.items()}
+            return {kind: list(map(value, self._states)) for kind, value in compiled.items()}
         names = inference.infer_channels(self._frames, self._lines)
-        return {name: lambda step, name=name: self._frames[step].state.get(name) for name in names}
+        return {name: [frame.state.get(name) for frame in self._frames] for name in names}
 
     # --- one step -----------------------------------------------------------------------------------------------------
 
     def _take(self, step: int) -> None:
         added, removed = self._traffic(step)
-        sent = record({kind: frozenset(key[2] for key in added if key[0] == kind) for kind in self._channels})
+        sent = record({kind: frozenset(key[2] for key in added if key[0] == kind) for kind in self.channels})
         actor = None
         if step:
             handled = self._handled(step, removed)
             actor = self._find_actor(step, sent, handled, added)
+            action = self._frames[step].action or ""
+            discards = inference.CRASH.match(action) or inference.NETWORK_FAULT.match(action)
             if actor is not None:
-                self._receive(step, actor, sent, handled)
+                self._receive(step, actor, sent, [] if discards else handled)
         self.actors.append(actor)
         for key in removed:
             message = self._pending[key].pop(0)
@@ -145,8 +151,8 @@ class Diagram:
         old = self._boxes
         new = self._boxes = {
             (kind, path): box
-            for kind, read in self._channels.items()
-            for path, box in mailboxes(read(step), self._lines)
+            for kind, values in self.channels.items()
+            for path, box in mailboxes(values[step], self._lines, self._tables[kind])
         }
         added = [(*place, value) for place, box in new.items() for value in _surplus(box, old.get(place))]
         return added, [(*place, value) for place, box in old.items() for value in _surplus(box, new.get(place))]
@@ -154,7 +160,7 @@ class Diagram:
     def _handled(self, step: int, removed: list[Key]) -> list[Key]:
         """Return the messages that the step names, removes or needs, of the kinds that have no condition."""
         before, frame = self._frames[step - 1], self._frames[step]
-        kinds = [kind for kind in self._channels if kind not in self._conditions or frame.kind == "refused"]
+        kinds = [kind for kind in self.channels if kind not in self._conditions or frame.kind == "refused"]
         arguments = [value for value in map(explicit, frame.arguments.values()) if type(value) is tuple]
         places = [place for place in self._boxes if place[0] in kinds]
         found = [key for key in removed if key[0] in kinds]
@@ -176,9 +182,13 @@ class Diagram:
             for line, process in enumerate(self.processes):
                 if self._actor(self._states[step - 1], self._states[step], process, sent):
                     return line
+        if (process := inference.pluscal_process(before, frame)) in self._lines:
+            return self._lines[process]
         changed = self._changed_lines(before, frame)
         if not changed and (frame.action is None or inference.NETWORK_FAULT.match(frame.action)):
             return None
+        if self._has_self and not frame.arguments:
+            return self.other  # a single process of PlusCal, which may change the entries of others
         named = [self._lines[value] for value in frame.arguments.values() if value in self._lines]
         if changed and (len(changed) == 1 or changed.intersection(named)):
             return next((line for line in named if line in changed), min(changed))
@@ -193,7 +203,7 @@ class Diagram:
         changed: set[int] = set()
         for name, value in frame.state.items():
             old = before.state.get(name)
-            if old is not value and name not in self._channels:
+            if old is not value and name not in self.channels:
                 was, now = entries(old), entries(value)
                 if was.keys() == now.keys() and now.keys() <= self._lines.keys():
                     changed.update(self._lines[process] for process in now if was[process] != now[process])

@@ -5,6 +5,7 @@ from __future__ import annotations
 import re
 from collections import Counter
 from collections.abc import Collection, Iterator, Sequence
+from itertools import pairwise
 
 from ...model.values import FALSE, TRUE, ModelValue, Value, show
 from ...model.values.order import display_order
@@ -23,6 +24,7 @@ ROLES = {
 }
 ALIVE = re.compile(r"(is_?)?(alive|up|online)", re.I)
 RESTART = re.compile(r"restart|reboot", re.I)
+CRASH = re.compile(r"^(.*!)?(node|server)?_?(crash|restart|reboot|disconnect|partition)", re.I)
 NETWORK_FAULT = re.compile(r"^(.*!)?(lose|loss|drop|duplicate)(_?(a_?)?(msg|message|packet)s?)?$", re.I)
 
 
@@ -40,14 +42,32 @@ def infer_processes(frames: Sequence[Frame]) -> list[Value]:
             scores[keys] += 1
     best: frozenset[Value] = frozenset()
     best_score = 0.0
+    indices = frozenset[Value]().union(*scores)
     for keys, variables in scores.items():
+        if all(len(entries(key)) == 2 and indices.issuperset(entries(key).values()) for key in keys):
+            continue  # These are the links between processes.
         steps = sum(any(value in keys for value in frame.arguments.values()) for frame in frames)
         # The fields of a single record are no processes, and neither are the positions of a single tuple.
         is_plausible = steps or variables > 1 or all(type(key) is ModelValue for key in keys)
         score = variables + 2 * steps / len(frames)
         if is_plausible and score > best_score and (not nodes or nodes & keys):
             best, best_score = keys, score
+    if not nodes and any(_has_other_actor(before, frame, best) for before, frame in pairwise(frames)):
+        best = frozenset()
+    selves = frozenset(frame.arguments["self"] for frame in frames if "self" in frame.arguments)
+    if 1 < len(selves) <= MAX_INFERRED_PROCESSES and not nodes:
+        best = selves | best if selves & best else selves
     return list(display_order(best | nodes))
+
+
+def _has_other_actor(before: Frame, frame: Frame, processes: frozenset[Value]) -> bool:
+    """Test whether a step `Act(a)` changes `x[p][a]`, where only p is one of the processes. Then either may act."""
+    arguments = [one for one in frame.arguments.values() if type(one) in (str, ModelValue)]
+    if not arguments or not processes.isdisjoint(frame.arguments.values()):
+        return False
+    tables = [(entries(before.state.get(name)), entries(value)) for name, value in frame.state.items()]
+    rows = [(entries(was.get(process)), entries(now.get(process))) for was, now in tables for process in processes]
+    return any(was.get(one) != now.get(one) for was, now in rows for one in arguments)
 
 
 def infer_channels(frames: Sequence[Frame], processes: Collection[Value]) -> list[str]:
@@ -56,21 +76,34 @@ def infer_channels(frames: Sequence[Frame], processes: Collection[Value]) -> lis
     def is_addressed(message: Value) -> bool:
         return any(named_process(message, field, processes) is not None for field in (SENDER, ADDRESSEE))
 
-    def holds_messages(name: str) -> bool:
-        samples = (frame.state.get(name) for frame in frames[:: 1 + len(frames) // 50])
-        return any(is_addressed(next(iter(box))) for value in samples for _, box in mailboxes(value, processes) if box)
+    def filled(name: str, stride: int = 1) -> Iterator[Mailbox]:
+        values = [frame.state.get(name) for frame in frames[::stride]]
+        tables = tables_in(values, processes)
+        return (box for value in values for _, box in mailboxes(value, processes, tables) if box)
 
-    named = [name for name in frames[0].state if CHANNEL.search(name)]
-    named = [name for name in named if any(box for f in frames for _, box in mailboxes(f.state.get(name), processes))]
+    def holds_messages(name: str) -> bool:
+        return any(is_addressed(next(iter(box))) for box in filled(name, 1 + len(frames) // 50))
+
+    named = [name for name in frames[0].state if CHANNEL.search(name) and any(filled(name))]
     return named or [name for name in frames[0].state if holds_messages(name)]
 
 
 Mailbox = frozenset[Value] | Counter[Value]
+Keys = tuple[Value, ...]
+
+
+def tables_in(values: Sequence[Value], processes: Collection[Value], path: Keys = ()) -> set[Keys]:
+    """Find the parts of a variable that are indexed by the same processes in all states, and so are no queues."""
+    first, *others = tables = [entries(explicit(value)) for value in values]
+    if len(path) > 2 or not first or any(one.keys() != first.keys() for one in others):
+        return set()
+    inner = (tables_in([one[key] for one in tables], processes, (*path, key)) for key in first)
+    return ({path} if all(key in processes for key in first) else set[Keys]()).union(*inner)
 
 
 def mailboxes(
-    value: Value, processes: Collection[Value], path: tuple[Value, ...] = ()
-) -> Iterator[tuple[tuple[Value, ...], Mailbox]]:
+    value: Value, processes: Collection[Value], tables: Collection[Keys], path: Keys = ()
+) -> Iterator[tuple[Keys, Mailbox]]:
     """Yield the sets, bags and queues in a value, each with the keys that lead to it, as in `channel[p][q]`."""
     value = explicit(value)
     if type(value) is frozenset:
@@ -79,16 +112,19 @@ def mailboxes(
         items = entries(value)
         inner = [explicit(item) for item in items.values()]
         is_nested = all(type(one) is frozenset or (type(one) is tuple and not _is_record(one)) for one in inner)
-        if is_nested and (not value[0].is_sequence or (len(path) < 2 and items.keys() == set(processes))):
-            for key, item in items.items():
-                yield from mailboxes(item, processes, (*path, key))
-        elif value[0].is_sequence:
+        if value[0].is_sequence and path not in tables:
             yield path, Counter(inner)
         elif all(type(count) is int for count in inner) and all(type(key) is tuple for key in items):
             yield path, +Counter(items)
-        elif all(key in processes for key in items):
+        elif is_nested or all(key in processes for key in items):
             for key, item in items.items():
-                yield from mailboxes(item, processes, (*path, key))
+                yield from mailboxes(item, processes, tables, (*path, key))
+
+
+def pluscal_process(before: Frame, frame: Frame) -> Value | None:
+    """Return the process that takes a step: the argument `self`, or the only one that stands at the step's label."""
+    waiting = [process for process, label in entries(before.state.get("pc")).items() if label == frame.action]
+    return frame.arguments.get("self", waiting[0] if len(waiting) == 1 and not frame.arguments else None)
 
 
 def _is_record(function: Value) -> bool:

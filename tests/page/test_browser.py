@@ -8,9 +8,8 @@ from contextlib import contextmanager
 import pytest
 from click.testing import CliRunner
 from comitia.checker.commands.cli import main
-from comitia.checker.interactive.explorer import Explorer
+from comitia.checker.interactive.reloading import ReloadingExplorer
 from comitia.checker.interactive.server import ExplorerServer
-from comitia.checker.interactive.session import Session
 from comitia.checker.page.options import DiagramOptions
 from comitia.checker.targets.catalog import find_target
 
@@ -45,7 +44,7 @@ def ring(tmp_path):
 
 @contextmanager
 def serving(module):
-    with ExplorerServer(Explorer(Session.open(find_target(str(module))), DiagramOptions())) as server:
+    with ExplorerServer(ReloadingExplorer(lambda: find_target(str(module)), DiagramOptions())) as server:
         threading.Thread(target=server.serve_forever, args=(0.01,), daemon=True).start()
         try:
             yield server
@@ -66,6 +65,8 @@ def test_the_server_wants_its_token_host_and_origin(ring):
         assert post("") == post(server.token[:-1]) == post("%C3%A9") == (403, True)
         assert post(server.token, Host=f"other.invalid:{server.server_port}") == (403, True)
         assert post(server.token, Origin="null") == post(server.token, Origin="http://127.0.0.1:1") == (403, True)
+        assert post(server.token, Host="localhost:9", Origin="http://localhost:9") == (200, False)
+        assert post(server.token, Host="localhost.invalid") == (403, True)
         assert post(server.token, "{") == (400, True)
         assert post(server.token, '{"path": [0, 7]}') == post(server.token, "[]") == (200, True)
 
@@ -148,7 +149,30 @@ def explore_by_keyboard(page, expect, ring):
         page.locator("input[type=file]").set_input_files(saved.value.path())
         expect(rows).to_have_count(4)
         expect(page.locator("#graph .edge.taken")).to_have_count(3)
+        expect(page.locator("#graph .edge text").first).to_have_text("Pass")
         assert page.locator("img").count() == 0
+        edit_while_exploring(page, expect, ring)
+        page.goto("about:blank")
+
+
+def edit_while_exploring(page, expect, ring):
+    rows, answer = page.locator(".row"), page.locator("#answer")
+
+    def save(old, new):
+        ring.with_suffix(".new").write_text(RING.replace(old, new))
+        ring.with_suffix(".new").replace(ring)
+
+    save(str(BIG), "4242")
+    expect(answer).to_contain_text("other values from state 1")
+    page.reload()
+    expect(rows).to_have_count(4)
+    expect(page.locator("#details")).to_contain_text("4242")
+    save("Take(m) ==", "Take(m) == nothing /\\")
+    expect(page.locator("#stale")).to_contain_text("Ring.tla:10")
+    save("Take(m) ==", "Take(m) == big = 0 /\\")
+    expect(answer).to_contain_text("Step 3, Take, is no longer possible")
+    expect(rows).to_have_count(2)
+    expect(page.locator("#stale")).to_be_empty()
 
 
 @pytest.mark.slow

@@ -89,3 +89,28 @@ def test_each_message_of_a_protocol_reaches_the_actions_that_handle_it(tmp_path,
     for kind, handlers in RECEIVERS[protocol].items():
         found = {action for name, _, _, action in arrows(run) if name == kind}
         assert found and found <= handlers, kind
+
+
+FEED = r"""---- MODULE Feed ----
+EXTENDS Naturals, Sequences
+(* --algorithm feed
+variables alive = 1..2, inbox = [s \in 1..2 |-> <<>>], put = 0, got = 0;
+process client = 0 begin
+  Put: while put < 3 do inbox[1] := Append(inbox[1], <<"put", put>>); put := put + 1; end while;
+end process;
+process server \in 1..2 begin
+  Get: while got < 2 do await put = 3 /\ inbox[self] # <<>>;
+    inbox[self] := Tail(inbox[self]); got := got + 1; end while;
+  Crash: await self = 1; inbox[self] := <<>>; got := 9;
+end process;
+end algorithm; *)
+====
+"""
+
+
+def test_queues_of_tuples_between_a_client_and_numbered_servers(tmp_path):
+    (tmp_path / "Feed.tla").write_text(FEED)
+    _, (run,) = write_page(tmp_path / "run.html", "check", tmp_path / "Feed.tla", "--invariant", "got < 9")
+    assert arrows(run) == [("inbox", "0", "1", "Get")] * 2
+    assert [message["lost"] is not None for message in run["diagram"]["messages"]] == [False, False, True]
+    assert run["diagram"]["bands"] == []

@@ -84,16 +84,18 @@ function showDetails(run, index, onSelect) {
   const title = `${step.number} ${clipped(stepTitle(run, index), 200)}${argumentsText(run.values, step, 40)} `;
   const argument = ([name, value]) => tableRow(name, valueTree(run.values, value, value, `argument:${name}`));
   const longArguments = step.arguments.filter(([, value]) => valueText(run.values, value, 41).length > 40);
+  const [explanation, ...notes] = isLast ? findings(run) : [];
   replace(
     byId("details"),
     html("h2", {}, title, html("span", { class: "dim" }, step.origin)),
-    isLast && findings(run),
+    explanation,
     titledTable("Arguments", longArguments.map(argument)),
     titledTable("Watched", step.watched.map(argument)),
     titledTable("Changes", changeRows(run, step)),
     html("h3", {}, step.kind === "refused" ? "State before the event" : "State"),
     stateTables(run, index),
     titledTable("Messages", messageRows(run, index, onSelect)),
+    notes,
   );
   const action = step.place ? [{ place: step.place, style: "action", label: stepTitle(run, index) }] : [];
   showPlaces(run.sources, [...action, ...(isLast ? run.marks.map((mark) => ({ ...mark, style: "cause" })) : [])]);

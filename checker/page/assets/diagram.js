@@ -80,7 +80,9 @@ function drawDiagram(run, layout) {
 }
 
 function legend(diagram) {
-  if (!diagram) return [];
+  const note = (text) => html("span", { class: "dim" }, text);
+  if (!diagram) return [note("No diagram could be inferred: see --processes.")];
+  const origin = diagram.inferredFrom?.join(", ");
   const types = messageTypes(diagram);
   const sample = (type) => html("span", {}, coloured(html("i", { class: "type" }), types, type), clipped(type, 40));
   const roles = [...new Set(diagram.bands.map((band) => band[1]))];
@@ -88,5 +90,7 @@ function legend(diagram) {
     ...types.slice(0, 2 * TYPE_COLOURS).map(sample),
     ...roles.map((role) => html("span", {}, html("i", { class: `band ${role}` }), role)),
     diagram.restarts.length && html("span", {}, html("span", { class: "old" }, "◆ "), "restart"),
+    origin && note(`Arrows are inferred from ${clipped(origin, 60)}.`),
+    origin === "" && note("No messages could be inferred: see --messages."),
   ];
 }

@@ -1,6 +1,9 @@
 // Starts the page of `comitia explore`. A path lists the index of an initial state, then that of each step taken.
 
-const explorer = { path: [], graph: null, queue: Promise.resolve() };
+const POLL_MS = 1000;
+// The browser's history keeps the path and its version of the model when the page is refreshed.
+const explorer = { path: [], version: undefined, ...history.state, graph: null, queue: Promise.resolve() };
+const staleness = html("output", { id: "stale" });
 const answer = html("output", { id: "answer" });
 const choices = html("div", { id: "choices" });
 const graphPane = html("section", { id: "graph", "aria-label": "State graph", hidden: "" });
@@ -9,17 +12,42 @@ const selectedPath = () => explorer.path.slice(0, viewer.index + 1);
 const say = (text, style = "note") => replace(answer, finding(text, style));
 
 /** Ask the server, and pass its reply to `use`. Requests run in order; `request` is called when its turn comes. */
-function ask(command, request, use) {
+function ask(command, request, use, fail = (text) => say(text, "")) {
+  const { version } = explorer;
   explorer.queue = explorer.queue.then(async () => {
+    if (version !== explorer.version) return; // The request refers to a model that has been replaced.
     let reply;
     try {
-      const options = { method: "POST", body: JSON.stringify(request()) };
+      const options = { method: "POST", body: JSON.stringify({ ...request(), version, whole: explorer.path }) };
       reply = await (await fetch(`/${command}${location.search}`, options)).json();
     } catch (error) {
-      return say(`The server does not answer: ${error.message}`, "");
+      return fail(`The server does not answer: ${error.message}`);
     }
-    return reply.error === undefined ? use(reply) : say(reply.error, "");
+    if (reply.error !== undefined) return fail(reply.error);
+    explorer.version = reply.version;
+    if (!reply.reloaded) return use(reply);
+    replace(staleness);
+    if (!graphPane.hidden) {
+      setGraph(null);
+      toggleGraph();
+    }
+    showPath(reply.reloaded);
   }).catch(reportError);
+}
+
+/** Have the server look for edits, now and then. An error in a file stays on display until it is fixed. */
+async function poll() {
+  const fail = (text) => {
+    const shown = finding(text);
+    if (shown.textContent !== staleness.textContent) replace(staleness, shown);
+  };
+  const use = (reply) => {
+    replace(staleness);
+    if (reply.run) showPath(reply);
+  };
+  ask(viewer.run ? "poll" : "start", () => ({ path: explorer.path }), use, fail);
+  await explorer.queue;
+  setTimeout(poll, POLL_MS);
 }
 
 /** Ask about the selected state. Drop the reply if another state has been selected meanwhile. */
@@ -31,6 +59,7 @@ function askHere(command, text, use) {
 
 function showPath({ path, run, note }) {
   explorer.path = path;
+  history.replaceState({ path, version: explorer.version }, "");
   replace(answer);
   showRun(run);
   if (note) say(note);
@@ -81,11 +110,15 @@ function showGraph(visited) {
   if (hadFocus) current?.focus();
 }
 
+function setGraph(graph) {
+  explorer.graph = graph;
+  graphPane.hidden = !graph;
+  byId("source").hidden = byId("places").hidden = !graphPane.hidden;
+}
+
 function toggleGraph() {
   ask("graph", () => ({}), (graph) => {
-    explorer.graph = graph;
-    graphPane.hidden = !graphPane.hidden;
-    byId("source").hidden = byId("places").hidden = !graphPane.hidden;
+    setGraph(graphPane.hidden ? graph : null);
     showChoices();
   });
 }
@@ -120,6 +153,7 @@ byId("left").append(
     { id: "controls" },
     expressionBar("evaluate", "Evaluate", "An expression  (e)", showValue),
     expressionBar("find", "Find", "A condition on a state to reach from here  (f)", showPath),
+    staleness,
     answer,
     choices,
   ),
@@ -136,4 +170,4 @@ viewer.onSelect = () => {
   replace(answer); // It describes the state that was selected before.
   showChoices();
 };
-ask("start", () => ({}), showPath);
+poll();

@@ -27,7 +27,10 @@ function graphEdge([origin, target, action], { centres, height }, isTaken) {
   if (y2 === y1) points = [x1 - 12, y1 - half, x1 - 12, y1 - half - 30, x2 + 12, y2 - half - 30, x2 + 12, y2 - half];
   const shaft = svg("path", { d: `M${points.slice(0, 2)}C${points.slice(2)}` });
   const tip = arrowTip(...points.slice(4));
-  return svg("g", { class: isTaken ? "edge taken" : "edge" }, svg("title", {}, action), shaft, tip);
+  const middle = (axis) => (points[axis] + 3 * points[axis + 2] + 3 * points[axis + 4] + points[axis + 6]) / 8;
+  const shift = y2 > y1 ? 5 * Math.sign(x2 - x1) : 0; // Separates the labels of edges that cross.
+  const label = svg("text", { x: middle(0), y: middle(1) + 3 + shift }, clipped(action, 16));
+  return svg("g", { class: isTaken ? "edge taken" : "edge" }, svg("title", {}, action), shaft, tip, label);
 }
 
 /** Draw the graph and highlight `visited`, the states of the current path. `onChoose` gets the path to a state. */

@@ -1,20 +1,28 @@
 // Shows a module with syntax colours and marked places. A place is [source, line, column, last line, last column].
 
-const TOKEN = /\(\*|\*\)|\\\*.*|"(?:[^"\\]|\\.)*"|\\[a-zA-Z]+|\/\\|\\\/|\w+|\s+|./gu;
+const TOKEN = /--(?:fair|algorithm)\b|\(\*|\*\)|\\\*.*|"(?:[^"\\]|\\.)*"|\\[a-zA-Z]+|\/\\|\\\/|\w+|\s+|./gu;
 const KEYWORDS = new Set(
   `ASSUME CASE CHOOSE CONSTANT CONSTANTS DOMAIN ELSE ENABLED EXCEPT EXTENDS IF IN INSTANCE LET LOCAL MODULE OTHER
   RECURSIVE SUBSET THEN THEOREM UNCHANGED UNION VARIABLE VARIABLES WITH /\\ \\/`.split(/\s+/),
+);
+const PLUSCAL_KEYWORDS = new Set(
+  `--algorithm --fair algorithm assert await begin call define do either else elsif end fair goto if macro or print
+  procedure process return skip then variable variables when while with`.split(/\s+/),
 );
 
 /** Split a text into lines, each a list of [token, style]. Block comments nest and may span lines. */
 function tokenised(text) {
   let depth = 0;
+  let codeDepth = 0; // The depth of the comment that holds a PlusCal algorithm, while inside it.
   return text.split("\n").map((line) =>
     (line.match(TOKEN) ?? []).map((token) => {
       if (token === "(*") depth++;
-      const isComment = depth > 0 || token.startsWith("\\*");
+      if (token.startsWith("--")) codeDepth = depth;
+      const isComment = depth > codeDepth || token.startsWith("\\*");
       if (depth > 0 && token.endsWith("*)")) depth--;
+      if (depth < codeDepth) codeDepth = 0;
       if (isComment) return [token, "comment"];
+      if (codeDepth && PLUSCAL_KEYWORDS.has(token)) return [token, "keyword"];
       if (token[0] === '"') return [token, "string"];
       return [token, KEYWORDS.has(token) || /^\\\w/.test(token) ? "keyword" : ""];
     }),

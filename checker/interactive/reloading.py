@@ -1,0 +1,61 @@
+"""Loads the explorer's model again when its files change, and carries a page's path over to the new model."""
+
+from __future__ import annotations
+
+import threading
+from collections.abc import Callable, Iterable
+from pathlib import Path
+from typing import Any
+
+from ..page.data import Data
+from ..page.options import DiagramOptions
+from ..targets.catalog import Target
+from .explorer import Explorer, parse_request
+from .session import Session
+
+KEPT_VERSIONS = 8
+
+
+class ReloadingExplorer:
+    """The recent versions of a model. A path is valid in one version, so each request names its version."""
+
+    def __init__(self, find: Callable[[], Target], diagram: DiagramOptions) -> None:
+        self._find, self._diagram = find, diagram
+        self._lock = threading.Lock()
+        self._versions: dict[int, Explorer] = {}
+        self._stamps: dict[Path, object] = {}
+        self._load()
+
+    def _load(self) -> None:
+        before, target = _stamps(self._stamps), self._find()
+        session = Session.open(target)
+        version = max(self._versions, default=0) + 1
+        self._versions[version] = Explorer(session, self._diagram)
+        self._versions.pop(version - KEPT_VERSIONS, None)
+        files = [target.config, *(source.path for source in session.problem.sources if source.path)]
+        self._stamps = _stamps([*files, *target.config.parent.glob("*.toml")]) | before
+
+    def answer(self, command: str, request: Any) -> Data:
+        """Run a command, or answer with `reloaded` if the page is out of date. Raise SpecError if a file is invalid."""
+        path, _ = parse_request(request)
+        with self._lock:
+            if _stamps(self._stamps) != self._stamps:
+                self._load()
+            version = max(self._versions)
+            explorer, shown = self._versions[version], request.get("version", version)
+            if shown == version:
+                return {"version": version, **({} if command == "poll" else explorer.answer(command, request))}
+            old = self._versions.get(shown) if type(shown) is int else None
+            whole, _ = parse_request({"path": request.get("whole", path)})
+            return {"version": version, "reloaded": explorer.retrace(None if old is None else old.trail(whole))}
+
+
+def _stamps(files: Iterable[Path]) -> dict[Path, object]:
+    """Return a hash of each file, or the reason why it cannot be read."""
+    stamps: dict[Path, object] = {}
+    for file in files:
+        try:
+            stamps[file] = hash(file.read_bytes())
+        except OSError as error:
+            stamps[file] = error.strerror
+    return stamps
