@@ -41,7 +41,7 @@ LAYERS = (
     ("checker/engine", "checker/analysis"),
     ("checker/liveness", "checker/codegen", "checker/targets"),
     ("checker/interpreted",),
-    ("checker/explain", "checker/compiled", "checker/page"),
+    ("checker/explain", "checker/compiled", "checker/page", "checker/lint"),
     ("checker/runs", "checker/conformance"),
     ("checker/symbolic",),
     ("checker/report",),

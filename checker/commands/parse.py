@@ -8,6 +8,7 @@ import click
 
 from ...model.diagnostics import SpecError
 from ...model.modules.loader import load_module
+from ..lint import lint
 from ..report.json_report import error_object
 from .target_options import library_option
 
@@ -17,7 +18,7 @@ from .target_options import library_option
 @library_option
 @click.pass_context
 def parse(ctx: click.Context, files: tuple[Path, ...], library: tuple[Path, ...]) -> None:
-    """Parse and resolve each of FILES, without a configuration and without checking."""
+    """Report the errors and likely mistakes in each of FILES, without a configuration or a search."""
     code, results = 0, list[dict[str, object]]()
     ctx.meta["report"] = {"files": results}
     for file in files:
@@ -28,7 +29,7 @@ def parse(ctx: click.Context, files: tuple[Path, ...], library: tuple[Path, ...]
             code = code or error.exit_code
             results.append({"file": str(file), "module": None, "error": error_object(error), "warnings": []})
             continue
-        warnings = list(module.warnings)
+        warnings = [*module.warnings, *lint(module)]
         for warning in warnings:
             click.echo(f"warning: {warning}", err=True)
         click.echo(f"{file}: module {module.name} is well formed")

@@ -1,0 +1,172 @@
+"""Finds the variables that an action leaves unassigned, and the actions that Next never calls."""
+
+from __future__ import annotations
+
+import re
+from collections import Counter
+from collections.abc import Iterator, Sequence
+from typing import NamedTuple
+
+from ...model.semantics import ir
+from .outline import Behaviour, Finding, Outline
+
+RELATION = re.compile(r"Next(\d*|_.*)$")
+"""Matches the name of another next-state relation, which a configuration may choose."""
+
+Names = frozenset[ir.Variable | ir.Local]
+
+
+class Assigned(NamedTuple):
+    """The variables and parameters that a formula assigns in all of its branches, and in some."""
+
+    always: Names = frozenset()
+    sometimes: Names = frozenset()
+
+
+def _alternatives(node: ir.Node) -> Sequence[ir.Node]:
+    """Return the parts of a formula of which a step takes one, or nothing if it has no such parts."""
+    match node:
+        case ir.Junction(is_and=False):
+            return node.items
+        case ir.If():
+            return node.then, node.otherwise
+        case ir.Case():
+            return [*(body for _, body in node.arms), *([] if node.other is None else [node.other])]
+        case ir.Let() | ir.Quantifier() | ir.Lambda():
+            return [node.body]
+        case _:
+            return []
+
+
+def _is_false(node: ir.Node) -> bool:
+    match node:
+        case ir.Builtin() if node.operator.name in ("Assert", "Print"):
+            return _is_false(node.args[node.operator.name == "Print"])
+        case _:
+            return isinstance(node, ir.Literal) and node.value is False
+
+
+def _conjoined(parts: Sequence[Assigned]) -> Assigned:
+    """Combine conjuncts. Two that each assign a variable in some branches are taken to complement each other."""
+    counts = Counter(name for part in parts for name in part.sometimes)
+    shared = frozenset(name for name, count in counts.items() if count > 1)
+    return Assigned(shared.union(*(part.always for part in parts)), frozenset(counts))
+
+
+class _Assignments:
+    """Computes what formulas assign. Any use of x' counts, except that of a single entry such as x'[i]."""
+
+    def __init__(self, outline: Outline, behaviour: Behaviour) -> None:
+        self._outline = outline
+        self._cache: dict[ir.Node, Assigned] = {}
+        mentioned = self._names(*behaviour.init) or self._names(behaviour.next)
+        self.variables: Names = frozenset(one for one in mentioned if isinstance(one, ir.Variable))
+
+    def _names(self, *roots: ir.Node) -> Names:
+        found = (one for one in self._outline.nodes(*roots) if isinstance(one, ir.VariableRef | ir.LocalRef))
+        return frozenset(one.variable if isinstance(one, ir.VariableRef) else one.local for one in found)
+
+    def of(self, node: ir.Node) -> Assigned:
+        if node not in self._cache:
+            self._cache[node] = Assigned()  # ends a recursion
+            self._cache[node] = self._compute(node)
+        return self._cache[node]
+
+    def _compute(self, node: ir.Node) -> Assigned:
+        if parts := [self.of(part) for part in _alternatives(node)]:
+            always, sometimes = zip(*parts, strict=True)
+            return Assigned(frozenset.intersection(*always), frozenset.union(*sometimes))
+        match node:
+            case ir.Enabled() | ir.FunctionApplication(function=ir.Prime()) | ir.Prime(expr=ir.FunctionApplication()):
+                return Assigned()
+            case ir.Prime() | ir.Unchanged():
+                names = self._names(node.expr)
+                return Assigned(names, names)
+            case ir.Junction():
+                return _conjoined([self.of(item) for item in node.items])
+            case ir.Call(target=ir.Definition() as target) | ir.OperatorRef(target=ir.Definition() as target):
+                body, args = self.of(target.body), ir.children(node)
+                names = self._names(*(arg for at, arg in enumerate(args) if target.params[at] in body.sometimes))
+                names |= body.sometimes if target.is_recursive else frozenset()
+                return _conjoined([body, Assigned(names, names), *map(self._operand, args)])
+            case ir.Call(target=ir.Constant()) if names := _conjoined([*map(self.of, node.args)]).sometimes:
+                return Assigned(self.variables, names)  # The configuration may put any action here.
+            case _ if _is_false(node):
+                return Assigned(self.variables)
+            case _:
+                return _conjoined([self._operand(child) for child in ir.children(node)])
+
+    def _operand(self, node: ir.Node) -> Assigned:
+        """Return what an operand assigns. Unlike a conjunct, it does not disable the action by being FALSE."""
+        always, sometimes = self.of(node)
+        return Assigned(always & sometimes, sometimes)
+
+    def omissions(self, node: ir.Node, wanted: Names, action: str) -> Iterator[Finding]:
+        """Report the innermost branches of a formula that do not assign all of `wanted`."""
+        missing = wanted - self.of(node).always
+        if not missing:
+            return
+        target = node.target if isinstance(node, ir.Call | ir.OperatorRef) else None
+        passes_action = any(self.of(child).sometimes for child in ir.children(node))
+        if isinstance(target, ir.Definition) and not target.is_recursive and not passes_action:
+            yield from self.omissions(target.body, missing, target.name)
+            return
+        if branches := _alternatives(node):
+            for branch in branches:
+                yield from self.omissions(branch, missing, action)
+            return
+        for part in ir.children(node):
+            if partly := missing & self.of(part).sometimes:
+                yield from self.omissions(part, partly, action)
+                missing -= partly
+        if names := ", ".join(sorted(one.name for one in missing)):
+            yield node.span, f"{action} leaves {names} unassigned here; give a next value or use UNCHANGED"
+
+
+def unassigned_variables(outline: Outline) -> Iterator[Finding]:
+    """Report the branches of each next-state relation that give some variable no next value."""
+    for behaviour in outline.behaviours:
+        assignments = _Assignments(outline, behaviour)
+        yield from assignments.omissions(behaviour.next, assignments.variables, behaviour.name)
+
+
+def uncalled_actions(outline: Outline) -> Iterator[Finding]:
+    """Report the definitions that assign the same variables as an action of Next, but that no step takes."""
+    # INSTANCE copies definitions, so they are identified by their places.
+    called = {one.span for one in _calls(*(one.next for one in outline.behaviours))}
+    formulas = [*(one.body for one in outline.definitions.values()), *outline.theorems]
+    used = called | {one.span for one in _calls(*formulas)}
+    for behaviour in outline.behaviours:
+        assignments = _Assignments(outline, behaviour)
+        actions = {one for one in _calls(behaviour.next) if one.level is ir.Level.ACTION}
+        files = {one.body.span.source for one in actions}
+        choices = (one for one in outline.nodes(behaviour.next) if isinstance(one, ir.Junction) and not one.is_and)
+        shapes = {assignments.of(one).always & assignments.variables for one in choices}
+        shapes = {assignments.variables, *(shape for shape in shapes if 2 * len(shape) > len(assignments.variables))}
+        whole = {
+            one
+            for one in (*outline.definitions.values(), *actions)
+            if one.level is ir.Level.ACTION and assignments.of(one.body).always & assignments.variables in shapes
+        }
+        for one in (one for one in whole if one.span not in used and not RELATION.search(one.name)):
+            # A definition that is built from called actions only groups or restricts them, as for fairness.
+            covered = [assignments.of(part.body).always for part in _calls(one.body) & whole if part.span in called]
+            is_new = not any(assignments.of(one.body).always & assignments.variables <= part for part in covered)
+            changes = any(isinstance(node, ir.Prime) for node in outline.nodes(one.body))
+            if one.span and one.span.source in files and is_new and changes:
+                yield one.span, f"the next-state relation never calls the action {one.name}"
+
+
+def _calls(*roots: ir.Node) -> set[ir.Definition]:
+    """Return the definitions that formulas use, directly or not, outside ENABLED and fairness conditions."""
+    found: set[ir.Definition] = set()
+    stack = [*roots]
+    while stack:
+        node = stack.pop()
+        if not isinstance(node, ir.Enabled | ir.Fairness):
+            stack += ir.children(node)
+        target = node.target if isinstance(node, ir.Call | ir.OperatorRef) else None
+        if isinstance(target, ir.Definition) and target not in found:
+            found.add(target)
+            stack.append(target.body)
+    return found

@@ -1,0 +1,61 @@
+"""Finds the initial predicates and next-state relations of a module, which no configuration has named."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from typing import NamedTuple
+
+from ...model.problem import Problem
+from ...model.semantics import ir
+from ...model.semantics.resolved import ResolvedModule
+from ...model.source import Span
+from ..analysis.reachable import nodes_of
+
+Finding = tuple[Span, str]
+
+
+class Behaviour(NamedTuple):
+    """The parts of `Init /\\ [][Next]_v`, and the name of the definition in which `next` stands."""
+
+    name: str
+    init: list[ir.Expr]
+    next: ir.Expr
+
+
+class Outline:
+    """The definitions of a module, without those of named instances, and the behaviours that they specify."""
+
+    def __init__(self, module: ResolvedModule) -> None:
+        self._problem = Problem(module)
+        self.definitions = {name: module.definitions[name] for name in module.definitions if "!" not in name}
+        self.theorems = [one.expr for one in module.theorems]
+        self.behaviours = list(self._specifications())
+        specified = set(self.nodes(*(one.next for one in self.behaviours)))
+        for name, step in self.definitions.items():
+            init = self.definitions.get(name.replace("Next", "Init")) if "Next" in name else None
+            if init and not step.params and step.level is ir.Level.ACTION and step not in specified:
+                self.behaviours.append(Behaviour(name, [init.body], ir.Call(step.body.span, step)))
+
+    def nodes(self, *roots: ir.Node) -> Iterator[ir.Node | ir.Definition]:
+        """Yield the nodes of some expressions, and the definitions that they use with their nodes."""
+        return nodes_of(self._problem, *roots)
+
+    def _specifications(self) -> Iterator[Behaviour]:
+        level_of = self._problem.module.levels.level_of
+        for name, definition in self.definitions.items():
+            if definition.level is ir.Level.TEMPORAL and not definition.params:
+                parts = list(_conjuncts(definition.body))
+                init = [part for part in parts if level_of(part) is ir.Level.STATE]
+                always = [part.expr for part in parts if isinstance(part, ir.Box)]
+                steps = [one.action for one in always if isinstance(one, ir.ActionSubscript)]
+                if init and len(steps) == 1:
+                    yield Behaviour(name, init, steps[0])
+
+
+def _conjuncts(formula: ir.Expr) -> Iterator[ir.Expr]:
+    match formula:
+        case ir.Junction(is_and=True):
+            for item in formula.items:
+                yield from _conjuncts(item)
+        case _:
+            yield formula

@@ -1,0 +1,175 @@
+"""Finds the strings that a specification compares with its state, but never stores there.
+
+The analysis follows a value back to its origins. It tells the fields of a record apart, but not the elements of a set,
+sequence or function, and not the callers of an operator.
+"""
+
+from __future__ import annotations
+
+import difflib
+from collections import defaultdict
+from collections.abc import Iterator
+from dataclasses import dataclass, field
+from operator import attrgetter
+
+from ...model.semantics import ir
+from ...model.source import Span
+from ...model.values import show
+from .outline import Finding, Outline
+
+MAX_FIELD_DEPTH = 2
+EQUALITIES = ("=", "#")
+MEMBERSHIPS = (r"\in", r"\notin")
+ASSIGNMENTS = ("=", r"\in", r"\subseteq")
+NO_STRINGS = (*EQUALITIES, *MEMBERSHIPS, r"\subseteq", r"\lnot", "=>", "Len", "Cardinality")
+ANY_STRING = ("STRING", "ToString", "TLCGet", "TLCGetOrDefault")
+INPUT_MODULES = ("Json", "CSV", "IOUtils")
+KEYS = ""
+"""Stands in a path of fields for the domain of a function."""
+
+Part = tuple[ir.Node, tuple[str, ...]]
+"""An expression, and the fields that are then selected from its value."""
+
+
+@dataclass(slots=True)
+class _Origins:
+    strings: dict[str, Span] = field(default_factory=dict)
+    variables: set[ir.Variable] = field(default_factory=set)
+    is_open: bool = False
+    """True if the value can also come from a constant, a file or a computation."""
+
+
+class _Flow:
+    """The expressions from which each variable, parameter and bound name can get its value."""
+
+    def __init__(self, outline: Outline) -> None:
+        self._sources: defaultdict[ir.Variable | ir.Local, list[ir.Node]] = defaultdict(list)
+        nodes = set(outline.nodes(*(one.body for one in outline.definitions.values())))
+        for node in nodes:
+            if isinstance(node, ir.Bound):
+                for local in node.locals:
+                    self._sources[local].append(node.set)
+            elif isinstance(node, ir.Update):
+                self._sources[node.at] = []  # The old value is an origin of the EXCEPT already.
+            elif isinstance(node, ir.Call) and isinstance(node.target, ir.Definition):
+                for parameter, argument in zip(node.target.params, node.args, strict=True):
+                    self._sources[parameter].append(argument)
+        initial = set(outline.nodes(*(part for one in outline.behaviours for part in one.init)))
+        assigned: list[tuple[ir.Variable, ir.Node]] = []
+        for node in nodes:
+            if isinstance(node, ir.Builtin) and node.operator.name in ASSIGNMENTS:
+                left, right = node.args
+                if node in initial or self._is_primed(left):
+                    assigned += [(variable, right) for variable in self.origins(left).variables]
+            elif isinstance(node, ir.Call) and isinstance(node.target, ir.Constant):
+                primed = filter(self._is_primed, node.args)
+                assigned += [(variable, node) for variable in self.origins(*primed).variables]
+        for variable, value in assigned:
+            self._sources[variable].append(value)
+        self.stored = self.origins(*(value for _, value in assigned)).strings
+
+    def _is_primed(self, node: ir.Node) -> bool:
+        if isinstance(node, ir.FunctionApplication):
+            return self._is_primed(node.function)
+        given = self._sources.get(node.local, []) if isinstance(node, ir.LocalRef) else [node]
+        return any(isinstance(one, ir.Prime) for one in given)
+
+    def origins(self, *roots: ir.Node, until_variable: bool = False) -> _Origins:
+        found = _Origins()
+        stack: list[Part] = [(root, ()) for root in roots]
+        seen = set(stack)
+        while stack and not (until_variable and found.variables):
+            new = [part for part in self._parts(*stack.pop(), found) if part not in seen]
+            seen.update(new)
+            stack += new
+        return found
+
+    def _parts(self, node: ir.Node, path: tuple[str, ...], found: _Origins) -> Iterator[Part]:
+        """Yield the parts from which the fields `path` of an expression come."""
+        match node:
+            case ir.Literal(value=str(text)):
+                known = found.strings.get(text, node.span)
+                found.strings[text] = min(node.span, known, key=attrgetter("line", "column"))
+            case ir.FunctionApplication(arg=ir.Literal(value=str(name))):
+                yield node.function, (name, *path)[:MAX_FIELD_DEPTH]
+            case ir.Builtin() if node.operator.name == "DOMAIN":
+                yield node.args[0], (KEYS, *path)[:MAX_FIELD_DEPTH]
+            case ir.Record() | ir.RecordSet():
+                if path[:1] == (KEYS,):
+                    found.strings |= {name: node.span for name, _ in node.fields}
+                yield from ((value, path[1:]) for name, value in node.fields if path[:1] in ((), (name,)))
+            case ir.Update():
+                fields = tuple(key.value for key in node.path if isinstance(key, ir.Literal) and type(key.value) is str)
+                if fields[: len(path)] == path[: len(fields)]:
+                    yield node.value, path[len(fields) :]
+            case ir.FunctionConstructor() if path[:1] == (KEYS,):
+                yield from ((bound, path[1:]) for bound in node.bounds)
+                yield node.body, path
+            case ir.Builtin() if node.operator.name in (":>", "FunctionSet", "SetToBag") and path[:1] == (KEYS,):
+                yield from ((node.args[0], path[1:]), (node.args[-1], path))
+            case _:
+                yield from ((part, path) for part in self._values(node, found))
+
+    def _values(self, node: ir.Node, found: _Origins) -> list[ir.Node]:
+        """Return the expressions whose values an expression can have or contain."""
+        match node:
+            case ir.VariableRef(variable=name) | ir.LocalRef(local=name) | ir.Call(target=ir.Local() as name):
+                if isinstance(name, ir.Variable):
+                    found.variables.add(name)
+                found.is_open |= name not in self._sources
+                return [*self._sources.get(name, []), *ir.children(node)]
+            case ir.Call(target=ir.Definition(body=body)) | ir.OperatorRef(target=ir.Definition(body=body)):
+                return [body]
+            case ir.Call() | ir.OperatorRef():
+                found.is_open = True
+            case ir.Builtin(operator=operator):
+                if operator.name in NO_STRINGS or operator.module in ("Naturals", "Integers"):
+                    return []
+                joins = operator.name in (r"\o", "SubSeq")
+                found.is_open |= joins or operator.name in ANY_STRING or operator.module in INPUT_MODULES
+                if operator.name in ("\\", "FunctionSet"):
+                    return [node.args[operator.name == "FunctionSet"]]
+            case ir.Let(body=part) | ir.FunctionConstructor(body=part) | ir.FunctionApplication(function=part):
+                return [part]
+            case ir.SetMap(element=part) | ir.SetFilter(bound=part) | ir.Choose(bound=part):
+                return [part]
+            case ir.If():
+                return [node.then, node.otherwise]
+            case ir.Junction() | ir.Quantifier() | ir.UnboundedQuantifier():
+                return []
+            case _:
+                pass
+        return ir.children(node)
+
+
+def _comparisons(outline: Outline) -> Iterator[tuple[ir.Node, ir.Node]]:
+    """Yield the operands of each comparison, in both orders. A type invariant may well list unused strings."""
+    types = (one.body for name, one in outline.definitions.items() if "type" in name.lower() and not one.params)
+    skipped = set(outline.nodes(*types))
+    own = {one.body.span.source for one in outline.definitions.values()}
+    for node in set(outline.nodes(*(one.body for one in outline.definitions.values()))) - skipped:
+        if isinstance(node, ir.Builtin) and node.operator.name in EQUALITIES + MEMBERSHIPS and node.span.source in own:
+            left, right = node.args
+            yield left, right
+            if node.operator.name in EQUALITIES or isinstance(right, ir.SetEnumeration):
+                yield right, left
+
+
+def unassigned_strings(outline: Outline) -> Iterator[Finding]:
+    """Report each string that is compared with a part of the state, although no variable can contain it."""
+    if not outline.behaviours:
+        return
+    flow = _Flow(outline)
+    for fixed, other in _comparisons(outline):
+        compared = flow.origins(fixed, until_variable=True)
+        if compared.variables or compared.strings.keys() <= flow.stored.keys():
+            continue
+        state = flow.origins(other)
+        for text in compared.strings.keys() - flow.stored.keys() - state.strings.keys():
+            known = {one.lower(): one for one in sorted(state.strings)}
+            near = difflib.get_close_matches(text.lower(), known, n=1, cutoff=0.7)
+            # PlusCal compares pc with "Done" even if the algorithm never ends.
+            is_generated = text == "Done" and any(variable.name == "pc" for variable in state.variables)
+            if state.variables and (near or not state.is_open) and not is_generated:
+                hint = f"; did you mean {show(known[near[0]])}?" if near else ""
+                yield compared.strings[text], f"the string {show(text)} is compared but never assigned{hint}"

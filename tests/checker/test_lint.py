@@ -1,0 +1,75 @@
+"""Tests the warnings of `comitia parse` about likely mistakes."""
+
+import pytest
+from click.testing import CliRunner
+from comitia.checker.commands.cli import main
+
+MODULE = r"""---- MODULE M ----
+EXTENDS Naturals, TLC
+CONSTANT Input
+VARIABLES role, msgs
+Init == role = "follower" /\ msgs = {}
+Send(box, m) == box' = box \cup {m}
+Has(kind) == \E m \in msgs : m.type = kind
+Ask == role' = "leader" /\ \E v \in Input : Send(msgs, [type |-> "request", value |-> v])
+Step == %s
+Next == Ask \/ Step
+Spec == Init /\ [][Next]_<<role, msgs>>
+%s
+====
+"""
+KEEP = r" /\ UNCHANGED <<role, msgs>>"
+
+
+def warnings(tmp_path, step="FALSE", more=""):
+    (tmp_path / "M.tla").write_text(MODULE % (step, more))
+    result = CliRunner().invoke(main, ["parse", str(tmp_path / "M.tla")])
+    assert result.exit_code == 0, result.output
+    return [line.partition("M.tla:")[2] for line in result.stderr.splitlines()]
+
+
+@pytest.mark.parametrize(
+    ("step", "expected"),
+    [
+        ("role' = role", "9:9: Step leaves msgs unassigned"),
+        (r"role' = role /\ IF msgs = {} THEN Send(msgs, 1) ELSE TRUE", "9:62: Step leaves msgs unassigned"),
+        (r"role' = role /\ msgs'[1] = 2", "9:9: Step leaves msgs unassigned"),
+        (r"role' = role /\ ENABLED Ask", "9:9: Step leaves msgs unassigned"),
+        ('role = "laeder"' + KEEP, '9:16: the string "laeder" is compared but never assigned; did you mean "leader"?'),
+        ('Has("reply")' + KEEP, '9:13: the string "reply" is compared'),
+        (r'role \in {"leader", "down"}' + KEEP, '9:29: the string "down" is compared'),
+    ],
+)
+def test_mistakes_are_located(tmp_path, step, expected):
+    (found,) = warnings(tmp_path, step)
+    assert found.startswith(expected)
+
+
+@pytest.mark.parametrize(
+    "step",
+    [
+        'IF msgs = {} THEN Ask ELSE Assert(FALSE, "no")',
+        "LET Try(A) == IF msgs = {} THEN A ELSE UNCHANGED <<role, msgs>> IN Try(Ask)",
+        r"role' = role /\ (msgs = {} => msgs' = {}) /\ (msgs # {} => UNCHANGED msgs)",
+        r'(\E m \in msgs : m.value = "given" /\ "value" \in DOMAIN m)' + KEEP,
+        'Input = "mode"' + KEEP,
+    ],
+)
+def test_correct_actions_get_no_warning(tmp_path, step):
+    assert warnings(tmp_path, step) == []
+
+
+def test_an_action_that_only_fairness_names_is_reported(tmp_path):
+    more = r"""Lose == msgs' = {} /\ UNCHANGED role
+First == msgs = {} /\ Ask
+Grows == msgs \subseteq msgs'
+TypeOK == role \in {"follower", "leader", "observer"}
+Fair == WF_msgs(Lose) /\ WF_msgs(First)"""
+    assert warnings(tmp_path, more=more) == ["12:1: the next-state relation never calls the action Lose"]
+
+
+def test_the_actions_of_an_instanced_module_are_called(tmp_path):
+    warnings(tmp_path)
+    (tmp_path / "MC.tla").write_text("---- MODULE MC ----\nVARIABLES role, msgs\nINSTANCE M WITH Input <- {1}\n====")
+    result = CliRunner().invoke(main, ["parse", str(tmp_path / "MC.tla")])
+    assert (result.exit_code, result.stderr) == (0, "")
