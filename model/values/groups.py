@@ -30,10 +30,11 @@ class Partition:
     Every record has that field, and its values are all of one kind, such as integers or strings.
     """
 
-    __slots__ = ("groups", "kind", "kinds")
+    __slots__ = ("atomic", "groups", "kind", "kinds")
 
     def __init__(self, kind: type) -> None:
         self.kind = kind
+        self.atomic = None if kind is tuple else kind
         self.kinds = Kinds()
         self.groups: dict[Value, Group] = {}
 
@@ -100,30 +101,47 @@ class Group:
         makes them raise an error, and possibly others. `paths` identifies each group of records that was read, by its
         (field, value) pairs. The result stays valid until one of those groups changes.
         """
-        groups: list[Group] = [self]
-        paths: list[Path] = [()]
-        for place, (field, wanted, relation) in enumerate(tests):
-            if relation not in ("=", "\\in"):
-                found = _in_range(groups, field, tests[place:])
-                if found is None:
-                    break
-                return found, paths
-            options = display_order(wanted) if relation != "=" and type(wanted) is frozenset else (wanted,)
-            partitions = [group.partitioned(field) for group in groups]
-            if any(partition is None or not all(map(partition.compares, options)) for partition in partitions):
-                break
-            groups = [found for one in partitions if one for value in options if (found := one.groups.get(value))]
-            paths = [(*path, (field, value)) for path in paths for value in options]
-            if not groups:
-                return [], paths
+        groups, paths, used = self.narrowed(tests)
+        if used < len(tests) and (found := _in_range(groups, tests[used][0], tests[used:])) is not None:
+            return found, paths
         if len(groups) == 1:
             return groups[0].elements.copy(), paths
         return list(itertools.chain.from_iterable(group.elements for group in groups)), paths
 
+    def narrowed(self, tests: Sequence[Test]) -> tuple[list[Group], list[Path], int]:
+        r"""Apply the leading `=` and `\in` tests that the index decides for every record without an error.
+
+        Return the groups of the records that pass, the paths that were read, and the number of those tests.
+        """
+        groups: list[Group] = [self]
+        paths: list[Path] = [()]
+        for used, (field, wanted, relation) in enumerate(tests):
+            if relation == "=":
+                options = (wanted,)
+            elif relation == "\\in" and type(wanted) is frozenset:
+                options = display_order(wanted)
+            else:
+                return groups, paths, used
+            inner: list[Group] = []
+            for group in groups:
+                partition = group.partitions.get(field) or group.partitioned(field)
+                if partition is None:
+                    return groups, paths, used
+                for value in options:
+                    if type(value) is not partition.atomic and not partition.compares(value):
+                        return groups, paths, used
+                    if found := partition.groups.get(value):
+                        inner.append(found)
+            groups = inner
+            paths = [(*path, (field, value)) for path in paths for value in options]
+            if not groups:
+                break
+        return groups, paths, len(tests)
+
 
 def _add_to_partition(partition: Partition, element: Value, field: str) -> bool:
     value = field_of(element, field)
-    if not partition.compares(value):
+    if type(value) is not partition.atomic and not partition.compares(value):
         return False
     group = partition.groups.get(value)
     if group is None:

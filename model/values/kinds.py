@@ -16,19 +16,16 @@ def python_type(value: Value) -> type:
 class Kinds:
     """The common structure of the values added so far. Any two values with this structure are comparable in TLC."""
 
-    __slots__ = ("buffers", "fields", "items", "keys", "kind", "shapes")
+    __slots__ = ("atomic", "buffers", "fields", "items", "keys", "kind")
 
     def __init__(self) -> None:
         self.kind: type | None = None
+        self.atomic: type | None = None
+        """Equal to `kind` if the values have no parts."""
         self.keys: type | None = None
         self.items: Kinds | None = None
         self.fields: dict[Value, list[Kinds]] = {}
-        self.shapes: set[tuple[Value, ...]] = set()
-        """The shapes of the functions added so far whose values are all atomic.
-
-        A shape is a function's domain followed by the types of its values. A known shape need not be checked again.
-        """
-        self.buffers: WeakKeyDictionary[object, int] = WeakKeyDictionary()
+        self.buffers: WeakKeyDictionary[object, int] | None = None
         """Maps each buffer of sequence entries to the number of entries already checked for comparability.
 
         Long sequences share such buffers, so their common entries are checked only once.
@@ -36,11 +33,11 @@ class Kinds:
 
     def admit(self, value: Value) -> bool:
         """Record the structure of `value`. Return True if it is certainly comparable with all values added before."""
-        kind = python_type(value)
-        if self.kind is not kind:
+        kind = type(value)
+        if self.kind is not kind and self.kind is not (kind := python_type(value)):
             if self.kind is not None or kind not in (int, str, Bool, tuple, frozenset):
                 return False
-            self.kind = kind
+            self.kind, self.atomic = kind, kind if kind in ATOMIC else None
         if kind is tuple:
             return self._admit_function(value)
         if kind is frozenset:
@@ -56,15 +53,14 @@ class Kinds:
         domain = value[0]
         if len(value) == 1:
             return True
-        if domain.is_sequence:
+        fields = None if domain.is_sequence else self.fields.get(domain)
+        if fields is None:
             return self._admit_values(domain, value)
-        shape = (domain, *map(type, value[1:]))
-        if shape in self.shapes:
-            return True
-        is_admitted = self._admit_values(domain, value)
-        if is_admitted and ATOMIC.issuperset(shape[1:]):
-            self.shapes.add(shape)
-        return is_admitted
+        for position, kinds in enumerate(fields, 1):
+            item = value[position]
+            if type(item) is not kinds.atomic and not kinds.admit(item):
+                return False
+        return True
 
     def _admit_values(self, domain: Domain, value: Value) -> bool:
         keys = int if domain.is_sequence else type(domain.keys_in_order[0])
@@ -74,16 +70,16 @@ class Kinds:
             self.keys = keys
         if domain.is_sequence:
             return self._admit_entries(value)
-        fields = self.fields.get(domain)
-        if fields is None:
-            if any(type(key) is not keys for key in domain.keys_in_order):
-                return False
-            fields = self.fields[domain] = [Kinds() for _ in value[1:]]
-        return all(kinds.admit(item) for kinds, item in zip(fields, value[1:], strict=True))
+        if any(type(key) is not keys for key in domain.keys_in_order):
+            return False
+        self.fields[domain] = [Kinds() for _ in value[1:]]
+        return self._admit_function(value)
 
     def _admit_entries(self, value: Value) -> bool:
         if type(value) is tuple:
             return all(map(self._inner().admit, value[1:]))
+        if self.buffers is None:
+            self.buffers = WeakKeyDictionary()
         known = self.buffers.get(value.buffer, 0)
         if known < len(value) - 1:
             if not all(map(self._inner().admit, value[known + 1 :])):

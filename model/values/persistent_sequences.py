@@ -14,6 +14,7 @@ from .core import LONG_DOMAIN_HASH, LONG_SEQUENCE, LazyFunction, Value, expanded
 from .groups import Group, Test
 from .sets import Interval
 
+COMPARED_AT_ONCE = 256
 _MASK = (1 << 64) - 1
 _PRIME_1 = 11400714785074694791
 _PRIME_2 = 14029467366897019727
@@ -61,6 +62,16 @@ class Buffer:
             mixed.append(_mix(mixed[-1], hash(item)))
         return mixed[size]
 
+    def shared_size(self, other: Buffer, limit: int) -> int:
+        """Return the number of leading entries, up to `limit`, that both buffers have in common."""
+        if other is self:
+            return limit
+        for start in range(1, limit + 1, COMPARED_AT_ONCE):
+            part = slice(start, min(start + COMPARED_AT_ONCE, limit + 1))
+            if self.items[part] != other.items[part]:
+                return next(at for at in range(start, part.stop) if self.items[at] != other.items[at]) - 1
+        return limit
+
     def passing(self, tests: Sequence[Test]) -> list[Value]:
         """Return the sequence entries that may satisfy `tests`, a conjunction of tests like `e.type = "vote"`.
 
@@ -79,13 +90,15 @@ class Buffer:
 class PersistentSequence(LazyFunction):
     """A long sequence that shares storage with its prefixes and extensions. It is indexed like the equivalent tuple."""
 
-    __slots__ = ("_size", "buffer")
+    __slots__ = ("_hash", "_indices", "buffer", "size")
 
     is_written_out = True
 
     def __init__(self, buffer: Buffer, size: int) -> None:
         self.buffer = buffer
-        self._size = size
+        self.size = size
+        self._hash: int | None = None
+        self._indices: _Indices | None = None
 
     @classmethod
     def of(cls, value: Value) -> PersistentSequence:
@@ -94,14 +107,15 @@ class PersistentSequence(LazyFunction):
 
     def with_items(self, items: Iterable[Value]) -> PersistentSequence:
         """Return this sequence with `items` appended."""
-        buffer, size = self.buffer, self._size
+        buffer, size = self.buffer, self.size
         for item in items:
             size += 1
             if size == len(buffer.items):
                 buffer.items.append(item)
             elif buffer.items[size] is not item and buffer.items[size] != item:
-                buffer = Buffer([*buffer.items[1:size], item])
-        return PersistentSequence(buffer, size)
+                mixed, buffer = buffer.mixed[:size], Buffer([*buffer.items[1:size], item])
+                buffer.mixed = mixed
+        return self if size == self.size else PersistentSequence(buffer, size)
 
     def up_to(self, size: int) -> Value:
         """Return the prefix of `size` entries. `size` must not exceed the length."""
@@ -110,12 +124,8 @@ class PersistentSequence(LazyFunction):
         return PersistentSequence(self.buffer, size)
 
     def shared_size(self, other: PersistentSequence) -> int:
-        """Return the length of the longest common prefix, comparing entries by identity."""
-        common = min(self._size, other._size)
-        if self.buffer is other.buffer:
-            return common
-        pairs = zip(self.buffer.items[1 : common + 1], other.buffer.items[1 : common + 1], strict=True)
-        return next((at for at, (one, two) in enumerate(pairs) if one is not two), common)
+        """Return the length of the longest common prefix."""
+        return self.buffer.shared_size(other.buffer, min(self.size, other.size))
 
     def places(self, indices: range, tests: Sequence[Test]) -> Iterable[int]:
         """Filter `indices`, keeping each i for which `s[i]` may pass `tests`, such as `s[i].type = "vote"`.
@@ -123,7 +133,7 @@ class PersistentSequence(LazyFunction):
         Here s is this sequence. The result is in any order. It includes every index whose entry passes the tests or
         makes them raise an error, and possibly others.
         """
-        if not tests or len(indices) < LONG_SEQUENCE or indices[0] < 1 or indices[-1] > self._size:
+        if not tests or len(indices) < LONG_SEQUENCE or indices[0] < 1 or indices[-1] > self.size:
             return indices
         buffer = self.buffer
         found: list[int] = []
@@ -136,23 +146,25 @@ class PersistentSequence(LazyFunction):
 
     @property
     def domain_set(self) -> Interval:  # type: ignore[override]
-        return Interval(1, self._size)
+        return Interval(1, self.size)
 
     def apply(self, argument: Value) -> Value:
         return self[self[0][argument]]
 
     def expand(self) -> Value:
         """Build the equivalent tuple. It is not cached, because one tuple per state would take too much memory."""
-        return (sequence_domain(self._size), *self[1:])
+        return (sequence_domain(self.size), *self[1:])
 
     def __len__(self) -> int:
-        return self._size + 1
+        return self.size + 1
 
     def __getitem__(self, index: Any) -> Any:
-        if type(index) is int and 0 < index <= self._size:  # the most frequent case: `s[i]` with i in range
+        if type(index) is int and 0 < index <= self.size:  # the most frequent case: `s[i]` with i in range
             return self.buffer.items[index]
         if index == 0:
-            return _Indices(self._size)
+            if self._indices is None:
+                self._indices = _Indices(self.size)
+            return self._indices
         if type(index) is slice and index.start and index.start > 0 and index.step is None:
             return tuple(self.buffer.items[index.start : index.indices(len(self))[1]])
         return self.expand()[index]
@@ -160,8 +172,8 @@ class PersistentSequence(LazyFunction):
     def __eq__(self, other: object) -> bool:
         if type(other) is not PersistentSequence:
             return self.expand() == expanded(other)
-        if self.buffer is other.buffer or self._size != other._size:
-            return self._size == other._size
+        if self.buffer is other.buffer or self.size != other.size:
+            return self.size == other.size
         if hash(self) != hash(other) or self[1:] != other[1:]:
             return False
         # Let equal sequences share one buffer, so that comparing them again takes constant time.
@@ -169,7 +181,9 @@ class PersistentSequence(LazyFunction):
         return True
 
     def __hash__(self) -> int:
-        return _finish_hash(self.buffer.mixed_up_to(self._size), len(self))
+        if self._hash is None:
+            self._hash = _finish_hash(self.buffer.mixed_up_to(self.size), self.size + 1)
+        return self._hash
 
 
 class _Indices:

@@ -9,6 +9,7 @@ from __future__ import annotations
 import itertools
 from bisect import bisect_right
 from collections.abc import Callable, Iterable, Iterator, Sequence
+from weakref import ref
 
 from ..diagnostics import EvaluationError
 from .core import Value, differ
@@ -21,7 +22,9 @@ from .text import show
 
 _MASK = (1 << 64) - 1
 MAX_UNDONE = 16
-"""The most elements whose changes are undone to derive a set from an old version. Otherwise the storage is copied."""
+"""To derive a set from an old version, so many changes are undone, or as many as the set has elements."""
+Key = Callable[[Value], int | None]
+"""Returns a hash of some parts of an element, or None if the element lacks them."""
 
 
 def _mixed(element: Value) -> int:
@@ -58,10 +61,27 @@ def _toggles(known: int | tuple[int, ...]) -> tuple[int, ...]:
     return (known,) if isinstance(known, int) else known
 
 
+class _Index:
+    """Finds the elements of a growing list by a key."""
+
+    __slots__ = ("by_key", "size")
+
+    def __init__(self) -> None:
+        self.by_key: dict[int, list[Value]] = {}
+        self.size = 0
+
+    def find(self, elements: list[Value], key: Key, wanted: int) -> Sequence[Value]:
+        for element in elements[self.size :]:
+            if (found := key(element)) is not None:
+                self.by_key.setdefault(found, []).append(element)
+        self.size = len(elements)
+        return self.by_key.get(wanted, ())
+
+
 class _Family:
     """The storage shared by sets that are derived from each other. Versions count up from 0."""
 
-    __slots__ = ("groups", "kinds", "latest", "members", "reads", "removed")
+    __slots__ = ("added", "groups", "indexes", "kinds", "latest", "members", "reads", "removed")
 
     def __init__(self, elements: Iterable[Value]) -> None:
         self.members: dict[Value, int | tuple[int, ...]] = {}
@@ -70,6 +90,9 @@ class _Family:
         An element that was ever removed maps to a tuple of version numbers instead: (added, removed, added, …). The
         dictionary is ordered by last change, with the most recently changed element last.
         """
+        self.added: list[Value] = []
+        """The keys of `members`, in the order of their first addition."""
+        self.indexes: dict[Key, _Index] = {}
         self.latest = 0
         self.removed = 0
         self.kinds: Kinds | None = Kinds()
@@ -86,6 +109,7 @@ class _Family:
         known = self.members.get(element)
         if known is None:
             self.members[element] = version
+            self.added.append(element)
             if self.kinds is not None and not self.kinds.admit(element):
                 self.kinds = None
             if self.groups is not None:
@@ -103,9 +127,14 @@ class _Family:
     def touched_since(self, version: int) -> Iterator[Value]:
         """Yield the elements that a later version has added or removed."""
         for element, known in reversed(self.members.items()):
-            if _toggles(known)[-1] <= version:
+            if (known if isinstance(known, int) else known[-1]) <= version:
                 return
             yield element
+
+    def grouped(self) -> Group:
+        if self.groups is None:
+            self.groups = Group(self.members)
+        return self.groups
 
     def has(self, element: Value, version: int) -> bool:
         known = self.members.get(element)
@@ -117,15 +146,15 @@ class _Family:
 class PersistentSet(LazySet):
     """A finite set that shares storage with the sets derived from it. Operators treat it like a frozenset."""
 
-    __slots__ = ("_family", "_last_change", "_mixed", "_size", "_version")
+    __slots__ = ("__weakref__", "_family", "_last_change", "_mixed", "_size", "_version")
 
     is_written_out = True
 
     def __init__(self, family: _Family, version: int, size: int, mixed: int) -> None:
-        super().__init__()
+        self._expanded = None
         self._family = family
         self._version = version
-        self._last_change: tuple[list[Value], bool, PersistentSet] | None = None
+        self._last_change: tuple[list[Value], bool, ref[PersistentSet]] | None = None
         """Caches the last set derived from this one, as (changed elements, True if they were added, derived set)."""
         self._size = size
         self._mixed = mixed
@@ -142,6 +171,9 @@ class PersistentSet(LazySet):
         """Return the union with `elements`. Raises EvaluationError if the elements are incomparable."""
         return self._changed([element for element in dict.fromkeys(elements) if not self.has(element)], is_growth=True)
 
+    def with_element(self, element: Value) -> PersistentSet:
+        return self._changed([] if self._family.has(element, self._version) else [element], is_growth=True)
+
     def without(self, elements: Iterable[Value]) -> PersistentSet:
         """Return this set without `elements`."""
         return self._changed([element for element in dict.fromkeys(elements) if self.has(element)], is_growth=False)
@@ -152,8 +184,9 @@ class PersistentSet(LazySet):
         if not elements:
             return self
         # Several successors of a state often make the same change to a set, so reuse the last result.
-        if self._last_change is not None and self._last_change[:2] == (elements, is_growth):
-            return self._last_change[2]
+        change = self._last_change
+        if change is not None and change[:2] == (elements, is_growth) and (found := change[2]()) is not None:
+            return found
         family, version = self._next_version()
         mixed, size = self._mixed, self._size
         for element in elements:
@@ -162,7 +195,7 @@ class PersistentSet(LazySet):
         found = PersistentSet(family, version, size + len(elements) * (1 if is_growth else -1), mixed)
         if family.kinds is None and is_growth:
             ordered(found.expand())
-        self._last_change = (elements, is_growth, found)
+        self._last_change = (elements, is_growth, ref(found))
         return found
 
     def _next_version(self) -> tuple[_Family, int]:
@@ -172,10 +205,10 @@ class PersistentSet(LazySet):
         successors, an intermediate version undoes their changes. The storage is copied if those are many, or if most of
         the stored elements have been removed.
         """
-        family, touched = self._family, []
+        family, touched, limit = self._family, [], max(MAX_UNDONE, self._size)
         if self._version != family.latest:
-            touched = list(itertools.islice(family.touched_since(self._version), MAX_UNDONE + 1))
-        if len(touched) > MAX_UNDONE or family.removed > self._size + COMPARED_ELEMENTS:
+            touched = list(itertools.islice(family.touched_since(self._version), limit + 1))
+        if len(touched) > limit or family.removed > self._size + COMPARED_ELEMENTS:
             family = _Family(self._elements())
         elif touched:
             family.latest += 1
@@ -201,22 +234,39 @@ class PersistentSet(LazySet):
         if not tests:
             self._record_full_read()
             return list(self._elements())
-        if family.groups is None:
-            family.groups = Group(family.members)
-        found, paths = family.groups.passing(tests)
+        found, paths = family.grouped().passing(tests)
         if family.reads is not None:
             family.reads.paths += paths
         if self._version == family.latest and not family.removed:
             return found
         return [element for element in found if family.has(element, self._version)]
 
-    def changed_since(self, earlier: PersistentSet) -> list[Value] | None:
-        """Return the elements added or removed since `earlier`, or None unless it is older and shares the storage."""
+    def decides(self, tests: Sequence[Test]) -> bool:
+        """Return True if `candidates` gives exactly the elements that pass `tests`, and no element makes them fail."""
+        return self._family.grouped().narrowed(tests)[2] == len(tests)
+
+    def is_comparable_with(self, value: Value) -> bool:
+        """Return True if `value` is known to be comparable with every element. This counts as reading them all."""
+        self._record_full_read()
+        return self._family.kinds is not None and self._family.kinds.admit(value)
+
+    def with_key(self, key: Key, wanted: int) -> list[Value]:
+        """Return the elements for which `key` gives `wanted`. It is called only once for each element."""
         self._record_full_read()
         family = self._family
-        if earlier._family is not family or earlier._version > self._version:
+        index = family.indexes.get(key) or family.indexes.setdefault(key, _Index())
+        return [one for one in index.find(family.added, key, wanted) if family.has(one, self._version)]
+
+    def changed_since(self, other: PersistentSet) -> list[Value] | None:
+        """Return the elements that only one of the two sets has, or None unless they share their storage."""
+        self._record_full_read()
+        family, change = self._family, other._last_change
+        if change is not None and change[2]() is self:
+            return change[0]
+        if other._family is not family:
             return None
-        return [one for one in family.touched_since(earlier._version) if self.has(one) != earlier.has(one)]
+        touched = family.touched_since(min(self._version, other._version))
+        return [one for one in touched if self.has(one) != other.has(one)]
 
     def has(self, element: Value) -> bool:
         """Test membership. Unlike `contains`, do not record the read or check that the value is comparable."""
@@ -273,7 +323,8 @@ class PersistentSet(LazySet):
                 return True
             if self._size != other._size or self._mixed != other._mixed:
                 return False
-            return self.expand() == other.expand()
+            changed = self.changed_since(other)
+            return self.expand() == other.expand() if changed is None else not changed
         return super().__eq__(other)
 
     def __hash__(self) -> int:

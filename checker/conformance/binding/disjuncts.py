@@ -46,6 +46,8 @@ class Occurrence:
 
     expr: ir.Expr
     inputs: tuple[ir.Local, ...]
+    ranges: Mapping[ir.Local, ir.Expr]
+    r"""The set of each variable of `\E` that an input has replaced."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -113,7 +115,7 @@ def occurrences(
     assert root is not None
     finder = _Finder(calls, action, given, register, restricted)
     return [
-        Occurrence(found.expr, tuple(found.inputs[position] for position in given))
+        Occurrence(found.expr, tuple(found.inputs[position] for position in given), finder.ranges)
         for found in finder.find(root, {}, frozenset())
     ]
 
@@ -151,6 +153,7 @@ class _Finder:
         self.register = register
         self.action = action
         self.given = given
+        self.ranges: dict[ir.Local, ir.Expr] = {}
         self.let_bound: set[ir.Definition] = set()
         self.unfollowed: list[ir.Expr] = []
         """The subexpressions of Next that may call an action, but that the finder does not look into."""
@@ -206,6 +209,7 @@ class _Finder:
         new = {local for bound in expr.bounds if not bound.is_tuple for local in bound.locals}
         for found in self.find(expr.body, names, chosen | new):
             inputs = set(found.inputs.values())
+            self.ranges.update({local: one.set for one in expr.bounds for local in one.locals if local in inputs})
             tests = [
                 ir.Builtin(bound.span, _ROWS[r"\in"], (ir.LocalRef(bound.span, local), bound.set))
                 for bound in expr.bounds

@@ -11,14 +11,25 @@ from collections.abc import Callable, Iterable
 from ....model.problem import Problem
 from ....model.values import Domain, Value
 from ....model.values.core import ATOMS, LONG_SEQUENCE
-from ....model.values.groups import Test
+from ....model.values.groups import Test, field_of
 from ....model.values.persistent_sequences import PersistentSequence
 from ....model.values.persistent_sets import PersistentSet
 from ....model.values.set_operators import difference, union
-from ....model.values.sets import cardinality, is_reducible, spelled
+from ....model.values.sets import cardinality, is_member, is_reducible, spelled
 from ...interpreted.interning import InternTable
 from ...interpreted.program import Program
-from ...interpreted.runtime import EVALUATION_FAILURES, Thunk, append, as_sequence, bounded, concatenate, iterate
+from ...interpreted.runtime import (
+    EVALUATION_FAILURES,
+    FEW_ELEMENTS,
+    Thunk,
+    append,
+    as_sequence,
+    bounded,
+    concatenate,
+    iterate,
+    length,
+)
+from .prefix_cache import PrefixCache
 
 LARGE_SET = 32
 """The size from which a set counts as large.
@@ -29,7 +40,9 @@ functions are normalised once, and the result is cached.
 PERSISTENT_TYPES = (PersistentSet, PersistentSequence)
 NO_ENTRY = object()
 MAX_RECENT = 100
-MAX_KNOWN = 1_000_000
+FINAL_TYPES = frozenset((*ATOMS, *PERSISTENT_TYPES, Domain))
+"""The types of the values, and of the parts of functions, that need no normalising."""
+MAX_KNOWN = 10_000
 """Maximum size of the cache of values that are already normalised. The cache is cleared when it is full."""
 
 
@@ -50,8 +63,20 @@ class _States(InternTable):
         """
 
     def __getitem__(self, value: Value) -> Value:
-        kind = type(value)
-        if kind in ATOMS or kind in PERSISTENT_TYPES or id(value) in self._known or id(value) in self._recent:
+        kind, known = type(value), self._known
+        if kind is tuple:
+            if len(value) <= LARGE_SET and (value[0].is_sequence or id(value[0]) in known):
+                for item in value:
+                    if type(item) not in FINAL_TYPES and id(item) not in known:
+                        if self[item] is not item:
+                            break
+                        if len(item) <= LARGE_SET:
+                            self._remember(item)
+                else:
+                    return value
+        elif kind in FINAL_TYPES or (kind is frozenset and not value):
+            return value
+        if id(value) in known or id(value) in self._recent:
             return value
         found = self.normalised(value)
         if type(found) is frozenset and len(found) >= LARGE_SET:
@@ -78,6 +103,9 @@ class _States(InternTable):
 
     def union(self, a: Value, b: Value) -> Value:
         r"""Compute `a \cup b`. If an operand is a persistent set, the result shares its storage."""
+        if type(a) is PersistentSet and type(b) is frozenset and len(b) == 1:
+            (element,) = b
+            return a.with_element(self[element])
         if type(b) is PersistentSet and type(a) is not PersistentSet:
             a, b = b, a
         if type(a) is PersistentSet and is_reducible(b):
@@ -101,7 +129,7 @@ class _States(InternTable):
         if type(a) is PersistentSet:
             changed = a.changed_since(b) if type(b) is PersistentSet else None
             if changed is not None:
-                return frozenset(element for element in changed if a.has(element))
+                return frozenset(filter(a.has, changed))
             if type(b) is frozenset and len(b) < LARGE_SET:
                 return a.without(element for element in b if a.contains(element))
         return difference(a, b)
@@ -119,7 +147,28 @@ def _iterate(values: Value, tests: tuple[Test, ...] | None = None, are_comparabl
     return values if are_comparable and type(values) is frozenset else iterate(values)
 
 
-def _places(sequence: Value, indices: Iterable[int], tests: tuple[Test, ...]) -> Iterable[int]:
+def _iterate_filter(values: Value, tests: tuple[Test, ...], whole: Thunk, more: tuple[Test, ...]) -> Iterable[Value]:
+    r"""Return the elements that the loop `\E m \in {x \in values : tests} : more /\ …` must visit.
+
+    `whole` builds the filter, which is needed only if no index decides the tests.
+    """
+    if type(values) is PersistentSet and len(known := _evaluated(tests)) == len(tests) and values.decides(known):
+        return values.candidates(known + _evaluated(more))
+    return _iterate(whole.get(), more)
+
+
+def _in_filter(item: Value, values: Value, tests: tuple[Test, ...], whole: Thunk) -> bool:
+    r"""Evaluate `item \in {x \in values : tests}`. `whole` builds the filter, if no index decides the tests."""
+    if type(values) is PersistentSet and values.is_comparable_with(item):
+        known = _evaluated(tests)
+        if len(known) == len(tests) and values.decides(known):
+            return values.has(item) and all(
+                field_of(item, field) in ((wanted,) if relation == "=" else wanted) for field, wanted, relation in known
+            )
+    return is_member(item, whole.get())
+
+
+def _places(indices: Iterable[int], sequence: Value, tests: tuple[Test, ...]) -> Iterable[int]:
     r"""Return the indices that a loop such as `\E k \in 1..n : log[k].term = t /\ …` must visit, in any order.
 
     `sequence` is `log`, and `indices` is `1..n`. `tests` describes the conditions on record fields at the start of the
@@ -139,6 +188,8 @@ def _remainder(values: Value, refused: tuple[Test, ...], passes: Callable[[Value
     """
     if type(values) is PersistentSet:
         return values.without([one for one in values.candidates(_evaluated(refused)) if not passes(one)])
+    if type(values) is frozenset and len(values) < LARGE_SET:
+        return frozenset(filter(passes, values)) if values else values
     found: list[Value] = []
     found.extend(one for one in bounded(_iterate(values, (), True), found) if passes(one))
     return frozenset(found)
@@ -173,15 +224,24 @@ def _cardinality(value: Value) -> int:
 
 
 def _is_uniform(values: frozenset[Value]) -> bool:
-    """Return True if the set's elements are tuples or records of one simple shape, so that any two are comparable.
+    """Return True if the set's elements have one simple shape, so that any two are comparable.
 
-    They must have the same domain, and each field must hold only strings or only integers.
+    Tuples and records must have the same domain, and each field must hold only strings or only integers.
     """
-    if set(map(type, values)) != {tuple}:
-        return False
+    types = set(map(type, values))
+    if types != {tuple}:
+        return len(types) < 2 and types <= {int, str}
     domains, *columns = zip(*values, strict=False)
     kinds = [set(map(type, column)) for column in columns]
     return len(set(map(id, domains))) == 1 and all(len(kind) == 1 and kind <= {int, str} for kind in kinds)
+
+
+def _length(value: Value) -> int:
+    return value.size if type(value) is PersistentSequence else length(value)
+
+
+def _bounded(domain: Iterable[Value], made: list[Value]) -> Iterable[Value]:
+    return domain if isinstance(domain, (list, frozenset)) and len(domain) < FEW_ELEMENTS else bounded(domain, made)
 
 
 def entry(function: Value, key: Value) -> Value:
@@ -193,6 +253,7 @@ def entry(function: Value, key: Value) -> Value:
 class TraceProgram(Program):
     """A Program whose runtime functions are tuned for replaying a single behaviour."""
 
+    keeps_unchanged = True
     runs_in_any_order = True
 
     def __init__(self, problem: Problem) -> None:
@@ -206,6 +267,11 @@ class TraceProgram(Program):
             concatenate=states.concatenate,
             cardinality=_cardinality,
             iterate=_iterate,
+            iterate_filter=_iterate_filter,
+            in_filter=_in_filter,
+            length=_length,
+            bounded=_bounded,
+            undecided=PrefixCache(_places).undecided,
             places=_places,
             remainder=_remainder,
             entry=entry,

@@ -10,6 +10,7 @@ from collections.abc import Callable, Iterator, Sequence
 from contextlib import AbstractContextManager, contextmanager
 
 from ....model.semantics import ir
+from ...codegen.bindings import CURRENT
 from ...codegen.context import Binding, Context, Evaluated
 from ...codegen.coverage import Coverage
 from ...codegen.paths import Entry, Instances
@@ -196,7 +197,7 @@ def finish_state(walk: PythonWalk, *, with_arguments: bool = False) -> None:
         walk.statement(call("incomplete", names, label, program.name_of(span), walk.emitter.is_init))
         return
     walk.note_change()
-    state = tuple_of(_interned(walk.assigned[index]) for index in indices)
+    state = tuple_of(_interned(walk, index) for index in indices)
     if with_arguments:
         walk.statement(prim("{}(({}, {}, {}))", FOUND, state, label, tuple_of(_arguments(walk))))
     else:
@@ -212,6 +213,11 @@ def _arguments(walk: PythonWalk) -> Iterator[Expr]:
                 yield walk.emitter.value(argument, context).code
 
 
-def _interned(value: Expr) -> Expr:
+def _interned(walk: PythonWalk, index: int) -> Expr:
     """Return the code that interns a variable's value for a new state. An unchanged value is interned already."""
-    return prim("INTERNED[{}]", value) if isinstance(value, NextValue) else value
+    value, emitter = walk.assigned[index], walk.emitter
+    if not isinstance(value, NextValue):
+        return value
+    if emitter.program.keeps_unchanged and emitter.state(primed=False) is CURRENT:
+        return prim("({0} if {0} is {1} else INTERNED[{0}])", value, emitter.component(index, primed=False))
+    return prim("INTERNED[{}]", value)

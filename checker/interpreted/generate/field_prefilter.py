@@ -19,6 +19,7 @@ from ...codegen.tree import Expr, call, prim
 from .expressions import Emitter
 from .membership import loop_domain
 from .operands import literal, tuple_of
+from .prefixes import conjuncts_of, prefix_inputs
 
 NEGATIONS = {"#": "=", r"\notin": r"\in", r"\geq": "<", r"\leq": ">", ">": r"\leq", "<": r"\geq"}
 """Maps a relation, such as `#`, to its negation, `=`.
@@ -68,11 +69,35 @@ def quantifier_domain(emitter: Emitter, node: ir.Quantifier, context: Context) -
     local = node.bounds[0].locals[0]
     conditions = _conditions(emitter, node.body, is_negated=node.is_forall)
     tests = _tests(emitter, conditions, local, None, context)
+    indexed = indexed_filter(emitter, node.bounds[0].set, context) if tests else None
+    if indexed is not None:
+        return call("iterate_filter", *indexed, tuple_of(tests))
     domain = loop_domain(emitter, node.bounds[0].set, context, tests, may_stop=True)
     sequence = _sequence(emitter, conditions[0].item, local, context) if conditions else None
-    if sequence is None:
-        return domain
-    return call("places", sequence, domain, tuple_of(_tests(emitter, conditions, local, sequence, context)))
+    tests = [] if sequence is None else _tests(emitter, conditions, local, sequence, context)
+    places = (sequence, tuple_of(tests)) if sequence is not None and tests else ()
+    is_selective = any(one.relation == "=" for one in conditions[: len(tests)])
+    inputs = None if is_selective else prefix_inputs(emitter.program, node)
+    if inputs is not None and emitter.optimisations.invariant_cache:
+        return call("undecided", emitter.program.name_of(node), domain, emitter.thunk(inputs, context), *places)
+    return call("places", domain, *places) if places else domain
+
+
+def indexed_filter(emitter: Emitter, node: ir.Argument, context: Context) -> tuple[Expr, Expr, Expr] | None:
+    """Match a filter of a variable whose predicate only compares fields, so that an index may stand in for it.
+
+    Return the code for the variable, for the field tests, and for a thunk that builds the set.
+    """
+    inner, scope = node, context
+    while isinstance(inner, ir.Call) and (entered := emitter.entered(inner, scope)) is not None:
+        inner, scope = entered
+    if not (isinstance(inner, ir.SetFilter) and isinstance(node, ir.Expr) and emitter.may_reorder([node])):
+        return None
+    source = _existing(emitter, inner.bound.set, scope) if isinstance(inner.bound.set, ir.VariableRef) else None
+    tests = [] if source is None else filter_tests(emitter, inner, scope)
+    if source is None or len(tests) < len(list(_conjuncts(inner.predicate, False))):
+        return None
+    return source, tuple_of(tests), emitter.thunk(node, context)
 
 
 def filtered_bound(emitter: Emitter, bound: ir.Bound, body: ir.Expr, context: Context) -> ir.Bound:
@@ -87,8 +112,8 @@ def filtered_bound(emitter: Emitter, bound: ir.Bound, body: ir.Expr, context: Co
     guards: list[ir.Expr] = []
     tests: list[ir.Expr] = []
     source = narrowed
-    for conjunct, is_negated in _conjuncts(body, False):
-        if is_negated or not isinstance(conjunct, ir.Builtin) or conjunct.operator.name not in ("=", r"\in"):
+    for conjunct in conjuncts_of(emitter.program, body):
+        if not isinstance(conjunct, ir.Builtin) or conjunct.operator.name not in ("=", r"\in"):
             break
         facts = emitter.analysis.facts(conjunct)
         if facts.primed or facts.impure or emitter.reads_unassigned([conjunct], context):

@@ -69,6 +69,8 @@ class Namespace(AnalysedProblem):
     which failed.
     """
 
+    keeps_unchanged = False
+    """If True, an EXCEPT that changes nothing gives the same object, which a successor need not intern again."""
     runs_in_any_order = False
     """True if generated loops may visit elements in any order, and skip records that fail a test on a field.
 

@@ -321,8 +321,11 @@ def _update(emitter: Emitter, function: Py, update: ir.Update, step: int, contex
             new = _update(emitter, inner, update, step + 1, context)
         else:
             new = emitter.value(update.value, context.bind({update.at: Evaluated(inner)}))
+        form = "(*{0}[:{1}], {2}, *{0}[{1} + 1:])"
+        if emitter.program.keeps_unchanged:
+            new, form = Py(writer.let(emitter.name("w"), new.code)), "({0} if {0}[{1}] is {2} else " + form + ")"
         with writer.if_(prim("{}.__class__ is tuple", old)):
-            writer.set(result, prim("(*{0}[:{1}], {2}, *{0}[{1} + 1:])", old, position, new.code))
+            writer.set(result, prim(form, old, position, new.code))
         with writer.else_():
             writer.set(result, prim("{}.replaced({}, {})", old, position, new.code))
     return Py(result, None, True)

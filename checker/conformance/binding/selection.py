@@ -1,0 +1,127 @@
+r"""Finds the argument that an event leaves open, such as the message of `\E m \in messages : Handle(i, m)`, by an index.
+
+The conjuncts of `where` and of the action that equate a part of `m` with a known value, such as `m.term = term` or
+`Len(m.entries) = count`, form a key. Only an element with that key can give a step. The whole action is then evaluated
+for each such element, as if the event had given it.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Sequence
+
+from ....model.semantics import ir
+from ....model.values import Value
+from ....model.values.order import sort
+from ....model.values.persistent_sets import PersistentSet
+from ...interpreted.generate.prefixes import conjuncts_of
+from ...interpreted.program import Program, State
+from ...interpreted.runtime import EVALUATION_FAILURES, iterate
+from .disjuncts import Occurrence
+
+Given = tuple[int, ...]
+"""The positions, in an action's parameter list, of the parameters whose values a trace event supplies."""
+Values = tuple[Value, ...]
+Successors = Callable[[State, Values], list[State]]
+
+
+class Choice:
+    """An open parameter of an action, and the sets from which Next takes it."""
+
+    def __init__(self, parameter: ir.Local, given: Given, at: int, sets: list[Callable[..., Value]]) -> None:
+        self.parameter = parameter
+        self.given = given
+        """The given positions and that of the parameter, which is number `at` among them."""
+        self.at = at
+        self.sets = sets
+
+    def arguments(self, values: Values, element: Value) -> Values:
+        return (*values[: self.at], element, *values[self.at :])
+
+
+def open_choice(
+    program: Program, action: ir.Definition, given: Given, calls_with: Callable[[Given], list[Occurrence]]
+) -> Choice | None:
+    """Return the first open parameter whose sets depend on the state, and otherwise only on the given arguments."""
+    if not given or program.analysis.body(action).impure:
+        return None
+    for position, parameter in enumerate(action.params):
+        if position in given or parameter.arity:
+            continue
+        more = tuple(sorted((*given, position)))
+        at, sets = more.index(position), []
+        for call in calls_with(more):
+            elements, known = call.ranges.get(call.inputs[at]), (*call.inputs[:at], *call.inputs[at + 1 :])
+            program.analysis.facts(call.expr)  # This registers the LET definitions around the set.
+            if elements is None or not (_is_known(program, elements, known) and program.analysis.facts(elements).reads):
+                break
+            sets.append(program.compile_value(elements, parameters=known))
+        else:
+            return Choice(parameter, more, at, sets)
+    return None
+
+
+def _is_known(program: Program, node: ir.Node, known: Sequence[ir.Local]) -> bool:
+    facts = program.analysis.facts(node)
+    return not (facts.primed or facts.impure) and facts.free <= set(known)
+
+
+class Selection:
+    """The successor function of an action with an open parameter.
+
+    `steps` takes that parameter as well. `general` returns a function that needs no index.
+    """
+
+    def __init__(
+        self,
+        program: Program,
+        action: ir.Definition,
+        choice: Choice,
+        steps: Successors,
+        general: Callable[[], Successors],
+    ) -> None:
+        self._choice, self._steps, self._general = choice, steps, general
+        known = [action.params[at] for at in choice.given if action.params[at] is not choice.parameter]
+        parts, wanted = [], []
+        for conjunct in conjuncts_of(program, action.body):
+            if isinstance(conjunct, ir.Builtin) and conjunct.operator.name == "=":
+                for part, value in (conjunct.args, conjunct.args[::-1]):
+                    facts = program.analysis.facts(part)
+                    is_part = facts.free == {choice.parameter} and not (facts.reads or facts.primed)
+                    if is_part and _is_known(program, value, known):
+                        parts.append(part)
+                        wanted.append(value)
+        span = action.body.span
+        self._parts = program.compile_value(ir.Tuple(span, tuple(parts)), state=False, parameters=[choice.parameter])
+        self._wanted = program.compile_value(ir.Tuple(span, tuple(wanted)), parameters=known)
+
+    def _key(self, element: Value) -> int | None:
+        try:
+            return hash(self._parts(element))
+        except EVALUATION_FAILURES:
+            return None
+
+    def _candidates(self, state: State, values: Values) -> list[Value]:
+        wanted, found = hash(self._wanted(state, *values)), []
+        for evaluate in self._choice.sets:
+            elements = evaluate(state, *values)
+            if type(elements) is PersistentSet:
+                found += sort(elements.with_key(self._key, wanted))
+            else:
+                found += [one for one in iterate(elements) if self._key(one) == wanted]
+        return found
+
+    def __call__(self, state: State, values: Values) -> list[State]:
+        try:
+            candidates = self._candidates(state, values)
+        except EVALUATION_FAILURES:  # A guard of the action may keep it from evaluating the same expression.
+            return self._general()(state, values)
+        found: list[State] = []
+        failure: Exception | None = None
+        for element in candidates:
+            try:
+                found += self._steps(state, self._choice.arguments(values, element))
+            except EVALUATION_FAILURES as caught:
+                failure = failure or caught
+        if failure is not None and not found:
+            raise failure
+        return found if len(found) < 2 else list(dict.fromkeys(found))

@@ -1,0 +1,117 @@
+r"""Finds the quantifiers over indices that need not look at a prefix of their sequences twice.
+
+The body of `\A k \in 1..n : k <= Len(a) /\ a[k].term < t` depends only on `t` and the first k entries of `a`. Its value
+for k therefore stays the same while `a` grows. `conformance.binding.prefix_cache` uses this.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+
+from ....model.semantics import ir
+from ....model.semantics.names import bound_by
+from ....model.semantics.substitute import unfold
+from ...operators import native_of
+from .namespace import Namespace
+
+MAX_SIZE = 2_000
+"""The largest body that is analysed, in IR nodes."""
+OPAQUE = (ir.Prime, ir.Unchanged, ir.Enabled, ir.ActionSubscript, ir.TemporalOperator, ir.OperatorRef)
+
+
+def unfolded(program: Namespace, node: ir.Node) -> ir.Expr | None:
+    """Inline a call of a top-level definition. Return None for other nodes, and for recursive or native operators."""
+    if not isinstance(node, ir.Call) or isinstance(node.target, ir.Local):
+        return None
+    target = program.resolve(node.target)
+    if not isinstance(target, ir.Definition) or program.analysis.is_let_bound(target):
+        return None
+    return None if target.is_recursive or native_of(target) is not None else unfold(node, target)
+
+
+def conjuncts_of(program: Namespace, node: ir.Expr) -> Iterator[ir.Expr]:
+    """Yield the conjuncts of a formula in order, looking into the operators that it calls."""
+    if isinstance(node, ir.Junction) and node.is_and:
+        for item in node.items:
+            yield from conjuncts_of(program, item)
+    elif (body := unfolded(program, node)) is not None:
+        yield from conjuncts_of(program, body)
+    else:
+        yield node
+
+
+def prefix_inputs(program: Namespace, node: ir.Quantifier) -> ir.Expr | None:
+    """Return `<<sequences, others>>`: all that the body reads, apart from its bound variable k.
+
+    The body reads the sequences only up to index k. Return None if there are none, or if the analysis gives up.
+    """
+    inputs = _Inputs(program, node.bounds[0].locals[0])
+    if program.analysis.facts(node.body).size > MAX_SIZE or not inputs.visit(node.body) or not inputs.sequences:
+        return None
+    return ir.Tuple(node.span, tuple(ir.Tuple(node.span, tuple(part)) for part in (inputs.sequences, inputs.others)))
+
+
+class _Inputs:
+    def __init__(self, program: Namespace, index: ir.Local) -> None:
+        self.program = program
+        self.inner: set[object] = {index}
+        """The names that are bound inside the quantifier."""
+        self.indices = {index}
+        """The bound variables that never exceed k."""
+        self.sequences: list[ir.Expr] = []
+        self.others: list[ir.Expr] = []
+
+    def visit(self, node: ir.Node) -> bool:
+        """Collect the inputs of an expression. Return False if it may have further ones."""
+        if self.program.analysis.is_closed(node):
+            return True
+        sequence = self._indexed(node)
+        for part, found in ((sequence, self.sequences), (node, self.others)):
+            if isinstance(part, ir.Expr) and self._is_input(part):
+                found.append(part)
+                return True
+        if isinstance(node, ir.Call) and node.target not in self.inner:
+            body = unfolded(self.program, node)
+            return body is not None and self.visit(body)
+        self.inner.update(bound_by(node))
+        match node:
+            case ir.Bound(set=ir.Builtin(operator=operator, args=[_, high])):
+                if operator.name == ".." and self._is_index(high):
+                    self.indices.update(node.locals)
+            case _:
+                pass
+        return not isinstance(node, OPAQUE) and all(map(self.visit, ir.children(node)))
+
+    def _indexed(self, node: ir.Node) -> ir.Argument | None:
+        r"""Return `s` for `s[k]`, `k \in DOMAIN s`, `k <= Len(s)` and their equivalents."""
+        match node:
+            case ir.FunctionApplication() if self._is_index(node.arg):
+                return node.function
+            case ir.Builtin(args=[index, ir.Builtin(args=[sequence]) as size]) if self._is_index(index):
+                forms = ((r"\leq", "Len"), (">", "Len"), (r"\in", "DOMAIN"), (r"\notin", "DOMAIN"))
+            case ir.Builtin(args=[ir.Builtin(args=[sequence]) as size, index]) if self._is_index(index):
+                forms = ((r"\geq", "Len"), ("<", "Len"))
+            case _:
+                return None
+        return sequence if (node.operator.name, size.operator.name) in forms else None
+
+    def _is_index(self, node: ir.Argument) -> bool:
+        match node:
+            case ir.Builtin(operator=operator, args=[number, ir.Literal(value=int(less))]):
+                return operator.name == "-" and less >= 0 and self._is_index(number)
+            case _:
+                return isinstance(node, ir.LocalRef) and node.local in self.indices
+
+    def _is_input(self, node: ir.Expr) -> bool:
+        """Return True for a name from outside the quantifier, and for a path into one such as `log'[i]`."""
+        match node:
+            case ir.LocalRef():
+                return node.local not in self.inner
+            case ir.Call(target=ir.Definition() as target, args=()):
+                return self.program.analysis.is_let_bound(target) and target not in self.inner
+            case ir.Prime():
+                return self._is_input(node.expr)
+            case ir.FunctionApplication(function=function, arg=arg):
+                return self._is_input(function) and (isinstance(arg, ir.Literal) or self._is_input(arg))
+            case _:
+                return isinstance(node, ir.VariableRef)
