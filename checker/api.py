@@ -359,9 +359,8 @@ def validate(
 ) -> Validation:
     """Replay one recorded run against a specification, as `comitia validate` does. Errors are in the result."""
     from .conformance.batch import Judge
-    from .conformance.validation import MAX_STEPS
 
-    limit = MAX_STEPS if max_steps is None else _require_integer("max_steps", max_steps)
+    limit = None if max_steps is None else _require_integer("max_steps", max_steps)
     judge = Judge(os.fspath(spec), None if mapping is None else Path(mapping), _folders(library), limit, strict)
     with isolated(), keeping_interrupts():
         found = judge(Path(trace))

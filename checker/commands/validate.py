@@ -68,10 +68,9 @@ MOST_SEVERE_FIRST = (exit_codes.REFUTED, exit_codes.UNUSABLE)
 @click.option(
     "--max-steps",
     type=click.IntRange(min=1),
-    default=MAX_STEPS,
-    show_default=True,
     metavar="N",
-    help="Maximum number of search steps for a trace. Beyond it the verdict is `inconclusive`.",
+    help="Maximum number of search steps for a trace. Beyond it the verdict is `inconclusive`."
+    f"  [default: {MAX_STEPS:,} for each event]",
 )
 @click.option(
     "--hint-seconds",
@@ -100,7 +99,7 @@ def validate(
     mutations: int,
     follow: bool,
     workers: int,
-    max_steps: int,
+    max_steps: int | None,
     hint_seconds: float,
     **page: Any,
 ) -> None:
@@ -116,6 +115,7 @@ def validate(
     _require_reports((json_file, junit_file, coverage_file), html_file, traces, mapping)
     is_covering = coverage_file is not None or min_coverage is not None
     judge = Judge(target, mapping, library, max_steps, strict, is_covering, mutations, hint_seconds, diagram, constants)
+    judge.shows_progress = True
     if follow:
         _require_followable(judge, traces)
     paths = list(map(Path, traces)) if follow else list(traces_of(traces, judge.log()))

@@ -8,10 +8,12 @@ from __future__ import annotations
 import glob
 import os
 import signal
+import sys
 from collections import Counter
 from collections.abc import Callable, Iterable, Iterator, Sequence
-from contextlib import suppress
+from contextlib import closing, suppress
 from dataclasses import dataclass, field, replace
+from functools import partial
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
@@ -20,19 +22,20 @@ from ...model.diagnostics import InputError, InternalError, MemoryExhausted, Spe
 from ...model.files import is_folder
 from ..engine.interrupts import POLL_SECONDS, STOP_REQUESTS
 from ..page.options import DiagramOptions
+from ..report.progress import EventCount
 from .follow import follow
 from .logs.folders import runs
 from .logs.live import live_run
-from .logs.runs import read_run
+from .logs.runs import joined, read_batches
 from .logs.table import Log
 from .mapping import Mapping, mapping_beside, read_mapping
 from .mutation import mutation_score
 from .replay.search import Search
+from .replay.segments import Run
 from .reports.text import error_object, printable, result_object, text_report
 from .validation import (
     EXIT_CODES,
     HINT_SECONDS,
-    MAX_STEPS,
     SPECS,
     Result,
     Validator,
@@ -91,7 +94,7 @@ class Judge:
     target: str
     mapping: Path | None = None
     library: tuple[Path, ...] = ()
-    max_steps: int = MAX_STEPS
+    max_steps: int | None = None
     is_strict: bool = False
     covering: bool = False
     mutations: int = 0
@@ -100,6 +103,7 @@ class Judge:
     diagram: DiagramOptions | None = None
     """The settings for the HTML page. If they are given, judgements get the data for it."""
     constants: tuple[str, ...] = ()
+    shows_progress: bool = field(default=False, kw_only=True)
     _pages: Counter[bool] = field(default_factory=Counter)
     """The number of pages made so far, for failing traces (True) and for the others."""
     _searched: tuple[Result, Search] | None = None
@@ -158,18 +162,27 @@ class Judge:
     def _judged(self, path: Path, announce: Callable[[str], None] | None) -> Judgement:
         log = self.log()
         if log is None or log.format == "trace":
-            trace = read_run(path, self._read_mapping(), "")
-            validator = self._validator(trace.header.spec)
+            run = Run(path, partial(read_batches, path, self._read_mapping(), ""))
+            validator = self._validator(run.first.header.spec)
         else:
             validator = self._validator("")
-            trace = validator.read(path)
-        early = None if announce is None else lambda result: announce(text_report(result))
+            run = Run(path, partial(read_batches, path, validator.mapping, validator.module.name, validator.actions()))
         searches: list[Search] = []
-        result = validator.validate(trace, covering=self.covering, announce=early, searched=searches.append)
+        with closing(EventCount(sys.stderr, printable(path.name))) as line:
+
+            def early(result: Result) -> None:
+                line.clear()
+                if announce is not None:
+                    announce(text_report(result))
+
+            progress = line.show if self.shows_progress else None
+            result = validator.validate(
+                run, covering=self.covering, announce=early, searched=searches.append, progress=progress
+            )
         self._searched = result, searches[-1]
         judgement = self._judgement(path, result)
         if self.mutations and result.verdict is Verdict.CONFORMS:
-            judgement.data["mutations"] = mutation_score(validator, trace, self.mutations)
+            judgement.data["mutations"] = mutation_score(validator, joined(iter(run)), self.mutations)
         return judgement
 
     def _followed(self, path: Path) -> Judgement:

@@ -15,8 +15,10 @@ from ...model.diagnostics import InputError, SpecError, TraceError
 from ..interpreted.failures import prepared_interpreter
 from ..interpreted.program import State
 from .account import Account
-from .binding.events import Binder, BoundEvent
+from .binding.bound import BoundEvent
+from .binding.events import Binder
 from .binding.initial_state import start_mid_run
+from .binding.messages import Messages
 from .replay.search import MAX_FRONTIER, BudgetsLeft, Search, StepLimitReached, steps_of
 from .trace import Trace
 from .validation import (
@@ -55,12 +57,12 @@ class Follower:
         trace = validator.prepared(trace, is_beginning=self._binder is None)
         with prepared_interpreter():
             if self._binder is None:
-                self._binder = Binder(validator.subject_for(trace), trace)
+                self._binder = Binder(validator.subject_for(trace), trace, Messages(forgets=True))
                 self._absent = list(validator.mapping.events)
             binder = self._binder
             binder.subject.order.select()
             binder.trace = trace
-            absent = absent_events(validator.mapping, trace)
+            absent = absent_events(validator.mapping, (event.actions for event in trace.events))
             self._absent = [name for name in self._absent if name in absent]
             for event in binder.events():
                 result = self._step(event, binder)
@@ -102,8 +104,8 @@ class Follower:
             for start, earlier in self._frontier.items():
                 for candidate in search.outcomes([start]):
                     counts = earlier.copy()
-                    for step, is_silent, *_ in steps_of(candidate.taken):
-                        counts["" if step.action is None else step.action.name, is_silent] += 1
+                    for taken in steps_of(candidate.taken):
+                        counts["" if taken.step.action is None else taken.step.action.name, taken.is_silent] += 1
                     key = (candidate.state, candidate.left)
                     known = successors.setdefault(key, counts)
                     if known is not counts and _silent(counts) < _silent(known):

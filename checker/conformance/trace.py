@@ -50,7 +50,7 @@ class Header:
     """The announced number of events, used to detect a truncated trace."""
 
 
-@dataclass(frozen=True, slots=True)
+@dataclass(slots=True)
 class Event:
     """One event of a trace. The values that it records are still JSON data.
 
@@ -206,9 +206,11 @@ class TraceReader:
         parser, events = _Parser(source), []
         self._account.add_damage(recording.warnings)
         lines = JsonLines(recording, TRACE_KEY.search, self._skip, is_log=False)
+        is_plain = not source.undecoded and "\\u" not in source.text
         for number, data in lines:
-            recording.check_encoding(number)
-            check_characters(source, number)
+            if not is_plain:
+                recording.check_encoding(number)
+                check_characters(source, number)
             if self._header is None:
                 self._header, self._header_source = parser.header(number, data), source
             elif self._end is not None:
@@ -294,6 +296,8 @@ class _Parser:
 
     def __init__(self, source: Source) -> None:
         self.source = source
+        self._valid: set[tuple[object, ...]] = set()
+        """The keys and value types of the events that need no further check against the schema."""
 
     def place(self, line: int, path: Path = (), *, key: bool = False) -> Span:
         return place_in(self.source, line, path, key=key)
@@ -326,7 +330,11 @@ class _Parser:
             raise TraceError(
                 "a second header", self.place(line, ("kind",)), expected="one run per file, with the header first"
             )
-        self._check_shape(line, data, "event")
+        shape = (*data, *map(type, data.values()))
+        if shape not in self._valid or data.get("kind", "event") != "event":
+            self._check_shape(line, data, "event")
+            if list not in shape:
+                self._valid.add(shape)
         action = data.get("action")
         actions = (action,) if isinstance(action, str) else action
         args = data.get("args", {})

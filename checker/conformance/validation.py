@@ -5,12 +5,13 @@ from __future__ import annotations
 import json
 import time
 from collections import Counter
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Iterable, Sequence
 from contextlib import suppress
 from dataclasses import dataclass, field, replace
 from enum import StrEnum
 from functools import partial
 from importlib.resources import files
+from itertools import chain
 from pathlib import Path
 from typing import Any
 
@@ -37,10 +38,11 @@ from .logs.runs import read_run
 from .mapping import SUFFIX, Mapping, mapping_beside, read_mapping
 from .replay.coverage import Recorder
 from .replay.invariants import Invariants
-from .replay.search import Search, SilentStep, StepLimitReached, Taken, Violation
+from .replay.search import MAX_STEPS as MAX_STEPS
+from .replay.search import Findings, Observer, Search, SilentStep, StepLimitReached, Taken, Violation
+from .replay.segments import Segments
 from .trace import Event, Trace, check_beginning
 
-MAX_STEPS = 1_000_000
 MAX_UNROLLED_EVENTS = 2_000
 """A loop whose unobserved variables do not repeat is unrolled until its rounds have this many events."""
 HINT_SECONDS = 2.0
@@ -106,7 +108,7 @@ class Result:
     variables: tuple[str, ...] = ()
     """Names of the specification's variables, in state order."""
     earlier: int = 0
-    """With `--follow`, a run is validated in batches. This is the number of events in the batches before this one."""
+    """For a long or followed run, `trace` is only a segment. This is the number of events before it."""
     coverage: dict[str, Any] = field(default_factory=dict, repr=False)
     """Coverage data (see the `coverage` module). Empty unless it was requested and the trace conforms."""
     checks: Checks = field(default_factory=Checks)
@@ -115,6 +117,12 @@ class Result:
     is_interrupted: bool = False
     """True if the user stopped `--follow`. The verdict is then inconclusive."""
     account: Account = field(default_factory=Account, repr=False)
+    later: int = 0
+    """The number of events after the segment."""
+
+    @property
+    def events(self) -> int:
+        return self.earlier + len(self.trace.events) + self.later
 
     @property
     def exit_code(self) -> int:
@@ -141,7 +149,7 @@ class Validator:
         self,
         module: ResolvedModule,
         mapping: Mapping | None = None,
-        max_steps: int = MAX_STEPS,
+        max_steps: int | None = None,
         hint_seconds: float = HINT_SECONDS,
     ) -> None:
         self.module = module
@@ -175,7 +183,7 @@ class Validator:
 
     def validate(
         self,
-        trace: Trace,
+        trace: Trace | Iterable[Trace],
         *,
         initial: list[State] | None = None,
         explained: bool = True,
@@ -183,13 +191,14 @@ class Validator:
         covering: bool = False,
         announce: Callable[[Result], None] | None = None,
         searched: Callable[[Search], None] | None = None,
+        progress: Callable[[int], None] | None = None,
     ) -> Result:
-        """Replay `trace` and return the result.
+        """Replay a trace, or the batches of a run, and return the result. Batches may be iterated more than once.
 
         If the trace does not conform, `explained` adds the reasons and `hinted` also adds suggested fixes. `announce`
         receives the result before that diagnosis starts. `covering` adds coverage data. `initial` gives the start
         states for a trace that is only a part of a run; invariants are then not checked.
-        `searched` receives the search.
+        `searched` receives the last search, and `progress` now and then the number of events matched.
 
         Raises:
             TraceError: the trace does not match the specification's names, or checks nothing.
@@ -197,35 +206,30 @@ class Validator:
             SpecError: the specification cannot be evaluated before the first event.
         """
         started = time.perf_counter()
-        trace = self.prepared(trace, is_beginning=initial is None)
+        run = [trace] if isinstance(trace, Trace) else trace
+        batches = iter(run)
+        trace = self.prepared(next(batches), is_beginning=initial is None)
         subject = self.subject_for(trace)
         with subject.active():
-            binder = Binder(subject, trace)
-            events = binder.events()
-            account = binder.finish()
-            if initial is None and self.mapping.begins_anywhere and not trace.is_behaviour:
-                events = start_mid_run(subject, events)
-            recorder = self._recorder_of(subject) if covering else None
             states: list[State] = []
 
             def observe(event: int, steps: list[Taken], state: State) -> None:
-                if recorder is not None:
+                if recorder is not None and (event >= 0 or segments.resumed is None):
                     recorder.observe(event, steps, state)
                 if trace.loop and event >= 0:
                     states.append(state)
 
-            search = Search(
-                subject,
-                events,
-                binder.silent(),
-                self.max_steps,
-                initial=initial,
-                observer=observe if recorder is not None or trace.loop else None,
-                invariants=self.invariants_of(subject) if initial is None else None,
-            )
+            attempt, found, batches = 0, None, chain([trace], batches)
+            recorder = None
+            while found is None:
+                recorder = self._recorder_of(subject) if covering else None
+                prepared = (self.prepared(one, is_beginning=False) for one in (run if attempt else batches))
+                segments = Segments(Binder(subject, trace), prepared, attempt)
+                found = self._replayed(segments, initial, observe if covering or trace.loop else None, progress)
+                attempt += 1
+            result, search = found
             if searched is not None:
                 searched(search)
-            result = run_result(_searched(search, trace), subject, account, absent_events(self.mapping, trace))
             result = replace(result, seconds=time.perf_counter() - started)
             if result.verdict is Verdict.CONFORMS and trace.loop and not closes_loop(trace.loop, states):
                 if trace.loop.start < len(trace.events) < trace.loop.start + MAX_UNROLLED_EVENTS:
@@ -239,6 +243,46 @@ class Validator:
             if not explained or result.error is not None or result.violation is not None:
                 return result
             return self._explained(result, search, trace.loop, announce, hinted=hinted)
+
+    def _replayed(
+        self,
+        segments: Segments,
+        initial: list[State] | None,
+        observer: Observer | None,
+        progress: Callable[[int], None] | None,
+    ) -> tuple[Result, Search] | None:
+        """Search the segments in turn. Return None if a refusal may be due to a choice in an earlier segment."""
+        binder, earlier = segments.binder, segments.earlier
+        subject, first = binder.subject, binder.trace
+        while True:
+            cut = segments.fill()
+            account = binder.finish() if cut is None else None
+            if initial is None and segments.resumed is None and self.mapping.begins_anywhere and not first.is_behaviour:
+                segments.events = start_mid_run(subject, segments.events)
+            search = Search(
+                subject,
+                segments.events,
+                binder.silent(),
+                None if self.max_steps is None else self.max_steps - earlier.evaluated,
+                initial=initial,
+                observer=observer,
+                invariants=self.invariants_of(subject) if initial is None else None,
+                resumed=segments.resumed,
+                cut=cut,
+                progress=progress and (lambda matched: progress(earlier.deepest + matched)),
+            )
+            verdict = _verdict(search)
+            if verdict is not Verdict.CONFORMS or cut is None:
+                break
+            segments.advance(search)
+        if verdict in (Verdict.DOES_NOT_CONFORM, Verdict.ERROR) and segments.has_alternatives:
+            return None
+        segments.read_rest()
+        search.findings.error = search.findings.error or earlier.error
+        trace = replace(binder.trace, events=[one.event for one in segments.events])
+        result = _joined(earlier, search_result(search, trace, verdict), segments.total)
+        absent = absent_events(self.mapping, segments.names)
+        return run_result(result, subject, account or binder.finish(), absent), search
 
     def _explained(
         self,
@@ -293,18 +337,31 @@ class Validator:
         return self._subject
 
 
-def _searched(search: Search, trace: Trace) -> Result:
-    """Run the search, and return its result without a diagnosis."""
-    findings = search.findings
+def _verdict(search: Search) -> Verdict:
+    """Run the search."""
     try:
-        verdict = Verdict.CONFORMS if search.run() else Verdict.DOES_NOT_CONFORM
+        return Verdict.CONFORMS if search.run() else Verdict.DOES_NOT_CONFORM
     except StepLimitReached:
-        verdict = Verdict.INCONCLUSIVE
+        return Verdict.INCONCLUSIVE
     except SpecError:
-        if findings.error_event is None:
+        if search.findings.error_event is None:
             raise
-        verdict = Verdict.ERROR
-    return search_result(search, trace, verdict)
+        return Verdict.ERROR
+
+
+def _joined(earlier: Findings, result: Result, total: int) -> Result:
+    """Add the findings of the earlier segments to the result of the last search. The run has `total` events."""
+    violation = result.violation
+    return replace(
+        result,
+        earlier=earlier.deepest,
+        later=total - earlier.deepest - len(result.trace.events),
+        violation=violation and replace(violation, events=earlier.deepest + violation.events),
+        actions=earlier.actions + result.actions,
+        silent=earlier.silent + result.silent,
+        evaluated=earlier.evaluated + result.evaluated,
+        silent_steps=(*earlier.silent_steps, *result.silent_steps),
+    )
 
 
 def _lacks_silent_steps(search: Search) -> bool:
@@ -375,14 +432,14 @@ def run_result(result: Result, subject: Subject, account: Account, absent: Seque
     )
 
 
-def absent_events(mapping: Mapping, trace: Trace) -> list[str]:
-    """Return the events of the mapping that do not occur in `trace`."""
-    found = {name for event in trace.events for name in event.actions or ()} if mapping.events else set()
+def absent_events(mapping: Mapping, names: Iterable[tuple[str, ...] | None]) -> list[str]:
+    """Return the events of the mapping that are not among `names`, the `actions` of some events."""
+    found = {name for actions in names for name in actions or ()}
     return [name for name in mapping.events if name not in found]
 
 
 def load_validator(
-    module: Path, mapping: Path | None = None, max_steps: int = MAX_STEPS, library: Sequence[Path] = ()
+    module: Path, mapping: Path | None = None, max_steps: int | None = None, library: Sequence[Path] = ()
 ) -> Validator:
     """Load a module and its mapping (default: `<Module>.trace.toml` beside it, if present) into a Validator.
 

@@ -13,7 +13,8 @@ from typing import Any
 from ...model.diagnostics import InputError, TraceError, did_you_mean
 from ...model.semantics.resolved import ResolvedModule
 from ...model.values import show
-from ..conformance.binding.events import Binder, BoundEvent, Step
+from ..conformance.binding.bound import BoundEvent, Step
+from ..conformance.binding.events import Binder
 from ..conformance.binding.subject import Subject
 from ..conformance.binding.values import renamed
 from ..conformance.logs.formats import field_at

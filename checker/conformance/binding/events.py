@@ -8,121 +8,26 @@ than non-conforming.
 from __future__ import annotations
 
 from collections.abc import Callable, Iterator
-from dataclasses import dataclass, field, replace
-from functools import partial
-from itertools import islice
+from dataclasses import dataclass, field
 
 from ....model.diagnostics import ParseError, SpecError, TraceError, did_you_mean
 from ....model.semantics import ir
 from ....model.semantics.ir import Level
 from ....model.source import Span
 from ....model.values import Value, show
-from ...interpreted.program import State
-from ...interpreted.runtime import EVALUATION_FAILURES
 from ..account import Account
 from ..conditions import selected
 from ..logs.json_places import Path
 from ..logs.placeholders import unmarked
 from ..mapping import NODE, OPEN, Alternative, Budget, MappingError, Member, Rule
 from ..trace import Event, Trace
+from .bound import BoundEvent, Observation, Step
 from .expectations import enter_nodes, enter_properties, enter_variables
-from .messages import Messages, check_messages
+from .messages import Messages
 from .nodes import EVENT_NODE, Nodes
-from .subject import Expression, Given, Steps, Subject
-from .values import FIELD, MISSING, NAME, PATH, Keys, ObservationPath, look_up
-
-MAX_MESSAGES = 100_000
-"""Number of message ids remembered from earlier batches of a followed run."""
-
-
-@dataclass(frozen=True, slots=True)
-class Observation:
-    """A value that an event recorded: the expression or path `text` (such as `log[n1]`) equals `value` in a state."""
-
-    text: str
-    variable: int
-    """The index of the observed variable in a state tuple. For the observation `log[n1]`, that variable is `log`.
-
-    If the observation is a general expression, this is the lowest index among the variables that it reads.
-    """
-    keys: Keys
-    value: Value
-    compute: Callable[..., Value] | None = None
-    """A function that evaluates the observed expression. None if `text` is a plain path such as `log[n1]`."""
-    has_primes: bool = False
-    r"""True if the observed expression has primes, as in `messages' \ messages`, and so needs two states."""
-
-    def since(self, before: State) -> Observation:
-        """Return a copy of this observation in which the unprimed variables have their values from the state `before`.
-
-        An observed expression with primes, such as `x' - x`, needs two states. The copy needs only the state after the
-        event.
-        """
-        if not self.has_primes:
-            return self
-        return replace(self, compute=partial(self.compute, before), has_primes=False)  # type: ignore[arg-type]
-
-    def found(self, state: State) -> Value:
-        """Return the value of the observed path or expression in `state`, or MISSING if it is undefined."""
-        if self.compute is None:
-            return look_up(state[self.variable], self.keys)
-        try:
-            return self.compute(state)
-        except EVALUATION_FAILURES:
-            return MISSING
-
-    def holds(self, state: State) -> bool:
-        return self.found(state) == self.value
-
-
-@dataclass(frozen=True, slots=True)
-class Step:
-    """A step to replay: an action and the values of its known parameters. `action` is None if any action matches."""
-
-    action: ir.Definition | None
-    given: Given
-    values: tuple[Value, ...]
-    steps: Steps
-    is_optional: bool = False
-
-    @property
-    def title(self) -> str:
-        """Format the step as `HandleVoteRequest(i = "n1", m = …)`, omitting unknown parameters."""
-        if self.action is None:
-            return "any step"
-        pairs = zip(self.given, self.values, strict=True)
-        args = ", ".join(f"{self.action.params[position].name} = {show(value)}" for position, value in pairs)
-        return f"{self.action.name}({args})" if args else self.action.name
-
-
-@dataclass(frozen=True, slots=True)
-class BoundEvent:
-    """A trace event whose names are resolved against the specification, ready for replay.
-
-    The event may stand for any one of `alternatives`, each of which is a sequence of specification steps. An empty
-    sequence means stuttering.
-    """
-
-    event: Event
-    alternatives: tuple[tuple[Step, ...], ...]
-    before: tuple[Observation, ...]
-    after: tuple[Observation, ...]
-
-    def fits(self, state: State, before: State) -> bool:
-        """Return True if the values recorded after this trace event hold for the step from `before` to `state`."""
-        for observation in self.after:
-            if (observation.since(before) if observation.has_primes else observation).found(state) != observation.value:
-                return False
-        return True
-
-    @property
-    def checks_nothing(self) -> bool:
-        """Return True if the event would match any run: it observes nothing and requires no particular action."""
-        if self.before or self.after:
-            return False
-        return not all(
-            any(step.action is not None and not step.is_optional for step in steps) for steps in self.alternatives
-        )
+from .plans import Origin, Plan
+from .subject import Expression, Given, Subject
+from .values import FIELD, MAX_CACHED, MISSING, NAME, PATH, ObservationPath, cache_key
 
 
 @dataclass(slots=True)
@@ -146,6 +51,7 @@ class Binder:
 
     subject: Subject
     trace: Trace
+    messages: Messages = field(default_factory=Messages)
     observed: set[str] = field(default_factory=set)
     """Variables of the specification that some event observes."""
     open: dict[tuple[str, str], Event] = field(default_factory=dict)
@@ -166,8 +72,13 @@ class Binder:
     """The actions that events stand for, in order of first use."""
     _new_strings: set[str] = field(default_factory=set)
     """Arguments that are strings which neither the specification nor the constants mention."""
-    _messages: Messages = field(default_factory=dict)
+    _plans: dict[tuple[object, ...], Plan] = field(default_factory=dict)
+    _draft: Plan = field(init=False)
+    """The plan for the event that is being bound."""
+    _latest: dict[str, dict[str, tuple[object, Observation]]] = field(default_factory=lambda: {"pre": {}, "obs": {}})
+    """The latest observation of each path or expression, with a key for its data."""
     _paths: dict[str, ObservationPath] = field(default_factory=dict)
+    _expressions: dict[str, Expression] = field(default_factory=dict)
     _arguments: dict[Value, Value] = field(default_factory=dict)
     _nodes: Nodes = field(init=False)
 
@@ -179,9 +90,12 @@ class Binder:
     def events(self) -> list[BoundEvent]:
         """Bind all events. Raises TraceError or MappingError at the first unknown name or contradiction."""
         self._arguments.clear()
-        for key in list(islice(self._messages, max(0, len(self._messages) - MAX_MESSAGES))):
-            del self._messages[key]
-        check_messages(self.trace.events, self._messages)
+        for cache in (self._plans, *self._latest.values(), self._paths, self._expressions):
+            if len(cache) > MAX_CACHED:
+                cache.clear()
+        for event in self.trace.events:
+            if event.message_id is not None:
+                self.messages.check(event)
         bound = [self._event(event) for event in self.trace.events]
         self._count += len(bound)
         for event in bound:
@@ -302,6 +216,18 @@ class Binder:
     # --- events -------------------------------------------------------------------------------------------------------
 
     def _event(self, event: Event) -> BoundEvent:
+        shape = (event.actions, event.node, event.may_stutter, *event.args, None, *event.fields)
+        plan = self._plans.get(shape)
+        alternatives = None if plan is None else plan.alternatives(event)
+        return BoundEvent(
+            event,
+            alternatives or self._planned(event, shape),
+            self._observed(event, "pre", event.pre) if event.pre else (),
+            self._observed(event, "obs", event.obs),
+        )
+
+    def _planned(self, event: Event, shape: tuple[object, ...]) -> tuple[tuple[Step, ...], ...]:
+        """Bind the steps of an event with all checks, and keep a plan for the events of the same shape."""
         nodes = self.trace.header.nodes
         if event.node is not None and nodes is not None and event.node not in nodes:
             raise TraceError(
@@ -310,12 +236,11 @@ class Binder:
                 expected=", ".join(nodes),
                 hint=did_you_mean(event.node, nodes),
             )
-        return BoundEvent(
-            event,
-            tuple(self._alternatives(event)),
-            tuple(self._observations(event, "pre", event.pre)),
-            tuple(self._observations(event, "obs", event.obs)),
-        )
+        self._draft = Plan(self.subject.reading.converted, self._intern)
+        alternatives = tuple(self._alternatives(event))
+        if self._draft.complete(alternatives):
+            self._plans[shape] = self._draft
+        return alternatives
 
     def _alternatives(self, event: Event) -> Iterator[tuple[Step, ...]]:
         if event.actions is None:
@@ -400,11 +325,16 @@ class Binder:
         action = self._mapped_action(member.action)
         given: list[int] = []
         values: list[Value] = []
+        origins: dict[int, Origin] = {}
         for position, param in enumerate(action.params):
             origin = member.args.get(param.name)
             if origin != OPEN and (origin is not None or param.name in args):
                 given.append(position)
-                values.append(self._argument(event, origin or param.name, args, used))
+                origins[position] = self._argument(event, origin or param.name, args, used)
+                values.append(origins[position].value)
+        for position, keys in self._nodes.compared(action):
+            if position in origins and event.node is not None:
+                self._draft.require(origins[position].inner(keys), self.subject.node(event.node))
         left_open = frozenset(name for name, origin in member.args.items() if origin == OPEN)
         positions, known, is_same = self._nodes.with_node(event, action, tuple(given), tuple(values), left_open)
         if not is_same:
@@ -419,11 +349,14 @@ class Binder:
         if event.node is not None and (of_node := self._nodes.condition(action, positions)):
             fields[EVENT_NODE] = self.subject.node(event.node)
             condition = of_node if condition is None else f"(\n{condition}\n) /\\ ({of_node})"
+        found = [origins.get(position) or Origin(value) for position, value in zip(positions, known, strict=True)]
+        for name, value in fields.items():
+            found.append(Origin(value, name, (), member.references[name]) if name in member.names else Origin(value))
         if condition is not None:
             action = self._restricted(event, action, condition, tuple(fields), member)
             positions += tuple(range(len(action.params) - len(fields), len(action.params)))
             known += tuple(fields.values())
-        return self._step(action, positions, known, is_optional=member.is_optional)
+        return self._draft.add(self._step(action, positions, known, is_optional=member.is_optional), found)
 
     def _restricted(
         self, event: Event, action: ir.Definition, condition: str, fields: tuple[str, ...], member: Member
@@ -472,8 +405,8 @@ class Binder:
         if not is_field and name in self.subject.variables:
             self._state_names.setdefault((member.action, name), event)
 
-    def _argument(self, event: Event, origin: str, args: dict[str, Value], used: set[str]) -> Value:
-        """Return the value that a trace event supplies for one parameter of an action.
+    def _argument(self, event: Event, origin: str, args: dict[str, Value], used: set[str]) -> Origin:
+        """Return the value that a trace event supplies for one parameter of an action, and its place in the event.
 
         `origin` is the text that the mapping gives as the source of the value. For example, `$node` means
         the node that logged the event, and `m.mterm` means the field `mterm` of the event's argument `m`.
@@ -481,7 +414,7 @@ class Binder:
         if origin == NODE:
             if event.node is None:
                 raise TraceError("the event has no node", event.place(), expected="`node`")
-            return self.subject.node(event.node)
+            return Origin(self.subject.node(event.node))
         match = NAME.match(origin)
         name = match[0] if match and origin not in args else origin
         if name not in args:
@@ -492,11 +425,11 @@ class Binder:
             )
         used.add(name)
         fields = FIELD.findall(origin[len(name) :])
-        value = look_up(args[name], tuple((field,) for field in fields))
-        if value is MISSING:
+        found = Origin(args[name], name).inner(fields)
+        if found.value is MISSING:
             place = event.place(("args", name))
             raise TraceError(f"the argument `{name}` has no field `{origin}`", place, got=show(args[name]))
-        return value
+        return found
 
     def _step(
         self, action: ir.Definition | None, given: Given, values: tuple[Value, ...], *, is_optional: bool
@@ -505,29 +438,38 @@ class Binder:
 
     # --- observations -------------------------------------------------------------------------------------------------
 
-    def _observations(self, event: Event, kind: str, data: dict[str, object]) -> Iterator[Observation]:
-        for marked, value in data.items():
-            expression, text = self._expression(event, kind, marked), unmarked(marked)
-            if expression is not None:
-                self.observed |= expression.reads
-                read = self.subject.reading.value(value, self._value_locator(event, kind, text))
-                first = min(self.subject.variables[name] for name in expression.reads)
-                if expression.has_primes and kind == "pre":
-                    message = f"`{text}` cannot be observed before the event"
-                    raise TraceError(message, self._key_locator(event, kind, text)(), expected="no prime")
-                yield Observation(text, first, (), read, expression.compute, expression.has_primes)
-                continue
-            path = self._path(event, kind, text)
-            self.observed.add(path.variable)
-            read = self.subject.reading.observed(path.variable, value, self._value_locator(event, kind, text))
-            yield Observation(text, self.subject.variables[path.variable], path.keys, read)
+    def _observed(self, event: Event, kind: str, data: dict[str, object]) -> tuple[Observation, ...]:
+        """Return the observations of an event. Most of them repeat those of recent events."""
+        found, known = [], self._latest[kind]
+        for text, value in data.items():
+            key = value if type(value) is int or type(value) is str else cache_key(value)
+            last = known.get(text)
+            if last is None or last[0] != key:
+                last = known[text] = key, self._observation(event, kind, text, value)
+            found.append(last[1])
+        return tuple(found)
+
+    def _observation(self, event: Event, kind: str, marked: str, value: object) -> Observation:
+        expression, text = self._expression(event, kind, marked), unmarked(marked)
+        if expression is not None:
+            self.observed |= expression.reads
+            read = self.subject.reading.value(value, self._value_locator(event, kind, text))
+            first = min(self.subject.variables[name] for name in expression.reads)
+            if expression.has_primes and kind == "pre":
+                message = f"`{text}` cannot be observed before the event"
+                raise TraceError(message, self._key_locator(event, kind, text)(), expected="no prime")
+            return Observation(text, first, (), read, expression.compute, expression.has_primes)
+        path = self._path(event, kind, text)
+        self.observed.add(path.variable)
+        read = self.subject.reading.observed(path.variable, value, self._value_locator(event, kind, text))
+        return Observation(text, self.subject.variables[path.variable], path.keys, read)
 
     def _expression(self, event: Event, kind: str, text: str) -> Expression | None:
         """Compile an observed expression. Return None if `text` is a path; raise TraceError if it is invalid."""
         if text in self._paths or PATH.fullmatch(text):
             return None
         try:
-            return self.subject.expression(text)
+            return self._expressions.get(text) or self._expressions.setdefault(text, self.subject.expression(text))
         except ParseError:
             return None  # The caller then parses the text as a path, and reports the syntax error.
         except SpecError as error:

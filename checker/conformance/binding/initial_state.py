@@ -10,7 +10,7 @@ from __future__ import annotations
 from dataclasses import replace
 
 from ....model.diagnostics import TraceError
-from .events import BoundEvent
+from .bound import BoundEvent
 from .subject import Subject
 
 

@@ -2,37 +2,73 @@
 
 from __future__ import annotations
 
-from typing import Any
+import pickle
+import weakref
+from typing import TYPE_CHECKING, Any
 
-from ....model.diagnostics import TraceError
+from ....model.diagnostics import InputError, TraceError
 from ..trace import Event
 
-Messages = dict[tuple[object, ...], tuple[Event, Any]]
-"""(message id, event name, argument name) → the first event with that key, and its message."""
+if TYPE_CHECKING:
+    import sqlite3
+
+MAX_MESSAGES = 50_000
+"""At least so many recent message ids are held in memory, and at most twice as many."""
 
 
-def check_messages(events: list[Event], known: Messages) -> None:
-    """Raise TraceError if two events with the same message id carry different messages. Update `known`.
+class Messages:
+    """The first message with each id. Older ones go to a temporary file, or with `forgets` are dropped."""
 
-    Only events of the same name are compared, because a reply may reuse the id of its request. The copies of a
-    broadcast may share one id and differ in their recipient. So the comparison ignores the name of the receiving node
-    wherever it occurs in a message.
-    """
-    for event in events:
-        if event.message_id is None:
-            continue
+    def __init__(self, *, forgets: bool = False) -> None:
+        self._forgets = forgets
+        self._recent: dict[str, bytes] = {}
+        self._older: dict[str, bytes] = {}
+        self._file: sqlite3.Connection | None = None
+
+    def check(self, event: Event) -> None:
+        """Raise TraceError if an earlier event with the same message id carries a different message.
+
+        Only events of the same name are compared, because a reply may reuse the id of its request. The copies of a
+        broadcast may share one id and differ in their recipient. So the comparison ignores the name of the receiving
+        node wherever it occurs in a message.
+        """
         for name, data in event.args.items():
             if not isinstance(data, dict):
                 continue
-            message = _without(data, event.node)
-            earlier, expected = known.setdefault((event.message_id, event.actions, name), (event, message))
-            if message != expected:
+            key = repr((event.message_id, event.actions, name))
+            known = self._recent.get(key) or self._older.get(key) or self._stored(key)
+            if known is None:
+                if len(self._recent) >= MAX_MESSAGES:
+                    self._make_room()
+                self._recent[key] = pickle.dumps((data, event.node, event.where))
+                continue
+            expected, node, where = pickle.loads(known)
+            if _without(data, event.node) != _without(expected, node):
                 raise TraceError(
                     f"the message id `{event.message_id}` is used for two different messages",
                     event.place(("msg_id",)),
-                    expected=f"the message in {earlier.where}, which has the same id",
+                    expected=f"the message in {where}, which has the same id",
                     notes=[("this message differs", event.place(("args", name)))],
                 )
+
+    def _stored(self, key: str) -> bytes | None:
+        row = self._file and self._file.execute("SELECT data FROM messages WHERE id = ?", (key,)).fetchone()
+        return row[0] if row else None
+
+    def _make_room(self) -> None:
+        oldest, self._older, self._recent = self._older, self._recent, {}
+        if self._forgets or not oldest:
+            return
+        import sqlite3
+
+        try:
+            if self._file is None:
+                self._file = sqlite3.connect("", check_same_thread=False)
+                weakref.finalize(self, self._file.close)
+                self._file.execute("CREATE TABLE messages (id TEXT PRIMARY KEY, data BLOB)")
+            self._file.executemany("INSERT INTO messages VALUES (?, ?)", oldest.items())
+        except sqlite3.OperationalError as error:
+            raise InputError(f"cannot keep the message ids in a temporary file: {error}") from error
 
 
 def _without(data: Any, node: str | None) -> Any:

@@ -100,6 +100,14 @@ class Nodes:
             return tuple(at for at, _ in pairs), tuple(value for _, value in pairs), True
         return given, values, True
 
+    def compared(self, action: ir.Definition) -> Iterator[tuple[int, list[str]]]:
+        """Yield the position of the parameter that `with_node` compares with the node, and the fields into it."""
+        names = [param.name for param in action.params]
+        for name, *fields in (text.split(".") for text in self.declared or [self.guessed or ""]):
+            if name in names:
+                yield names.index(name), fields
+                return
+
     def condition(self, action: ir.Definition, given: Given) -> str | None:
         """Return a predicate that compares the node with a field of an argument that the event does not give.
 

@@ -1,4 +1,4 @@
-r"""Finds the argument that an event leaves open, such as the message of `\E m \in messages : Handle(i, m)`, by an index.
+r"""Looks up an argument that an event leaves open, such as the message of `\E m \in messages : Handle(i, m)`.
 
 The conjuncts of `where` and of the action that equate a part of `m` with a known value, such as `m.term = term` or
 `Len(m.entries) = count`, form a key. Only an element with that key can give a step. The whole action is then evaluated
@@ -8,6 +8,7 @@ for each such element, as if the event had given it.
 from __future__ import annotations
 
 from collections.abc import Callable, Sequence
+from typing import NamedTuple
 
 from ....model.semantics import ir
 from ....model.values import Value
@@ -24,15 +25,16 @@ Values = tuple[Value, ...]
 Successors = Callable[[State, Values], list[State]]
 
 
-class Choice:
+class Choice(NamedTuple):
     """An open parameter of an action, and the sets from which Next takes it."""
 
-    def __init__(self, parameter: ir.Local, given: Given, at: int, sets: list[Callable[..., Value]]) -> None:
-        self.parameter = parameter
-        self.given = given
-        """The given positions and that of the parameter, which is number `at` among them."""
-        self.at = at
-        self.sets = sets
+    parameter: ir.Local
+    given: Given
+    """The given positions and that of the parameter, which is number `at` among them."""
+    at: int
+    sets: list[Callable[..., Value]]
+    has_condition: bool = False
+    """True if the mapping restricts the action by `where`."""
 
     def arguments(self, values: Values, element: Value) -> Values:
         return (*values[: self.at], element, *values[self.at :])
@@ -68,7 +70,7 @@ def _is_known(program: Program, node: ir.Node, known: Sequence[ir.Local]) -> boo
 class Selection:
     """The successor function of an action with an open parameter.
 
-    `steps` takes that parameter as well. `general` returns a function that needs no index.
+    `steps` returns a function that takes that parameter as well, and `general` one that needs no index.
     """
 
     def __init__(
@@ -76,7 +78,7 @@ class Selection:
         program: Program,
         action: ir.Definition,
         choice: Choice,
-        steps: Successors,
+        steps: Callable[[], Successors],
         general: Callable[[], Successors],
     ) -> None:
         self._choice, self._steps, self._general = choice, steps, general
@@ -86,7 +88,7 @@ class Selection:
             if isinstance(conjunct, ir.Builtin) and conjunct.operator.name == "=":
                 for part, value in (conjunct.args, conjunct.args[::-1]):
                     facts = program.analysis.facts(part)
-                    is_part = facts.free == {choice.parameter} and not (facts.reads or facts.primed)
+                    is_part = facts.free == {choice.parameter} and not (facts.reads or facts.primed or facts.impure)
                     if is_part and _is_known(program, value, known):
                         parts.append(part)
                         wanted.append(value)
@@ -100,28 +102,31 @@ class Selection:
         except EVALUATION_FAILURES:
             return None
 
-    def _candidates(self, state: State, values: Values) -> list[Value]:
+    def _candidates(self, state: State, values: Values) -> list[Value] | None:
+        """Return the elements with the key of these arguments. Return None if an index has no advantage."""
         wanted, found = hash(self._wanted(state, *values)), []
         for evaluate in self._choice.sets:
             elements = evaluate(state, *values)
             if type(elements) is PersistentSet:
                 found += sort(elements.with_key(self._key, wanted))
-            else:
+            elif self._choice.has_condition:
                 found += [one for one in iterate(elements) if self._key(one) == wanted]
+            else:
+                return None
         return found
 
     def __call__(self, state: State, values: Values) -> list[State]:
         try:
             candidates = self._candidates(state, values)
         except EVALUATION_FAILURES:  # A guard of the action may keep it from evaluating the same expression.
-            return self._general()(state, values)
+            candidates = None
         found: list[State] = []
-        failure: Exception | None = None
-        for element in candidates:
+        has_failed = candidates is None
+        for element in candidates or ():
             try:
-                found += self._steps(state, self._choice.arguments(values, element))
-            except EVALUATION_FAILURES as caught:
-                failure = failure or caught
-        if failure is not None and not found:
-            raise failure
+                found += self._steps()(state, self._choice.arguments(values, element))
+            except EVALUATION_FAILURES:
+                has_failed = True
+        if has_failed and not found:
+            return self._general()(state, values)  # It decides whether the failure is an error.
         return found if len(found) < 2 else list(dict.fromkeys(found))

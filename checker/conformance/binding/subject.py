@@ -5,7 +5,7 @@ from __future__ import annotations
 import re
 from collections.abc import Callable, Iterator
 from contextlib import suppress
-from functools import cached_property
+from functools import cache, cached_property, partial
 from typing import Any, NamedTuple
 
 from ....model.build import build_problem
@@ -28,13 +28,11 @@ from ..trace import Trace
 from .constants import Constants, constants_of, model_config, unused_replacements
 from .disjuncts import ARGUMENTS_REGISTER, CallGraph, Occurrence, equality, occurrences, unfollowed_call
 from .monitor import Monitor
+from .selection import Choice, Given, Selection, Successors, open_choice
 from .trace_program import TraceProgram
 from .values import INTEGER, NAME, Reading, renamed
 
 QUOTED_KEY = re.compile(rf"\[({STRING.pattern})\]")
-
-Given = tuple[int, ...]
-"""The positions, in an action's parameter list, of the parameters whose values a trace event supplies."""
 
 
 class Expression(NamedTuple):
@@ -86,6 +84,8 @@ class Steps:
                 if not values and self._retry is None:
                     raise
                 failure = failure or caught
+        if len(pairs) == 1 and failure is None:
+            return [pairs[0][0]]
         found = [successor for successor, _ in pairs]
         if failure is not None:
             more = None if self._retry is None else self._retry(state, values)
@@ -134,10 +134,10 @@ class Retry:
         return [after for after, holds in results if holds] if results else None
 
 
-class MonitoredSteps(Steps):
+class MonitoredSteps:
     """A successor function whose states carry the obligations of temporal properties."""
 
-    def __init__(self, steps: Steps, monitor: Monitor) -> None:
+    def __init__(self, steps: Successors, monitor: Monitor) -> None:
         self._steps, self._monitor = steps, monitor
 
     def __call__(self, state: State, values: tuple[Value, ...]) -> list[State]:
@@ -183,7 +183,7 @@ class Subject(OpenModel):
         self._unfollowed: dict[str, Span | None] = {}
         self._restricted: dict[tuple[ir.Definition, str, tuple[str, ...]], ir.Definition] = {}
         self._unrestricted: dict[ir.Definition, ir.Definition] = {}
-        self._steps: dict[tuple[ir.Definition | None, Given], Steps] = {}
+        self._steps: dict[tuple[ir.Definition | None, Given], Successors] = {}
         self.variables = {variable.name: variable.index for variable in module.variables}
         self.strings = frozenset(self.problem.strings)
         self._expressions: dict[str, Expression] = {}
@@ -350,11 +350,6 @@ class Subject(OpenModel):
         A string that occurs in the constants may be written without quotes, like `n1` in `Len(log[n1])`. A quoted key
         is renamed like any other string of the trace.
         """
-        if text not in self._expressions:
-            self._expressions[text] = self._expression(text)
-        return self._expressions[text]
-
-    def _expression(self, text: str) -> Expression:
         values: dict[str, Value] = {}
 
         def constant(data: Any, is_node: bool) -> str:
@@ -367,15 +362,24 @@ class Subject(OpenModel):
             return match[0] if self.reading.meaning(key) == key else f"[{constant(key, False)}]"
 
         source = Source(unmarked(text), QUOTED_KEY.sub(renamed_key, with_marks_replaced(text, constant)))
-        values |= {name: self.node(name) for name in NAME.findall(source.text) if name in self._names}
+        if source.text not in self._expressions:
+            self._expressions[source.text] = self._expression(source, [ir.Local(name) for name in values])
+        found, arguments = self._expressions[source.text], tuple(values.values())
+        return found._replace(compute=lambda *states: found.compute(*states, *arguments)) if values else found
+
+    def _expression(self, source: Source, parameters: list[ir.Local]) -> Expression:
+        """Compile an expression whose `parameters` stand for the values that differ from event to event."""
+        values = {name: self.node(name) for name in NAME.findall(source.text) if name in self._names}
         names = {name: ir.Constant(name) for name in values}
-        definition = self.module.define("observation", parse_expression(source), names)
+        scope = {**names, **{one.name: one for one in parameters}}
+        definition = self.module.define("observation", parse_expression(source), scope)
         self.problem.constants.update({names[name]: value for name, value in values.items()})
         facts = self.program.analysis.facts(definition.body)
         if not facts.reads:
             raise TraceError("it does not depend on the state", hint="it has to read a variable")
         reads = frozenset(name for name, index in self.variables.items() if index in facts.reads)
-        return Expression(self.program.compile_value(definition.body, action=facts.primed), reads, facts.primed)
+        compute = self.program.compile_value(definition.body, action=facts.primed, parameters=parameters)
+        return Expression(compute, reads, facts.primed)
 
     # --- stepping -----------------------------------------------------------------------------------------------------
 
@@ -443,14 +447,26 @@ class Subject(OpenModel):
             self._unrestricted[made] = action
         return made
 
-    def steps(self, action: ir.Definition | None, given: Given) -> Steps:
+    def steps(self, action: ir.Definition | None, given: Given) -> Successors:
         """Return the cached successor function of an action."""
         found = self._steps.get((action, given))
         if found is None:
-            found = self._steps[action, given] = self.compiled(self.program, action, given)
+            found = self._steps[action, given] = self._successors(action, given)
             if self.monitor is not None:
                 found = self._steps[action, given] = MonitoredSteps(found, self.monitor)
         return found
+
+    def _successors(self, action: ir.Definition | None, given: Given) -> Successors:
+        compiled = partial(self.compiled, self.program, action)
+        if action is None or (choice := self.choice(action, given)) is None:
+            return compiled(given)
+        steps, general = (cache(partial(compiled, positions)) for positions in (choice.given, given))
+        return Selection(self.program, action, choice, steps, general)
+
+    def choice(self, action: ir.Definition, given: Given) -> Choice | None:
+        """Return a parameter that is not given and whose possible values can be listed, or None."""
+        found = open_choice(self.program, action, given, partial(self.occurrences, action))
+        return found and found._replace(has_condition=action in self._unrestricted)
 
     def compiled(self, program: Program, action: ir.Definition | None, given: Given) -> Steps:
         """Compile the successor function of `action`, using `program` as the code generator.

@@ -246,7 +246,9 @@ def _bounded(domain: Iterable[Value], made: list[Value]) -> Iterable[Value]:
 
 def entry(function: Value, key: Value) -> Value:
     """Return `function[key]`. If that is undefined, return NO_ENTRY, a sentinel that equals no TLA+ value."""
-    position = function[0].get(key) if type(function) in (tuple, PersistentSequence) else None
+    if type(function) is PersistentSequence:
+        return function.buffer.items[key] if type(key) is int and 0 < key <= function.size else NO_ENTRY
+    position = function[0].get(key) if type(function) is tuple else None
     return NO_ENTRY if position is None else function[position]
 
 

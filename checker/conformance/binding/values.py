@@ -6,14 +6,17 @@ Values are renamed as the mapping specifies.
 from __future__ import annotations
 
 import json
+import marshal
 import re
 from collections.abc import Callable, Iterable, Iterator
 from collections.abc import Mapping as MappingType
+from operator import itemgetter
 from typing import Any, Final, NamedTuple
 
 from ....model.diagnostics import TraceError
 from ....model.source import Span
 from ....model.values import Value, boolean, expanded, from_itf, is_function
+from ....model.values.core import function, sequence_domain
 from ....model.values.persistent_sequences import PersistentSequence
 from ..logs.json_places import Path
 from ..mapping import NULL, Mapping, MappingError
@@ -24,6 +27,8 @@ PATH = re.compile(r"\w+(\[[^][()]*\]|\.\w+)*")
 """Matches text that can only be a path, not a general expression."""
 INTEGER = re.compile(r"-?[0-9]+")
 BOOLEANS: Final = {"TRUE": True, "FALSE": False}
+MAX_CACHED = 10_000
+"""The size at which a cache of converted data is emptied."""
 _DECODER = json.JSONDecoder()
 
 
@@ -54,7 +59,7 @@ class ObservationPath(NamedTuple):
 def look_up(value: Value, keys: Keys) -> Value:
     """Follow `keys` into `value`. Return MISSING if the path does not exist."""
     for candidates in keys:
-        if type(value) is not PersistentSequence:
+        if type(value) is not tuple and type(value) is not PersistentSequence:
             value = expanded(value)
             if not is_function(value):
                 return MISSING
@@ -78,6 +83,9 @@ class Reading:
         """
         self.mapping = mapping
         self.model_values = model_values or {}
+        self._strings: dict[str, Value] = {}
+        self._records: dict[tuple[str, ...], tuple[Value, Callable[[list[Value]], Value]]] = {}
+        """The keys of a JSON object → its domain, and a function that puts the domain and the values in order."""
         for table in (mapping.values, *mapping.values_of.values()):
             for name, data in table.items():
                 try:
@@ -90,9 +98,52 @@ class Reading:
 
         If a part of `data` is invalid, `place` is called with its JSON path, and returns the location for the error.
         """
-        if type(data) is int:
+        try:
+            return self.converted(data)
+        except (TraceError, RecursionError):
+            return _read(self._renamed(data), place)
+
+    def converted(self, data: Any) -> Value:
+        """Convert JSON data like `value`, but raise errors without a location. Known strings and shapes are reused."""
+        kind, strings = type(data), self._strings
+        if kind is int:
             return data
-        return _read(renamed(data, self.meaning) if self.mapping.values or self.model_values else data, place)
+        if kind is str and data in strings:
+            return strings[data]
+        if kind is bool:
+            return boolean(data)
+        if kind is list:
+            return (sequence_domain(len(data)), *[self.converted(item) for item in data])
+        if kind is dict and (shape := self._records.get(tuple(data))):
+            items = [shape[0]]
+            for item in data.values():
+                kind = type(item)
+                items.append(item if kind is int else (kind is str and strings.get(item)) or self.converted(item))
+            return shape[1](items)
+        if kind is dict and len(data) == 1 and (value := self._collection(data)) is not None:
+            return value
+        value = from_itf(self._renamed(data))
+        if len(strings) + len(self._records) >= MAX_CACHED:
+            strings.clear()
+            self._records.clear()
+        if kind is str:
+            strings[data] = value
+        elif kind is dict and data and not any(key.startswith("#") for key in data):
+            places = {key: at for at, key in enumerate(data, 1)}
+            self._records[tuple(data)] = value[0], itemgetter(0, *[places[key] for key in value[0].keys_in_order])
+        return value
+
+    def _collection(self, data: dict[str, Any]) -> Value | None:
+        """Convert a `#set`, or a `#map` with distinct keys. Return None for anything else."""
+        if type(items := data.get("#set")) is list:
+            return frozenset([self.converted(item) for item in items])
+        if type(pairs := data.get("#map")) is not list:
+            return None
+        found = {self.converted(one[0]): self.converted(one[1]) for one in pairs if type(one) is list and len(one) == 2}
+        return function(found) if len(found) == len(pairs) else None
+
+    def _renamed(self, data: Any) -> Any:
+        return renamed(data, self.meaning) if self.mapping.values or self.model_values else data
 
     def observed(self, variable: str, data: Any, place: Callable[[Path], Span]) -> Value:
         """Convert the JSON value that an event recorded for `variable` to a TLA+ value.
@@ -161,6 +212,14 @@ class Reading:
     def _value_of(self, variable: str, leaf: Any) -> Any:
         text = leaf if isinstance(leaf, str) else json.dumps(leaf)
         return self.mapping.values_of[variable].get(text, leaf)
+
+
+def cache_key(data: Any) -> bytes:
+    """Return a hashable form of JSON data. Unlike Python's equality, it tells `true` from 1."""
+    try:
+        return marshal.dumps(data, 2)
+    except ValueError:  # The data has a subclass of a JSON type, or is nested very deeply.
+        return b"\0" + ascii(data).encode()
 
 
 def renamed(data: Any, rename: Callable[[Any], Any]) -> Any:

@@ -13,6 +13,7 @@ fails. Each failed attempt is called a refusal. Refusals are ranked by how close
 from __future__ import annotations
 
 from collections.abc import Iterator
+from contextlib import suppress
 from dataclasses import dataclass, field
 from enum import StrEnum
 from typing import Any, NamedTuple
@@ -24,8 +25,9 @@ from ....model.source import Span
 from ....model.values import Value, expanded, is_function, show
 from ....model.values.persistent_sets import written_out
 from ...interpreted.program import Program, State
+from ...interpreted.runtime import EVALUATION_FAILURES, iterate
 from ...results.difference import Change, changes, distance, nearest_element
-from ..binding.events import BoundEvent, Observation, Step
+from ..binding.bound import BoundEvent, Observation, Step
 from ..binding.subject import Given, Steps
 from ..binding.values import MISSING, Keys, look_up
 from ..replay.search import Search, StepLimitReached, Taken, steps_of
@@ -118,6 +120,8 @@ class Refusal:
 
     An event may stand for several steps. A value is left out if an earlier step of the same event changed it.
     """
+    unmatched: str | None = None
+    """The open parameter, if `where` holds for none of its values."""
 
     @property
     def silent(self) -> tuple[Step, ...]:
@@ -257,7 +261,7 @@ class Explainer:
         """Return the successors under `step`, or a refusal that says why there are none."""
         self._misses.clear()
         try:
-            successors = self._compiled(step)(at.state, step.values)
+            successors, unmatched = self._successors(step, at.state)
         except (SpecError, RecursionError) as failure:
             place = self.program.locate(failure.__traceback__)
             error = failure if isinstance(failure, SpecError) else EvaluationError("the evaluation recurses too deeply")
@@ -283,7 +287,39 @@ class Explainer:
                 if location is not None and location.value(at.before) == value
             ),
             nearest=_nearest(miss),
+            unmatched=unmatched,
         )
+
+    def _successors(self, step: Step, state: State) -> tuple[list[State], str | None]:
+        """Evaluate a step and record its failed guards. Also name the parameter, if none of its values passes `where`.
+
+        Each value is tried separately, because `where` may be undefined for some of them.
+        """
+        action, subject = step.action, self.search.subject
+        choice = None if action is None else subject.choice(action, step.given)
+        elements: list[Value] = []
+        if choice is not None and choice.has_condition:
+            with suppress(*EVALUATION_FAILURES):  # The whole step then shows the error, if it comes that far.
+                elements = [one for evaluate in choice.sets for one in iterate(evaluate(state, *step.values))]
+        if action is None or choice is None or not elements:
+            return self._compiled(step)(state, step.values), None
+        steps = Steps(self.program, action, subject.occurrences(action, choice.given))
+        found: list[State] = []
+        errors: dict[float, SpecError] = {}
+        for element in elements:
+            try:
+                found += steps(state, choice.arguments(step.values, element))
+            except SpecError as error:
+                errors.setdefault(self._order(step, self.program.locate(error.__traceback__)), error)
+        if found or not (errors or self._misses):
+            return list(dict.fromkeys(found)), None
+        miss = self._nearest_miss(step) if self._misses else None
+        if miss is None or max(errors, default=-1) > max(self._orders_in(step, miss.node)):
+            raise errors[max(errors)]
+        return [], choice.parameter.name if miss.node.span.source is action.body.span.source else None
+
+    def _orders_in(self, step: Step, node: ir.Node) -> Iterator[float]:
+        return (self._order(step, inner.span) for inner in self._nodes(node, set()))
 
     def _nearest_miss(self, step: Step) -> _Miss:
         """Choose the guard failure to report for a disabled step.

@@ -18,7 +18,7 @@ from ....model.semantics import ir
 from ....model.values import show
 from ...interpreted.program import State
 from ...results.difference import changes
-from ..binding.events import BoundEvent, Step
+from ..binding.bound import BoundEvent, Step
 from ..binding.values import MISSING
 from ..replay.choices import Choices
 from ..replay.search import Search, StepLimitReached

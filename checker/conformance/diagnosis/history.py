@@ -9,7 +9,7 @@ from dataclasses import dataclass, field
 from ....model.diagnostics import SpecError
 from ....model.values import Value
 from ...interpreted.program import State
-from ..binding.events import Step
+from ..binding.bound import Step
 from ..replay.search import Search, StepLimitReached, Taken, steps_of
 from ..trace import Event
 from .explanation import Location, Refusal
@@ -53,16 +53,8 @@ class History:
         Return False if the repeated search exceeds its step limit or the deadline.
         """
         search = self.search
-        again = Search(
-            search.subject,
-            search.events,
-            search.silent,
-            search.max_steps,
-            initial=search.subject.initial_states() if search.initial is None else search.initial,
-            observer=self._observe,
-            until=(search.findings.deepest, self.refusal.start),
-            deadline=deadline,
-        )
+        again = search.repeated(self._observe, (search.findings.deepest, self.refusal.start))
+        again.deadline = deadline
         try:
             has_arrived = again.run()
         except (StepLimitReached, SpecError):
@@ -74,7 +66,8 @@ class History:
         if event < 0:
             for location in self.locations:
                 self._values[location] = location.value(state)
-                self.last_writes[location] = LastWrite()
+                if self.search.resumed is None:
+                    self.last_writes[location] = LastWrite()
         else:
             self.order.append(event)
             self._note(event, steps)

@@ -11,7 +11,7 @@ from collections.abc import Iterator
 from dataclasses import dataclass, field, replace
 
 from ....model.diagnostics import SpecError
-from ..binding.events import BoundEvent, Observation
+from ..binding.bound import BoundEvent, Observation
 from ..replay.search import Search, StepLimitReached
 from ..trace import Event
 from .history import MAX_KEPT, History

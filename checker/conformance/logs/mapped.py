@@ -4,12 +4,12 @@ from __future__ import annotations
 
 from collections.abc import Mapping as MappingType
 from dataclasses import replace
-from functools import partial
+from functools import lru_cache, partial
 from typing import Any
 
 from ....model.diagnostics import TraceError, did_you_mean
 from ....model.semantics.resolved import ResolvedModule
-from ..mapping import NODE, NULL, OPEN, Mapping, Rule
+from ..mapping import NODE, NULL, OPEN, PLACEHOLDER, Mapping, Rule
 from ..trace import Event, Trace
 from .formats import ABSENT, field_at
 from .placeholders import filled, unmarked
@@ -54,10 +54,14 @@ def _mapped(event: Event, mapping: Mapping, arguments: MappingType[str, list[str
             )
     args = event.args
     if event.root != ("args",):
-        found = ((one, field_at(event.fields, one, ABSENT)) for one in arguments.get(name, ()))
-        args = {one: value for one, value in found if value is not ABSENT and (has_null or value is not None)}
+        args = {}
+        for one in arguments.get(name, ()):
+            value = field_at(event.fields, one, ABSENT)
+            if value is not ABSENT and (has_null or value is not None):
+                args[one] = value
     pre, obs = _observed(event, event.pre, rule.before), _observed(event, event.obs, rule.observe)
-    return replace(event, args=args, pre=pre, obs=obs)
+    rest = event.message_id, event.fields, event.after, event.root, event.may_stutter
+    return Event(event.source, event.line, event.seq, event.node, event.actions, args, pre, obs, *rest)
 
 
 def _observed(event: Event, own: dict[str, Any], origins: MappingType[str, str]) -> dict[str, Any]:
@@ -65,13 +69,22 @@ def _observed(event: Event, own: dict[str, Any], origins: MappingType[str, str])
 
     `origins` maps each path, such as `held[$node]`, to the event field that holds the value.
     """
-    found = dict(own)
+    found, fields = dict(own), event.fields
     for path, name in origins.items():
-        text = filled(path, partial(_field, event, purpose=f"which `{path}` needs"))
-        value = _field(event, name, f"from which the mapping takes `{path}`")
+        text = _for_node(path, event.node) or filled(path, partial(_field, event, purpose=f"which `{path}` needs"))
+        is_plain = name in fields and name != NODE
+        value = fields[name] if is_plain else _field(event, name, f"from which the mapping takes `{path}`")
         if found.setdefault(text, value) != value:
             raise TraceError(f"the event gives two different values for `{unmarked(text)}`", event.place())
     return found
+
+
+@lru_cache(4096)
+def _for_node(path: str, node: str | None) -> str | None:
+    """Fill in a path whose only placeholder is the node. Return None if it needs more."""
+    if any(match[0] != NODE or node is None for match in PLACEHOLDER.finditer(path)):
+        return None
+    return filled(path, lambda _: node)
 
 
 def _field(event: Event, name: str, purpose: str) -> Any:

@@ -35,6 +35,7 @@ def filled(template: str, value_of: Callable[[str], Any]) -> str:
     return PLACEHOLDER.sub(replacement, template) if "$" in template else template
 
 
+@lru_cache(1024)
 def unmarked(text: str) -> str:
     """Return `text` with each mark replaced by its value, as reports show it."""
     return with_marks_replaced(text, lambda data, is_node: _as_text(data, is_node=is_node))

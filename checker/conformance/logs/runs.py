@@ -37,10 +37,10 @@ ITF_KEY = re.compile(rb'"(#meta|vars|states)"\s*:')
 
 def read_run(path: Path, mapping: Mapping, spec: str, actions: Iterable[str] = ()) -> Trace:
     """Read a whole run into memory. See `read_batches`."""
-    return _joined(read_batches(path, mapping, spec, actions))
+    return joined(read_batches(path, mapping, spec, actions))
 
 
-def _joined(batches: Iterable[Trace]) -> Trace:
+def joined(batches: Iterable[Trace]) -> Trace:
     traces = list(batches)
     return replace(traces[-1], events=[event for trace in traces for event in trace.events], settled=None)
 
@@ -65,7 +65,7 @@ def read_batches(path: Path, mapping: Mapping, spec: str, actions: Iterable[str]
     if len(files) > 1:
         raise InputError(f"{files[1]} is a second trace", expected="one trace file per run")
     batches = _trace_batches(files[0], may_be_itf=False)
-    return iter([_ordered_by_nodes(_joined(batches))]) if log.order == "nodes" else batches
+    return iter([_ordered_by_nodes(joined(batches))]) if log.order == "nodes" else batches
 
 
 def _trace_batches(path: Path, *, may_be_itf: bool) -> Iterator[Trace]:

@@ -8,13 +8,15 @@ the instance, or another variable that the instance reads has changed.
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterable, Iterator
+import operator
+from collections.abc import Callable, Collection, Iterable, Iterator
 from dataclasses import dataclass, field
 
 from ....model.diagnostics import EvaluationError
 from ....model.semantics import ir
 from ....model.structs import replace
 from ....model.values import Value
+from ....model.values.core import is_sequence
 from ....model.values.groups import Path, field_of
 from ....model.values.persistent_sequences import PersistentSequence
 from ....model.values.persistent_sets import PersistentSet, Reads
@@ -57,29 +59,24 @@ class _FieldIndex:
     def at(self, path: Path) -> _FieldIndex:
         node = self
         for name, value in path:
-            node = node.by_field.setdefault((name, type(value)), {}).setdefault(value, _FieldIndex())
+            nodes = node.by_field.setdefault((name, type(value)), {})
+            node = nodes.get(value) or nodes.setdefault(value, _FieldIndex())
         return node
 
-    def affected_by(self, element: Value) -> Iterator[Instances]:
-        """Yield the groups of instances whose value may change if `element` is added or removed."""
-        yield self.instances
+    def add_affected(self, element: Value, found: Instances) -> None:
+        """Add the instances whose value may change if `element` is added or removed."""
+        found |= self.instances
         for (name, kind), nodes in self.by_field.items():
             value = field_of(element, name)
             if type(value) is kind:
                 node = nodes.get(value)
                 if node is not None:
-                    yield from node.affected_by(element)
+                    node.add_affected(element, found)
             # The set element lacks this field, or the field's value has another type. A test of the field may then
             # raise an error. So every invariant instance that tests the field must be checked again.
             else:
                 for node in nodes.values():
-                    yield from node.all()
-
-    def all(self) -> Iterator[Instances]:
-        yield self.instances
-        for nodes in self.by_field.values():
-            for node in nodes.values():
-                yield from node.all()
+                    node.add_affected(None, found)
 
 
 class _Dependencies:
@@ -101,10 +98,10 @@ class _Dependencies:
         for member in () if reads.everything else reads.members:
             self.members.setdefault(member, {})[id(instance)] = instance
 
-    def affected_by(self, element: Value) -> Iterator[Instances]:
-        yield from self.by_fields.affected_by(element)
+    def add_affected(self, element: Value, found: Instances) -> None:
+        self.by_fields.add_affected(element, found)
         if self.members:
-            yield self.members.get(element, {})
+            found |= self.members.get(element, ())
 
 
 @dataclass(slots=True)
@@ -127,12 +124,16 @@ class _Part:
     state: State | None = None
     """The state in which this conjunct was last checked. None if it was not checked yet or did not hold there."""
     dependencies: _Dependencies = field(default_factory=_Dependencies)
+    readers: dict[object, list[Arguments]] = field(default_factory=dict)
+    """The cached results of `_reading`."""
 
     def holds(self, state: State) -> bool:
         before, self.state = self.state, None
         instances = self._instances(state, before)
-        reads = [] if self.reads is None else [state[at] for at in self.reads]
-        persistent = [value for value in reads if type(value) is PersistentSet]
+        if not instances:
+            self.state = state
+            return True
+        persistent = [state[at] for at in self.reads or () if type(state[at]) is PersistentSet]
         for instance in instances:
             noted = Reads() if persistent else None
             for value in persistent:
@@ -148,7 +149,7 @@ class _Part:
         self.state = state
         return True
 
-    def _instances(self, state: State, before: State | None) -> Iterable[Arguments]:
+    def _instances(self, state: State, before: State | None) -> Collection[Arguments]:
         r"""Return the values of the `\A` variables for which this invariant conjunct must be evaluated in `state`.
 
         `before` is the previous state, if the conjunct held there. Then only the value tuples that the step may have
@@ -165,17 +166,19 @@ class _Part:
             changed = now.changed_since(earlier) if type(now) is type(earlier) is PersistentSet else None
             if changed is not None:
                 for element in changed:
-                    for instances in self.dependencies.affected_by(element):
-                        found |= instances
+                    self.dependencies.add_affected(element, found)
                 new = self._with(self.given, changed) if at == self.domain else []
             elif at in self.entries and type(now) is type(earlier) is tuple:
                 new = self._affected(state, at, now, earlier)
             else:
                 return self._all(state)
-            found |= {id(instance): instance for instance in new}
+            for instance in new:
+                found[id(instance)] = instance
+        if not found or (self.domain is None and self.sequences is None):
+            return found.values()
         return [instance for instance in found.values() if self._still_exists(state, instance)]
 
-    def _all(self, state: State) -> Iterable[Arguments]:
+    def _all(self, state: State) -> list[Arguments]:
         self.dependencies = _Dependencies()
         return self._of(state, self.given)
 
@@ -206,15 +209,26 @@ class _Part:
         if self.sequences is not None and variable == self.sequences[0]:
             if positions:
                 return self._of(state, self.given)
-            return [one for first in self.given for one in self._with([first], self._new_indices(now, earlier, first))]
-        if any(position >= len(self.given[0]) for position in positions):
+            changed = self._reading(self.sequences[1], now, earlier)
+            return [(*first, index) for first in changed for index in self._new_indices(now, earlier, first)]
+        if max(positions, default=-1) >= len(self.given[0]):
             return self._of(state, self.given)
-        changed = (
-            first
-            for first in self.given
-            if any(entry(now, first[at]) is not entry(earlier, first[at]) for at in positions)
-        )
-        return self._of(state, changed)
+        return self._of(state, self._reading(positions, now, earlier))
+
+    def _reading(self, positions: frozenset[int], now: Value, earlier: Value) -> list[Arguments]:
+        """Return the tuples of `given` that have, at one of the positions, a key at which two functions differ."""
+        is_small = now[0] is earlier[0] and len(now) <= MAX_INSTANCES
+        key = (positions, now[0], *map(operator.is_, now, earlier)) if is_small else None
+        found = self.readers.get(key)
+        if found is None:
+            found = [
+                first
+                for first in self.given
+                if any(entry(now, first[at]) is not entry(earlier, first[at]) for at in positions)
+            ]
+            if is_small and len(self.readers) < MAX_INSTANCES:
+                self.readers[key] = found
+        return found
 
     def _new_indices(self, now: Value, earlier: Value, given: Arguments) -> Iterable[int]:
         r"""Return the indices `k` at which a conjunct over sequence elements must be checked again after a step.
@@ -222,8 +236,8 @@ class _Part:
         The conjunct has a form such as `\A k \in DOMAIN log[i] \cap DOMAIN log[j] : …`. The result runs from the first
         index at which one of the sequences changed to the end of the shortest one.
         """
-        pairs = zip(self._sequences(now, given), self._sequences(earlier, given), strict=True)
-        return range(min(_first_change(after, before) for after, before in pairs), self._end(now, given))
+        sequences = self._sequences(now, given)
+        return range(min(map(_first_change, sequences, self._sequences(earlier, given))), min(map(len, sequences)))
 
     def _sequences(self, function: Value, given: Arguments) -> list[Value]:
         """Return the sequences that the conjunct reads for the arguments `given`, such as `log[i]` and `log[j]`.
@@ -232,9 +246,10 @@ class _Part:
         """
         assert self.sequences is not None
         found = [entry(function, given[position]) for position in self.sequences[1]]
-        if any(type(one) not in (tuple, PersistentSequence) or not one[0].is_sequence for one in found):
-            # `Invariants.holds` catches this error, and falls back to evaluating the whole invariant non-incrementally.
-            raise EvaluationError("this is not a sequence")
+        for one in found:
+            if type(one) is not PersistentSequence and not is_sequence(one):
+                # `Invariants.false_in` catches this error, and evaluates the whole invariant.
+                raise EvaluationError("this is not a sequence")
         return found
 
     def _end(self, function: Value, given: Arguments) -> int:
@@ -271,6 +286,18 @@ class Invariant:
     expr: ir.Expr
     parts: list[_Part]
 
+    def holds(self, state: State) -> bool:
+        for part in self.parts:
+            if (before := part.state) is not None and part.reads is not None:
+                for at in part.reads:
+                    if state[at] is not before[at]:
+                        break
+                else:
+                    continue
+            if not part.holds(state):
+                return False
+        return True
+
 
 class Invariants:
     """Checks the mapping's invariants and properties. It is fastest if each state is a successor of the last one."""
@@ -294,7 +321,11 @@ class Invariants:
         `before` is None for an initial state. Raises SpecError if evaluation fails.
         """
         for invariant in self.all:
-            if not self.holds(invariant, state):
+            try:
+                holds = invariant.holds(state)
+            except EVALUATION_FAILURES as failure:
+                holds = self._checked(invariant.expr, failure, (state,))
+            if not holds:
                 return "invariant", invariant.name
         states = (state,) if before is None else (before, state)
         for item, test in self._initial if before is None else self._steps:
@@ -307,12 +338,6 @@ class Invariants:
         if self.subject.monitor is not None and (name := self.subject.monitor.false_in(state)):
             return "property", name
         return None
-
-    def holds(self, invariant: Invariant, state: State) -> bool:
-        try:
-            return all(part.holds(state) for part in invariant.parts)
-        except EVALUATION_FAILURES as failure:
-            return self._checked(invariant.expr, failure, (state,))
 
     def _checked(self, expr: ir.Expr, failure: Exception, states: tuple[State, ...]) -> bool:
         """Evaluate the whole formula with error checks, after the fast code raised `failure`."""

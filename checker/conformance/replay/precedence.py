@@ -18,15 +18,18 @@ class Precedence:
     """The total or partial order of a trace's events, and the events that the search has taken so far."""
 
     def __init__(self, events: Sequence[Event]) -> None:
+        self.is_total = all(event.after is None for event in events)
+        self._is_taken = bytearray(len(events))
+        self.first: Ready = (0,) if events else ()
+        if self.is_total:
+            return
         self._before = _predecessors(events)
         self._successors: list[list[int]] = [[] for _ in events]
         for index, before in enumerate(self._before):
             for earlier in before:
                 self._successors[earlier].append(index)
-        self._is_taken = bytearray(len(events))
-        self.first: Ready = tuple(index for index, before in enumerate(self._before) if not before)
-        if any(event.after is not None for event in events):
-            self._check(events)
+        self.first = tuple(index for index, before in enumerate(self._before) if not before)
+        self._check(events)
 
     def _check(self, events: Sequence[Event]) -> None:
         """Raise TraceError if the ordering constraints have a cycle."""
@@ -44,6 +47,8 @@ class Precedence:
     def take(self, ready: Ready, index: int) -> Ready:
         """Mark event `index` as taken, and return the events that may come next."""
         taken = self._is_taken
+        if self.is_total:
+            return (index + 1,) if index + 1 < len(taken) else ()
         taken[index] = True
         freed = [later for later in self._successors[index] if all(taken[before] for before in self._before[later])]
         if len(ready) == 1:

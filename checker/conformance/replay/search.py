@@ -12,15 +12,15 @@ A behaviour must also satisfy the mapping's invariants and properties. They are 
 their event. A step that cannot be evaluated is skipped, and its error is raised only if no behaviour is found. The
 verdict therefore does not depend on the order of the search.
 
-When the oldest frames have nothing left to try, they are committed and their states are freed. A trace that determines
-its behaviour therefore takes time and memory linear in its length.
+When the oldest frames have nothing left to try, they are committed and freed. An event that can match in only one way
+then needs no frame. The module `segments` divides a long run among several searches.
 """
 
 from __future__ import annotations
 
 import operator
 import time
-from collections import Counter
+from collections import Counter, deque
 from collections.abc import Callable, Iterable, Iterator
 from dataclasses import dataclass, field
 from typing import NamedTuple
@@ -31,13 +31,16 @@ from ...interpreted.failures import checked_program, reproduced
 from ...interpreted.program import State
 from ...interpreted.runtime import EVALUATION_FAILURES
 from ...results.difference import Change, state_changes
-from ..binding.events import BoundEvent, Step
+from ..binding.bound import BoundEvent, Step
 from ..binding.subject import Subject
 from ..mapping import Budget
 from ..trace import Event
 from .invariants import Invariants
 from .precedence import Precedence, Ready
 
+MAX_STEPS = 1_000_000
+"""Unless a limit is given, the search gives up after so many steps that match no further event."""
+PROGRESS_EVENTS = 1_000
 MAX_FRONTIER = 1_000
 """Maximum number of possible states before a refused event that are kept to explain the refusal."""
 
@@ -50,7 +53,8 @@ BudgetsLeft = tuple[int, ...]
 """How many more silent steps may be taken, for each action that has a limit for the whole trace."""
 
 
-class Taken(NamedTuple):
+@dataclass(slots=True)
+class Taken:
     """A step of the behaviour, as a linked list node. `earlier` is the previous step, or None."""
 
     step: Step
@@ -82,8 +86,7 @@ class Frame:
     """One level of the depth-first search: the state before an event, and the successors that are still to be tried.
 
     `now` holds the successors that are already computed, and the iterator `later` computes the others on demand.
-    `state` becomes None once the search can no longer backtrack to this frame. If `is_filtered`, each step
-    was checked against the invariants when it was generated.
+    If `is_filtered`, each step was checked against the invariants when it was generated.
     """
 
     __slots__ = ("chosen", "is_filtered", "later", "left", "now", "ready", "state")
@@ -138,6 +141,16 @@ class SilentStep:
     action: str
     event: int
     changes: tuple[Change, ...]
+    before: Event
+
+
+class Cut(NamedTuple):
+    """The end of a search whose run has further events."""
+
+    settled: int
+    """The search ends when it has matched all events with a lower index."""
+    kept: int
+    """The number of events whose steps are recorded. The next search matches the others again."""
 
 
 @dataclass(slots=True)
@@ -183,6 +196,7 @@ class Search:
 
     If `initial` is given, the search starts in those states. If `until = (n, state)` is given, it stops as soon as it
     reaches `state` after n events. `deadline` is a value of `time.process_time` at which it gives up.
+    `resumed` is the last recorded candidate of the search for the previous segment of the run.
     """
 
     def __init__(
@@ -190,20 +204,30 @@ class Search:
         subject: Subject,
         events: list[BoundEvent],
         silent: list[tuple[Step, Budget]],
-        max_steps: int,
+        max_steps: int | None,
         *,
         initial: list[State] | None = None,
         observer: Observer | None = None,
         until: tuple[int, State] | None = None,
         invariants: Invariants | None = None,
         deadline: float | None = None,
+        resumed: Candidate | None = None,
+        cut: Cut | None = None,
+        progress: Callable[[int], None] | None = None,
     ) -> None:
         self.subject = subject
         self.events = events
         self.silent = silent
         self.max_steps = max_steps
         self.findings = Findings()
-        self.initial = initial
+        self.initial = initial if resumed is None else [resumed.state]
+        self.resumed, self.cut, self.progress = resumed, cut, progress
+        self.last: Candidate | None = None
+        """The last candidate whose steps were recorded."""
+        self.has_alternatives = False
+        """True if the recorded events might also match in another way."""
+        self._limit = MAX_STEPS if max_steps is None else max_steps
+        self._kept = len(events) if cut is None else cut.kept
         self.observer = observer
         self.until = until
         self.invariants = invariants or None
@@ -216,7 +240,8 @@ class Search:
         self._left = self.budgets
         """The silent steps still allowed in the state `findings.frontier[0]`."""
         self._dead: dict[Ready, dict[State, list[BudgetsLeft]]] = {}
-        self._frames: list[Frame] = []
+        self._frames: deque[Frame] = deque()
+        """The frames that are not committed."""
         self._committed = 0
         self._frontier: dict[State, BudgetsLeft] = {}
 
@@ -228,31 +253,79 @@ class Search:
         except StepLimitReached:
             if self.findings.error is None:
                 raise
+        finally:
+            self._frames.clear()  # They refer to this object, and the garbage collector is paused.
+            self._dead.clear()
         if self.findings.error is not None:
             raise self.findings.error
         return False
 
+    def repeated(self, observer: Observer, until: tuple[int, State], invariants: Invariants | None = None) -> Search:
+        """Return a new search with the same events and start, which ends at a state that this one has reached."""
+        return Search(
+            self.subject,
+            self.events,
+            self.silent,
+            self.max_steps,
+            initial=self.initial,
+            observer=observer,
+            until=until,
+            invariants=invariants,
+            resumed=self.resumed,
+        )
+
     def _search(self) -> bool:
-        self._frames = [self._first_frame()]
+        self._frames.append(self._first_frame())
         while self._frames:
             frame = self._frames[-1]
             candidate = frame.next()
             if candidate is None:
                 self._backtrack(frame)
                 continue
-            taken = len(self._frames) - 1
+            taken = self._committed + len(self._frames) - 1
             ready = self.precedence.take(frame.ready, candidate.event) if taken else frame.ready
             if (self._dead and self._is_dead(ready, candidate)) or not self._admits(frame, candidate, taken):
                 self._take_back(candidate)
                 continue
             frame.chosen = candidate
             self._reached(taken, ready, candidate)
-            if self._has_arrived(taken, candidate.state):
-                self._commit(len(self._frames))
+            self._commit(is_final=False)
+            if self._has_arrived(taken, ready, candidate.state):
+                self.has_alternatives = self._committed <= self._kept
+                self._commit(is_final=True)
                 return True
-            self._commit_what_is_settled()
-            self._frames.append(self._frame(ready, candidate.state, candidate.left))
+            if self._frames or self.silent or not self.precedence.is_total:
+                self._frames.append(self._frame(ready, candidate.state, candidate.left))
+            else:
+                self._frames.append(self._take_forced(taken, candidate.state))
         return False
+
+    def _take_forced(self, index: int, state: State) -> Frame:
+        """Match and commit events from number `index` on, while each has one candidate. Return the next frame."""
+        findings, first, has_invariants = self.findings, index, self.invariants is not None
+        end = (self._kept if self.until is None else self.until[0]) - 1
+        end = min(end, index - index % PROGRESS_EVENTS + PROGRESS_EVENTS - 1)
+        found = None
+        try:
+            while index < end:
+                found = self._after(index, state, None, False)
+                if len(found) != 1:
+                    break
+                after, taken = found[0]
+                steps = steps_of(taken)
+                if has_invariants and not self._all_hold(steps, state, index, index + 1):
+                    break
+                self._record(index, state, steps, after)
+                index, state, found = index + 1, after, None
+                if self.max_steps is None:
+                    self._limit = findings.evaluated + MAX_STEPS
+        finally:
+            self._committed += index - first
+            if index > first:
+                self._reached(index, (index,), Candidate(state, None, index - 1, ()))
+        if found is None:
+            return self._frame((index,) if index < len(self.events) else (), state, ())
+        return Frame(state, (index,), (), [Candidate(*one, index, ()) for one in reversed(found)], None)
 
     def beginnings(self) -> Iterator[Candidate]:
         """Yield the initial states that satisfy the invariants."""
@@ -268,7 +341,9 @@ class Search:
             if self._admits(frame, candidate, events):
                 yield candidate
 
-    def _has_arrived(self, taken: int, state: State) -> bool:
+    def _has_arrived(self, taken: int, ready: Ready, state: State) -> bool:
+        if self.cut is not None:
+            return not ready or ready[0] >= self.cut.settled
         if self.until is None:
             return taken == len(self.events)
         return taken == self.until[0] and state == self.until[1]
@@ -278,8 +353,10 @@ class Search:
     def _first_frame(self) -> Frame:
         """Return the bottom frame, which has no state. Its candidates are the initial states."""
         states = self.subject.initial_states() if self.initial is None else self.initial
-        candidates = [Candidate(state, None, -1, self.budgets) for state in reversed(states)]
-        return Frame(None, self.precedence.first, self.budgets, candidates, None)
+        left = self.budgets if self.resumed is None else self.resumed.left
+        frame = Frame(None, self.precedence.first, left, [Candidate(one, None, -1, left) for one in states[::-1]], None)
+        frame.is_filtered = self.resumed is not None
+        return frame
 
     def _frame(self, ready: Ready, state: State, left: BudgetsLeft) -> Frame:
         frame = Frame(state, ready, left, [], None)
@@ -334,6 +411,10 @@ class Search:
             self._frontier = {}
             findings.frontier = [candidate.state]
             self._left = candidate.left
+            if self.max_steps is None:
+                self._limit = findings.evaluated + MAX_STEPS
+            if self.progress is not None and taken and not taken % PROGRESS_EVENTS:
+                self.progress(taken)
             return
         if taken < findings.deepest or len(findings.frontier) == MAX_FRONTIER:
             return
@@ -345,27 +426,21 @@ class Search:
             self._frontier[candidate.state] = candidate.left
             findings.frontier.append(candidate.state)
 
-    def _commit_what_is_settled(self) -> None:
-        settled = self._committed
-        while settled < len(self._frames) and self._frames[settled].is_exhausted:
-            settled += 1
-        self._commit(settled)
+    def _commit(self, *, is_final: bool) -> None:
+        """Record and free the oldest frames: those with nothing left to try or, with `is_final`, all."""
+        frames = self._frames
+        while frames and self._committed <= self._kept and (is_final or frames[0].is_exhausted):
+            frame = frames.popleft()
+            chosen = self.last = frame.chosen
+            assert chosen is not None
+            self._record(chosen.event, frame.state, steps_of(chosen.taken), chosen.state)
+            self._committed += 1
 
-    def _commit(self, count: int) -> None:
-        """Finalise the choices in the oldest `count` frames of the search stack, and free their states."""
-        for index in range(self._committed, count):
-            frame = self._frames[index]
-            assert frame.chosen is not None
-            self._record(index, frame.state, frame.chosen)
-            frame.state = None
-        self._committed = max(self._committed, count)
-
-    def _record(self, events: int, before: State | None, candidate: Candidate) -> None:
-        steps = steps_of(candidate.taken)
+    def _record(self, event: int, before: State | None, steps: list[Taken], after: State) -> None:
         if self.observer is not None:
-            self.observer(candidate.event, steps, candidate.state)
-        if events:
-            self.findings.order.append(candidate.event)
+            self.observer(event, steps, after)
+        if event >= 0:
+            self.findings.order.append(event)
         for taken in steps:
             name = "" if taken.step.action is None else taken.step.action.name
             self.findings.actions[name] += 1
@@ -373,7 +448,7 @@ class Search:
                 assert before is not None
                 self.findings.silent += 1
                 changes, _ = state_changes(self._values(before), self._values(taken.state))
-                self.findings.silent_steps.append(SilentStep(name, candidate.event, tuple(changes)))
+                self.findings.silent_steps.append(SilentStep(name, event, tuple(changes), self.events[event].event))
             before = taken.state
 
     def _values(self, state: State) -> dict[str, Value]:
@@ -389,14 +464,19 @@ class Search:
         """
         if self.invariants is None or frame.is_filtered:
             return True
-        before = frame.state
-        for state in [taken.state for taken in steps_of(candidate.taken)] if events else [candidate.state]:
-            if not self._holds(state, before, candidate.event, events):
-                if frame.state is not None:
-                    frame.is_filtered = True
-                    self._fill(frame, frame.state)
+        if frame.state is None:
+            return self._holds(candidate.state, None, candidate.event, events)
+        if self._all_hold(steps_of(candidate.taken), frame.state, candidate.event, events):
+            return True
+        frame.is_filtered = True
+        self._fill(frame, frame.state)
+        return False
+
+    def _all_hold(self, steps: list[Taken], before: State, event: int, events: int) -> bool:
+        for taken in steps:
+            if not self._holds(taken.state, before, event, events):
                 return False
-            before = state
+            before = taken.state
         return True
 
     def _holds(self, state: State, before: State | None, event: int, events: int | None = None) -> bool:
@@ -498,7 +578,7 @@ class Search:
                 self._defer(self.error(failure, step, state), event)
             found = []
         self.findings.evaluated += 1 + len(found)
-        if self.findings.evaluated > self.max_steps or self.is_late:
+        if self.findings.evaluated > self._limit or (self.deadline is not None and self.is_late):
             raise StepLimitReached
         return [after for after in found if self._holds(after, state, event)] if is_filtered else found
 

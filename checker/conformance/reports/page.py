@@ -11,7 +11,7 @@ from pathlib import PurePath
 from ....model.diagnostics import SpecError
 from ...interpreted.program import State
 from ...page.run import MAX_FRAMES, Frame, Mark, ShownRun
-from ..binding.events import Step
+from ..binding.bound import Step
 from ..diagnosis.explanation import Kind
 from ..replay.search import Search, StepLimitReached, Taken, steps_of
 from ..trace import Event
@@ -25,7 +25,7 @@ def trace_run(run: ShownRun, result: Result, search: Search) -> ShownRun:
     violation, frontier = result.violation, search.findings.frontier
     ends = [(search.findings.deepest, refusal.start if refusal else state) for state in frontier[:1]]
     if violation is not None:
-        ends.insert(0, (violation.events, tuple(violation.values.values())))
+        ends.insert(0, (violation.events - result.earlier, tuple(violation.values.values())))
     with search.subject.active():
         reached = next((end for end in ends if rows.replay(end)), None)
     event = result.refused
@@ -44,14 +44,14 @@ def trace_run(run: ShownRun, result: Result, search: Search) -> ShownRun:
         definition = problem.module.definitions.get(violation.invariant)
         spans = [definition.body.span] if definition else [c.span for c in checks if c.name == violation.invariant]
         marks += [Mark(violation.invariant, span) for span in spans if span]
-    matching = len(result.trace.events) if result.verdict is Verdict.CONFORMS else result.explained
+    matching = result.events if result.verdict is Verdict.CONFORMS else result.earlier + result.explained
     return replace(
         run,
         problem=search.subject.problem,
         frames=list(rows.frames),
-        omitted=rows.count - len(rows.frames),
+        omitted=result.earlier + rows.count - len(rows.frames),
         marks=marks,
-        statistics=f"{matching:,} of {len(result.trace.events):,} events match",
+        statistics=f"{matching:,} of {result.events:,} events match",
     )
 
 
@@ -66,15 +66,7 @@ class _Rows:
     def replay(self, end: tuple[int, State]) -> bool:
         """Search again, for a behaviour that is in a given state after a number of events. Return True if found."""
         search = self._search
-        again = Search(
-            search.subject,
-            search.events,
-            search.silent,
-            search.max_steps,
-            observer=self._observe,
-            until=end,
-            invariants=search.invariants if search.findings.violation is None else None,
-        )
+        again = search.repeated(self._observe, end, search.invariants if search.findings.violation is None else None)
         with suppress(StepLimitReached, SpecError):  # The report of the first search has named any such failure.
             if again.run():
                 return True

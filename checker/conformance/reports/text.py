@@ -10,7 +10,7 @@ from ....model.diagnostics import SpecError
 from ....model.source import Span
 from ....model.values import Value, brief, show, to_itf
 from ...results.difference import Change
-from ..binding.events import Step
+from ..binding.bound import Step
 from ..binding.values import MISSING
 from ..diagnosis.explanation import Kind, Mismatch, Nearest, Refusal
 from ..diagnosis.hints import Hint
@@ -42,7 +42,7 @@ def printable(text: str) -> str:
 def _lines(result: Result) -> Iterator[str]:
     trace = result.trace
     name = trace.source.name
-    total = len(trace.events) + result.earlier
+    total = result.events
     if result.verdict is Verdict.CONFORMS:
         yield f"{name}: conforms: {_statistics(result)}"
         yield from _silent_step_lines(result)
@@ -77,7 +77,7 @@ def _lines(result: Result) -> Iterator[str]:
 
 
 def _statistics(result: Result) -> str:
-    events = len(result.trace.events) + result.earlier
+    events = result.events
     silent = f", {result.silent} of them silent" if result.silent else ""
     rate = f", {events / result.seconds:,.0f} events/s" if result.seconds > 0 else ""
     steps = sum(result.actions.values())
@@ -92,17 +92,18 @@ def _silent_step_lines(result: Result) -> Iterator[str]:
     if result.silent_steps:
         yield f"{INDENT}steps without an event:"
     for step in result.silent_steps[:MAX_SILENT_STEPS]:
-        event = result.trace.events[step.event]
+        event = step.before
         changed = ", ".join(dict.fromkeys(change.path for change in step.changes))
         yield f"{INDENT * 2}{event.where}: {step.action} before event {event.seq}, changes {changed}"
     if len(result.silent_steps) > MAX_SILENT_STEPS:
-        yield f"{INDENT * 2}and {len(result.silent_steps) - MAX_SILENT_STEPS} more, all in the JSON report"
+        listed = ", all in the JSON report" if len(result.silent_steps) == result.silent else ""
+        yield f"{INDENT * 2}and {result.silent - MAX_SILENT_STEPS} more{listed}"
 
 
 def _refusal_lines(result: Result) -> Iterator[str]:
     event = result.refused
     assert event is not None
-    total, explained = len(result.trace.events) + result.earlier, result.explained + result.earlier
+    total, explained = result.events, result.explained + result.earlier
     yield f"{event.where}:1: does not conform: event {event.seq}, {event.title}"
     prefixes = f", in {result.prefixes} different states" if result.prefixes > 1 else ""
     yield f"{INDENT}{explained} of {total} events match{prefixes}; this one does not."
@@ -140,8 +141,8 @@ def _cause_lines(result: Result) -> Iterator[str]:
 
 def _reach(result: Result, hint: Hint) -> str:
     """Describe how many more events match once the suggested edit is applied to the trace."""
-    last = result.explained + hint.carried
-    return "; then the trace conforms" if last == len(result.trace.events) else f"; then {hint.carried} more events fit"
+    last = result.earlier + result.explained + hint.carried
+    return "; then the trace conforms" if last == result.events else f"; then {hint.carried} more events fit"
 
 
 def _part_lines(part: Part) -> Iterator[str]:
@@ -223,7 +224,10 @@ def _step_lines(step: Step) -> Iterator[str]:
 
 def _guard_lines(refusal: Refusal, origins: _Origins) -> Iterator[str]:
     assert refusal.place is not None
-    yield f"is not possible: this is false{_at(refusal.place)}"
+    if refusal.unmatched is None:
+        yield f"is not possible: this is false{_at(refusal.place)}"
+    else:
+        yield f"is not possible: no `{refusal.unmatched}` satisfies `where`; for the nearest one, this is false"
     text = refusal.place.text.split("\n")
     margin = refusal.place.column - 1
     for index, line in enumerate(text[:MAX_CONJUNCT_LINES]):
@@ -308,7 +312,7 @@ def result_object(result: Result) -> dict[str, Any]:
         "trace": result.trace.source.name,
         "verdict": str(result.verdict),
         "exit_code": result.exit_code,
-        "events": len(result.trace.events) + result.earlier,
+        "events": result.events,
         "ignored": result.trace.ignored,
         "ignored_names": result.trace.ignored_names,
         "account": result.account.data(),
@@ -322,7 +326,7 @@ def result_object(result: Result) -> dict[str, Any]:
         "made_up": [
             {
                 "action": step.action,
-                "before": _event_object(result.trace.events[step.event]),
+                "before": _event_object(step.before),
                 "changes": [
                     {"path": change.path, "from": _data_of(change.before), "to": _data_of(change.after)}
                     for change in step.changes

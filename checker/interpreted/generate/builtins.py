@@ -15,6 +15,7 @@ from ...operators import Key, Row, row_of
 from ..library import check_assert, fails, function_of
 from . import membership
 from .expressions import Emitter
+from .field_prefilter import indexed_filter
 from .operands import TRUE_VALUE, Py, with_temporaries
 
 EmitTest = Callable[[Emitter, Arguments, Context], Expr]
@@ -165,7 +166,10 @@ def _equal(emitter: Emitter, args: Arguments, context: Context) -> Expr:
 
 
 def _in(emitter: Emitter, args: Arguments, context: Context) -> Expr:
-    return membership.member_test(emitter, emitter.value(args[0], context), args[1], context)
+    item = emitter.value(args[0], context)
+    if indexed := indexed_filter(emitter, args[1], context):
+        return call("in_filter", item.code, *indexed)
+    return membership.member_test(emitter, item, args[1], context)
 
 
 def _subset(emitter: Emitter, args: Arguments, context: Context) -> Expr:

@@ -127,7 +127,8 @@ class PythonEmitter(Emitter):
         quantifier: ir.Quantifier | None = None,
     ) -> Iterator[Context]:
         self.prepare_loop(needed, context)
-        if not self.may_reorder(needed):
+        # A loop that is nested too deeply lists its domain in advance, which `quantifier_domain` does not allow.
+        if not self.may_reorder(needed) or self.writer.loops >= MAX_NESTED_LOOPS:
             in_order, quantifier = True, None
         plan = self._plan(bounds, context, in_order, quantifier)
         writer, env = self.writer, dict(context.env)

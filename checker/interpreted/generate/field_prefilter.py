@@ -88,10 +88,12 @@ def indexed_filter(emitter: Emitter, node: ir.Argument, context: Context) -> tup
 
     Return the code for the variable, for the field tests, and for a thunk that builds the set.
     """
+    if not (isinstance(node, ir.Call | ir.SetFilter) and emitter.may_reorder([node])):
+        return None
     inner, scope = node, context
     while isinstance(inner, ir.Call) and (entered := emitter.entered(inner, scope)) is not None:
         inner, scope = entered
-    if not (isinstance(inner, ir.SetFilter) and isinstance(node, ir.Expr) and emitter.may_reorder([node])):
+    if not isinstance(inner, ir.SetFilter):
         return None
     source = _existing(emitter, inner.bound.set, scope) if isinstance(inner.bound.set, ir.VariableRef) else None
     tests = [] if source is None else filter_tests(emitter, inner, scope)

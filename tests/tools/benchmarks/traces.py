@@ -1,40 +1,82 @@
 """Measures the speed of validating long traces.
 
-    python -m tests.tools.benchmarks.traces [PROTOCOL [LENGTH…]]
+    python -m tests.tools.benchmarks.traces [RUN [LENGTH…]] [--python OTHER] [--keep FOLDER]
 
-Simulated runs are truncated to each length, and each is validated in a separate process. The table shows CPU time,
-including start-up, and peak memory.
+Each run is validated in a separate process. The table shows CPU time, including start-up, and peak memory.
 """
 
 from __future__ import annotations
 
+import argparse
 import json
+import multiprocessing
 import os
 import subprocess
 import sys
 import tempfile
 from collections.abc import Callable, Iterable
+from contextlib import suppress
 from dataclasses import replace
+from itertools import islice
 from pathlib import Path
-from typing import NamedTuple
+from typing import NamedTuple, TextIO
 
+from comitia.impl.raft import RaftCore
 from comitia.impl.simulator.pbft.run import simulate as simulate_pbft
 from comitia.impl.simulator.pbft.scenarios import SCENARIOS as PBFT
-from comitia.impl.simulator.raft.run import simulate as simulate_raft
-from comitia.impl.simulator.raft.scenarios import SCENARIOS as RAFT
+from comitia.impl.simulator.raft.scenarios import ServiceScenario
+from comitia.impl.simulator.raft.service_run import ServiceSimulation
 from comitia.impl.simulator.replication.run import simulate as simulate_replication
 from comitia.impl.simulator.replication.scenarios import SCENARIOS as REPLICATION
 from comitia.impl.simulator.simulation import Run
 from comitia.impl.simulator.tendermint.run import simulate as simulate_tendermint
 from comitia.impl.simulator.tendermint.scenarios import SCENARIOS as TENDERMINT
+from comitia.impl.trace import Event, Header, TraceRecorder
 
-LENGTHS = (1_000, 5_000, 20_000)
+from ...checker.conformance.raft_logs import MAPPING, raft_log
+
+LENGTHS = (5_000, 50_000)
+Writer = Callable[[int, TextIO], None]
 
 
-def _raft(events: int) -> Run:
-    """Simulate a Raft run that consists mostly of heartbeats, with a few commands."""
-    scenario = replace(RAFT["calm"], commands=max(1, events // 800), safety_phase_ms=10 * events)
-    return simulate_raft(1, scenario, judge=False)
+class _FileRecorder(TraceRecorder):
+    """Writes events at once, and raises EOFError after the last that is wanted."""
+
+    def __init__(self, header: Header, events: int, file: TextIO) -> None:
+        super().__init__(header)
+        self._file, self._count, self._wanted = file, 0, events
+        print(header.to_json(events), file=file)
+
+    def record(self, events: Iterable[Event]) -> None:
+        for event in events:
+            self._count += 1
+            print(event.to_json(self._count), file=self._file)
+            if self._count == self._wanted:
+                raise EOFError
+
+
+def _raft(events: int, file: TextIO) -> None:
+    """Simulate a Raft service with reads, snapshots, and a command in fewer than 30 events."""
+    scenario = ServiceScenario(
+        "busy", commands=events // 20, command_interval_ms=(5, 20), safety_phase_ms=1000 + 5 * events
+    )
+    simulation = ServiceSimulation(1, scenario, RaftCore, judge=False)
+    simulation.recorder = _FileRecorder(simulation.recorder.header, events, file)
+    with suppress(EOFError):
+        simulation.run()
+
+
+def _raft_where(events: int, file: TextIO) -> None:
+    file.writelines(json.dumps(line) + "\n" for line in islice(raft_log(), events))
+
+
+def _truncated(simulate: Callable[[int], Run]) -> Writer:
+    def write(events: int, file: TextIO) -> None:
+        recorder = simulate(events).recorder
+        with suppress(EOFError):
+            _FileRecorder(recorder.header, events, file).record(recorder.events)
+
+    return write
 
 
 def _pbft(events: int) -> Run:
@@ -56,13 +98,14 @@ def _service(protocol: str) -> Callable[[int], Run]:
     return run
 
 
-RUNS: dict[str, Callable[[int], Run]] = {
+RUNS: dict[str, Writer] = {
     "raft": _raft,
-    "pbft": _pbft,
-    "tendermint": _tendermint,
-    **{protocol: _service(protocol) for protocol in ("zab", "multipaxos", "epaxos")},
+    "raft-where": _raft_where,
+    "pbft": _truncated(_pbft),
+    "tendermint": _truncated(_tendermint),
+    **{protocol: _truncated(_service(protocol)) for protocol in ("zab", "multipaxos", "epaxos")},
 }
-"""For each protocol, a function that simulates a run with at least the given number of events."""
+"""For each kind of run, a function that writes the given number of events."""
 
 
 class Row(NamedTuple):
@@ -78,41 +121,46 @@ class Row(NamedTuple):
         return f"| {self.protocol} | {self.events:,} | {self.seconds:.1f} s | {rate:,.0f} | {self.megabytes:,.0f} MB |"
 
 
-def lines(protocol: str, events: int) -> list[str]:
-    """Return the JSON lines of a trace of a fault-free simulated run: the header, then the first `events` events."""
-    header, *recorded = RUNS[protocol](events).recorder.lines()[: events + 1]
-    return [json.dumps({**json.loads(header), "events": len(recorded)}), *recorded]
+def _write(run: str, events: int, path: Path) -> None:
+    with path.with_suffix(".part").open("w", encoding="utf-8") as file:
+        RUNS[run](events, file)
+    path.with_suffix(".part").rename(path)
 
 
-def measured(protocol: str, events: int, folder: Path) -> Row:
+def measured(run: str, events: int, folder: Path, python: str) -> Row:
     """Validate one trace in a separate process. Raise CalledProcessError if it does not conform."""
-    path = folder / f"{protocol}-{events}.ndjson"
-    recorded = lines(protocol, events)
-    path.write_text("\n".join(recorded) + "\n", encoding="utf-8")
-    command = [
-        sys.executable,
-        "-c",
-        "from comitia.checker.start import main; main()",
-        "validate",
-        str(path),
-        "--spec",
-        protocol,
-    ]
+    path = folder / f"{run}-{events}.ndjson"
+    if not path.exists():
+        with multiprocessing.Pool(1) as pool:  # The peak memory of this process would count for its children.
+            pool.apply(_write, (run, events, path))
+    command = [python, "-c", "from comitia.checker.start import main; main()", "validate", str(path)]
+    command += ["--spec", run.removesuffix("-where")]
+    if run == "raft-where":
+        (folder / "where.toml").write_text(MAPPING, encoding="utf-8")
+        command += ["--mapping", str(folder / "where.toml")]
     process = subprocess.Popen(command, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
     _, status, usage = os.wait4(process.pid, 0)
     process.returncode = os.waitstatus_to_exitcode(status)
     if process.returncode:
         raise subprocess.CalledProcessError(process.returncode, command)
-    return Row(protocol, len(recorded) - 1, usage.ru_utime + usage.ru_stime, usage.ru_maxrss / 1024)
+    return Row(run, events, usage.ru_utime + usage.ru_stime, usage.ru_maxrss / 1024)
 
 
-def main(protocols: Iterable[str] = RUNS, lengths: Iterable[int] = LENGTHS) -> None:
-    print("| protocol | events | time | events/s | memory |\n|---|---|---|---|---|")
+def main(
+    runs: Iterable[str] = RUNS, lengths: Iterable[int] = LENGTHS, python: str = sys.executable, keep: Path | None = None
+) -> None:
+    print("| run | events | time | events/s | memory |\n|---|---|---|---|---|")
     with tempfile.TemporaryDirectory() as folder:
-        for protocol in protocols:
+        for run in runs:
             for events in lengths:
-                print(measured(protocol, events, Path(folder)), flush=True)
+                print(measured(run, events, keep or Path(folder), python), flush=True)
 
 
 if __name__ == "__main__":
-    main(sys.argv[1:2] or RUNS, [int(length) for length in sys.argv[2:]] or LENGTHS)
+    parser = argparse.ArgumentParser(description=__doc__)
+    parser.add_argument("run", nargs="?", choices=RUNS)
+    parser.add_argument("lengths", nargs="*", type=int, default=LENGTHS)
+    parser.add_argument("--python", default=sys.executable, help="the interpreter of another installation")
+    parser.add_argument("--keep", type=Path, help="an existing folder in which to keep and reuse the traces")
+    options = parser.parse_args()
+    main([options.run] if options.run else RUNS, options.lengths, options.python, options.keep)

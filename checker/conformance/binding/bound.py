@@ -1,0 +1,114 @@
+"""Defines the events that are bound to a specification: their steps and observations."""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from dataclasses import dataclass, field, replace
+from functools import partial
+
+from ....model.semantics import ir
+from ....model.values import Value, show
+from ...interpreted.program import State
+from ...interpreted.runtime import EVALUATION_FAILURES
+from ..trace import Event
+from .selection import Given, Successors
+from .values import MISSING, Keys, look_up
+
+
+@dataclass(slots=True, unsafe_hash=True)
+class Observation:
+    """A value that an event recorded: the expression or path `text` (such as `log[n1]`) equals `value` in a state."""
+
+    text: str
+    variable: int
+    """The index of the observed variable in a state tuple. For the observation `log[n1]`, that variable is `log`.
+
+    If the observation is a general expression, this is the lowest index among the variables that it reads.
+    """
+    keys: Keys
+    value: Value
+    compute: Callable[..., Value] | None = None
+    """A function that evaluates the observed expression. None if `text` is a plain path such as `log[n1]`."""
+    has_primes: bool = False
+    r"""True if the observed expression has primes, as in `messages' \ messages`, and so needs two states."""
+    held_for: Value = field(default=None, init=False, compare=False, repr=False)
+    """The last value of the variable for which this observation of a path held."""
+
+    def since(self, before: State) -> Observation:
+        """Return a copy of this observation in which the unprimed variables have their values from the state `before`.
+
+        An observed expression with primes, such as `x' - x`, needs two states. The copy needs only the state after the
+        event.
+        """
+        if not self.has_primes:
+            return self
+        return replace(self, compute=partial(self.compute, before), has_primes=False)  # type: ignore[arg-type]
+
+    def found(self, state: State) -> Value:
+        """Return the value of the observed path or expression in `state`, or MISSING if it is undefined."""
+        if self.compute is None:
+            return look_up(state[self.variable], self.keys)
+        try:
+            return self.compute(state)
+        except EVALUATION_FAILURES:
+            return MISSING
+
+    def holds(self, state: State) -> bool:
+        return self.found(state) == self.value
+
+
+@dataclass(slots=True, unsafe_hash=True)
+class Step:
+    """A step to replay: an action and the values of its known parameters. `action` is None if any action matches."""
+
+    action: ir.Definition | None
+    given: Given
+    values: tuple[Value, ...]
+    steps: Successors
+    is_optional: bool = False
+
+    @property
+    def title(self) -> str:
+        """Format the step as `HandleVoteRequest(i = "n1", m = …)`, omitting unknown parameters."""
+        if self.action is None:
+            return "any step"
+        pairs = zip(self.given, self.values, strict=True)
+        args = ", ".join(f"{self.action.params[position].name} = {show(value)}" for position, value in pairs)
+        return f"{self.action.name}({args})" if args else self.action.name
+
+
+@dataclass(slots=True, unsafe_hash=True)
+class BoundEvent:
+    """A trace event whose names are resolved against the specification, ready for replay.
+
+    The event may stand for any one of `alternatives`, each of which is a sequence of specification steps. An empty
+    sequence means stuttering.
+    """
+
+    event: Event
+    alternatives: tuple[tuple[Step, ...], ...]
+    before: tuple[Observation, ...]
+    after: tuple[Observation, ...]
+
+    def fits(self, state: State, before: State) -> bool:
+        """Return True if the values recorded after this trace event hold for the step from `before` to `state`."""
+        for one in self.after:
+            value = state[one.variable]
+            if value is one.held_for:
+                continue
+            if one.compute is None:
+                if look_up(value, one.keys) != one.value:
+                    return False
+                one.held_for = value
+            elif not one.since(before).holds(state):
+                return False
+        return True
+
+    @property
+    def checks_nothing(self) -> bool:
+        """Return True if the event would match any run: it observes nothing and requires no particular action."""
+        if self.before or self.after:
+            return False
+        return not all(
+            any(step.action is not None and not step.is_optional for step in steps) for steps in self.alternatives
+        )

@@ -1,0 +1,144 @@
+"""Divides a long run into segments, so that only a few thousand events and their states are in memory.
+
+The search for a segment starts in a state of the behaviour that the previous search found, some events before its end.
+A behaviour for all segments is a behaviour for the run. A refusal is final only if no earlier segment had another way
+to match. Otherwise the run is read again with a longer overlap, and in the end as a single segment.
+"""
+
+from __future__ import annotations
+
+import gc
+import os
+import pickle
+import weakref
+from bisect import bisect_left
+from collections.abc import Callable, Iterator
+from dataclasses import replace
+from itertools import chain, count, islice
+from pathlib import Path
+
+from ....model.source import Source
+from ..binding.bound import BoundEvent
+from ..binding.events import Binder
+from ..trace import Event, Trace
+from .search import Candidate, Cut, Findings, Search
+
+FIRST_EVENTS = 10_000
+"""A run with fewer events is a single segment."""
+SEGMENT_EVENTS = 4_000
+OVERLAP = 64
+"""The number of events that are matched again. A diagnosis looks back as far."""
+OVERLAP_GROWTH = 40
+MAX_SILENT_STEPS = 10_000
+"""The number of silent steps that are listed from earlier segments."""
+
+
+class Run:
+    """The batches of a run, which can be iterated repeatedly. Those from a pipe are kept in a temporary file."""
+
+    def __init__(self, path: Path, read: Callable[[], Iterator[Trace]]) -> None:
+        self._read, self._is_pipe = read, str(path) == "-" or not (os.path.isfile(path) or os.path.isdir(path))
+        self._unread: Iterator[Trace] | None = read()
+        self.first = next(self._unread)
+        self._saved = 0
+        if self._is_pipe:
+            import tempfile
+
+            self._file = tempfile.TemporaryFile()  # noqa: SIM115
+            weakref.finalize(self, self._file.close)
+
+    def __iter__(self) -> Iterator[Trace]:
+        unread = self._unread
+        if unread is None:
+            return self._read()
+        if not self._is_pipe:
+            self._unread = None
+        return chain([self.first], self._piped(unread) if self._is_pipe else unread)
+
+    def _piped(self, unread: Iterator[Trace]) -> Iterator[Trace]:
+        self._file.seek(0)
+        yield from (pickle.load(self._file) for _ in range(self._saved))
+        for batch in unread:
+            pickle.dump(batch, self._file)
+            self._saved += 1
+            yield batch
+
+
+class Segments:
+    """The current segment of a run, and the findings of the earlier ones."""
+
+    def __init__(self, binder: Binder, batches: Iterator[Trace], attempt: int) -> None:
+        self.binder = binder
+        self.events: list[BoundEvent] = []
+        self.resumed: Candidate | None = None
+        self.earlier = Findings()
+        self.has_alternatives = False
+        """True if the earlier segments might also match in another way."""
+        self.names: set[tuple[str, ...] | None] = set()
+        self.total = 0
+        """The number of events read."""
+        self._overlap = OVERLAP * OVERLAP_GROWTH**attempt
+        self._batches = batches
+        self._next = next(batches, None)
+        self._numbers: list[int] = []
+        """The index in the run of each event of the segment."""
+
+    def fill(self) -> Cut | None:
+        """Read the next segment. Return where its search ends, or None if the run ends with it."""
+        size = (SEGMENT_EVENTS if self.resumed else FIRST_EVENTS) + 2 * self._overlap
+        places = {number: index for index, number in enumerate(self._numbers)}
+        while self._next is not None:
+            start, events = self.total, self._read(self._next)
+            if self.resumed is not None:
+                places.update(zip(range(start, self.total), count(len(self.events))))
+                events = _renumbered(events, places)
+            self.events += events
+            self._numbers += range(start, self.total)
+            limit = self.binder.trace.settled
+            settled = len(self.events) if limit is None else bisect_left(self._numbers, limit)
+            if settled >= size and self._next is not None:
+                return Cut(settled, settled - self._overlap)
+        return None
+
+    def _read(self, batch: Trace) -> list[BoundEvent]:
+        self.binder.trace, self._next = batch, next(self._batches, None)
+        self.total += len(batch.events)
+        self.names.update([event.actions for event in batch.events])
+        return self.binder.events()
+
+    def read_rest(self) -> None:
+        """Check and count the events after the current segment, without keeping them."""
+        while self._next is not None:
+            self._read(self._next)
+            gc.collect(0)
+
+    def advance(self, search: Search) -> None:
+        """Drop the events whose steps `search` has recorded."""
+        earlier, findings = self.earlier, search.findings
+        for step in islice(findings.silent_steps, MAX_SILENT_STEPS - len(earlier.silent_steps)):
+            earlier.silent_steps.append(replace(step, before=_bare(step.before)))
+        earlier.deepest += len(findings.order)
+        earlier.evaluated += findings.evaluated
+        earlier.silent += findings.silent
+        earlier.actions += findings.actions
+        earlier.error = earlier.error or findings.error
+        # An evaluation error is the verdict if nothing matches, and only a search that meets it can report it.
+        self.has_alternatives |= search.has_alternatives or findings.error is not None
+        self.resumed = search.last
+        rest = sorted(set(range(len(self.events))).difference(findings.order))
+        self._numbers = [self._numbers[index] for index in rest]
+        self.events[:] = _renumbered([self.events[old] for old in rest], {old: new for new, old in enumerate(rest)})
+        gc.collect(0)  # The collector is paused, and a caught exception can leave a cycle.
+
+
+def _renumbered(events: list[BoundEvent], places: dict[int, int]) -> list[BoundEvent]:
+    """Translate the indices of the events' predecessors. Those without a place are matched already."""
+    for one in events:
+        if one.event.after:
+            one.event = replace(one.event, after=tuple([places[old] for old in one.event.after if old in places]))
+    return events
+
+
+def _bare(event: Event) -> Event:
+    """Return the event without its data, and without the text of its file."""
+    return Event(Source(event.source.name, ""), event.line, event.seq, event.node, event.actions, {}, {}, {}, None)
