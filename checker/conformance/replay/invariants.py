@@ -248,7 +248,7 @@ class _Part:
         found = [entry(function, given[position]) for position in self.sequences[1]]
         for one in found:
             if type(one) is not PersistentSequence and not is_sequence(one):
-                # `Invariants.false_in` catches this error, and evaluates the whole invariant.
+                # `Invariants.holds` catches this error, and evaluates the whole invariant.
                 raise EvaluationError("this is not a sequence")
         return found
 
@@ -286,18 +286,6 @@ class Invariant:
     expr: ir.Expr
     parts: list[_Part]
 
-    def holds(self, state: State) -> bool:
-        for part in self.parts:
-            if (before := part.state) is not None and part.reads is not None:
-                for at in part.reads:
-                    if state[at] is not before[at]:
-                        break
-                else:
-                    continue
-            if not part.holds(state):
-                return False
-        return True
-
 
 class Invariants:
     """Checks the mapping's invariants and properties. It is fastest if each state is a successor of the last one."""
@@ -321,11 +309,7 @@ class Invariants:
         `before` is None for an initial state. Raises SpecError if evaluation fails.
         """
         for invariant in self.all:
-            try:
-                holds = invariant.holds(state)
-            except EVALUATION_FAILURES as failure:
-                holds = self._checked(invariant.expr, failure, (state,))
-            if not holds:
+            if not self.holds(invariant, state):
                 return "invariant", invariant.name
         states = (state,) if before is None else (before, state)
         for item, test in self._initial if before is None else self._steps:
@@ -338,6 +322,21 @@ class Invariants:
         if self.subject.monitor is not None and (name := self.subject.monitor.false_in(state)):
             return "property", name
         return None
+
+    def holds(self, invariant: Invariant, state: State) -> bool:
+        try:
+            for part in invariant.parts:
+                if (before := part.state) is not None and part.reads is not None:
+                    for at in part.reads:
+                        if state[at] is not before[at]:
+                            break
+                    else:
+                        continue
+                if not part.holds(state):
+                    return False
+        except EVALUATION_FAILURES as failure:
+            return self._checked(invariant.expr, failure, (state,))
+        return True
 
     def _checked(self, expr: ir.Expr, failure: Exception, states: tuple[State, ...]) -> bool:
         """Evaluate the whole formula with error checks, after the fast code raised `failure`."""

@@ -6,10 +6,15 @@ The spec is in tests/testdata/conformance.
 from __future__ import annotations
 
 import json
+from collections.abc import Iterator
+from contextlib import contextmanager
 from pathlib import Path
 from typing import Any
+from unittest.mock import patch
 
+from comitia.checker.conformance.logs import files, runs
 from comitia.checker.conformance.mapping import Mapping, parse_mapping
+from comitia.checker.conformance.replay import segments
 from comitia.checker.conformance.trace import Trace, parse_trace
 from comitia.checker.conformance.validation import MAX_STEPS, Result, Validator
 from comitia.model.modules.loader import load_module
@@ -53,3 +58,14 @@ def mapping_of(text: str) -> Mapping:
 def validate(trace: Trace, mapping: str = "", max_steps: int = MAX_STEPS, module: Path = COURIER) -> Result:
     """Validate `trace` with the mapping given as TOML text."""
     return Validator(load_module(module), mapping_of(mapping), max_steps).validate(trace)
+
+
+@contextmanager
+def short_segments(overlap: int = 1) -> Iterator[None]:
+    """Inside the block, divide even a run of a few events into segments."""
+    with (
+        patch.multiple(segments, FIRST_EVENTS=0, SEGMENT_EVENTS=0, OVERLAP=overlap, OVERLAP_GROWTH=2),
+        patch.object(runs, "BATCH_EVENTS", overlap),
+        patch.object(files, "BLOCK_BYTES", 256),
+    ):
+        yield

@@ -34,6 +34,7 @@ from comitia.checker.conformance.logs import files as log_files
 from comitia.checker.conformance.logs import runs as log_runs
 from comitia.checker.conformance.validation import load_validator
 
+from ...checker.conformance.harness import short_segments
 from ...checker.conformance.random_logs import NOISE, TIME_FORMS, Line, Setup, decided_run, random_setup
 from ...checker.conformance.random_specs import random_spec
 from ..runner import log_of, parser_of, seeds_of
@@ -205,6 +206,9 @@ def exit_codes(cases: list[Case], random: Random, folder: Path) -> Iterator[tupl
         with patch.object(log_files, "BLOCK_BYTES", 128), patch.object(log_runs, "BATCH_EVENTS", 2):
             code = judge(other).exit_code
         yield case, "resaved", code
+        with short_segments():
+            code = judge(case.path).exit_code
+        yield case, "segments", code
         if setup.order == "file":
             yield case, "follow", followed(judge, random, *joined(texts(setup, case.lines)).values())
         if setup.order == "file" and not setup.is_folder:

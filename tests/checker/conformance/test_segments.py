@@ -1,0 +1,146 @@
+"""Tests that a long run gets the same result in segments as in one piece, with work linear in its length."""
+
+from __future__ import annotations
+
+import cProfile
+import io
+import json
+from collections.abc import Iterable
+from itertools import islice
+from pathlib import Path
+from types import SimpleNamespace
+from typing import Any
+
+import pytest
+from comitia.checker.conformance.batch import Judge
+from comitia.checker.conformance.binding import messages
+from comitia.checker.conformance.replay import search
+from comitia.checker.page.options import DiagramOptions
+from comitia.checker.report import progress
+
+from .harness import short_segments
+from .raft_logs import MAPPING, raft_log
+
+COUNTER = r"""---- MODULE Counter ----
+EXTENDS Naturals
+VARIABLES n, coin
+Init == n = 0 /\ coin = 0
+Toss == coin' \in 1..2 /\ UNCHANGED n
+Up == n' = n + 1 /\ UNCHANGED coin
+Take(m) == UNCHANGED <<n, coin>>
+Next == Toss \/ Up \/ \E m \in [v : Nat] : Take(m)
+Small == n < 45
+Starts == n = 0
+Stays == [](coin = 0 /\ n = 3 => [](n # 50))
+===="""
+
+
+def _written(folder: Path, lines: Iterable[dict[str, Any]]) -> Path:
+    (folder / "run").write_text("".join(json.dumps(line) + "\n" for line in lines))
+    return folder / "run"
+
+
+def _counter(folder: Path, events: list[dict[str, Any]], mapping: str = "") -> tuple[Judge, Path]:
+    (folder / "Counter.tla").write_text(COUNTER)
+    (folder / "Counter.trace.toml").write_text(mapping)
+    header = {"kind": "header", "format": 1, "spec": "Counter", "constants": {}}
+    run = _written(folder, [header, *({"seq": seq, **event} for seq, event in enumerate(events, 1))])
+    return Judge(str(folder / "Counter.tla"), hint_seconds=0), run
+
+
+def _up(*numbers: Any) -> list[dict[str, Any]]:
+    return [{"action": "Up", "obs": {"n": number}} for number in numbers]
+
+
+def _take(name: int, value: Any) -> dict[str, Any]:
+    return {"action": "Take", "args": {"m": {"v": value}}, "msg_id": str(name)}
+
+
+UPS, TOSS = _up(*range(1, 61)), {"action": "Toss"}
+GAPS = _up(*(number for number in range(1, 61) if number % 20 != 5))
+CASES = {
+    "conforms": (UPS, 'properties = ["Starts"]', 0),
+    "refused": ([*UPS[:30], *UPS[31:]], "", 1),
+    "refused, then malformed": ([*UPS[1:], {"action": "Down"}], "", 2),
+    "an early choice shows late": ([TOSS, *UPS, {"action": "Up", "obs": {"coin": 2}}], "", 0),
+    "no early choice fits": ([TOSS, *UPS, {"action": "Up", "obs": {"coin": 3}}], "", 1),
+    "invariant": (UPS, 'invariants = ["Small"]', 1),
+    "property": (UPS, 'properties = ["Stays"]', 1),
+    "enough silent steps": (GAPS, "[silent]\nUp = { gap = 1, total = 3 }", 0),
+    "too few silent steps": (GAPS, "[silent]\nUp = { gap = 1, total = 2 }", 1),
+    "an old id": ([*(_take(k, k) for k in range(30)), _take(0, 0)], "", 0),
+    "an old id with another message": ([*(_take(k, k) for k in range(30)), _take(0, 1)], "", 2),
+    "true is not the argument 1": ([_take(1, 1), _take(2, 1), _take(3, True)], "", 1),
+    "true is not the observation 1": ([*_up(1), TOSS | {"obs": {"n": True}}], "", 1),
+}
+
+
+@pytest.mark.parametrize("name", CASES)
+def test_segments_do_not_change_the_result(name: str, tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    events, mapping, code = CASES[name]
+    judge, run = _counter(tmp_path, events, mapping)
+    judge.covering, judge.diagram = True, DiagramOptions()
+    whole = judge(run)
+    monkeypatch.setattr(messages, "MAX_MESSAGES", 2)
+    monkeypatch.setattr("sys.stdin", SimpleNamespace(buffer=io.BytesIO(run.read_bytes())))
+    with short_segments():
+        divided, piped = judge(run), judge(Path("-"))
+    assert (whole.exit_code, divided.exit_code, piped.exit_code) == (code, code, code), whole.text
+    assert (divided.place, divided.coverage, divided.warnings) == (whole.place, whole.coverage, whole.warnings)
+    for key in () if code == 2 else ("events", "explained", "invariant", *(() if code else ("actions", "made_up"))):
+        assert divided.data[key] == whole.data[key], key
+
+
+@pytest.mark.parametrize("mapping", ["", "[silent]\nToss = 1"])
+def test_only_a_given_limit_counts_the_steps_of_the_whole_run(
+    mapping: str, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr(search, "MAX_STEPS", 5)
+    judge, run = _counter(tmp_path, UPS, mapping)
+    assert judge(run).exit_code == 0
+    with short_segments():
+        assert Judge(judge.target, max_steps=100, hint_seconds=0)(run).exit_code == 3
+    judge, run = _counter(tmp_path, [*UPS, *_up(0)], mapping)
+    assert judge(run).exit_code == (3 if mapping else 1)
+
+
+def test_progress_is_shown(tmp_path: Path, monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]) -> None:
+    monkeypatch.setattr(search, "PROGRESS_EVENTS", 20)
+    monkeypatch.setattr(progress, "LOG_SECONDS", 0)
+    judge, run = _counter(tmp_path, UPS)
+    judge.shows_progress = True
+    judge(run)
+    assert "progress: run: 40 events match" in capsys.readouterr().err
+
+
+@pytest.fixture(scope="module")
+def raft(tmp_path_factory: pytest.TempPathFactory) -> Judge:
+    mapping = tmp_path_factory.mktemp("raft") / "m.toml"
+    mapping.write_text(MAPPING)
+    return Judge("raft", mapping, hint_seconds=0)
+
+
+@pytest.mark.slow
+def test_work_is_linear_with_where_and_invariants(raft: Judge, tmp_path: Path) -> None:
+    calls: list[int] = []
+    for events in (400, 400, 900, 1_400):  # The first run also compiles.
+        run = _written(tmp_path, islice(raft_log(), events))
+        with short_segments(50), cProfile.Profile() as profile:
+            assert raft(run).exit_code == 0
+        calls.append(sum(entry.callcount for entry in profile.getstats()))
+    assert calls[3] - calls[2] < 1.1 * (calls[2] - calls[1])
+
+
+@pytest.mark.parametrize(
+    ("change", "blamed"),
+    [
+        ({"prev": 99}, "no `m` satisfies `where`; for the nearest one, this is false\n    | m.mprevLogIndex = prev"),
+        ({"count": 2}, "| Len(m.mentries) = count"),
+        ({"node": "b"}, "| m.mdest = i"),
+    ],
+)
+def test_a_message_that_nobody_sent_is_refused(raft: Judge, tmp_path: Path, change: Any, blamed: str) -> None:
+    lines = list(islice(raft_log(5), 120))
+    judgement = raft(_written(tmp_path, [*lines, lines[5] | change]))
+    assert (judgement.exit_code, judgement.place[1]) == (1, 121)
+    assert blamed in judgement.text
