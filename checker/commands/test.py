@@ -109,7 +109,7 @@ class _Run:
             self.results.append((Outcome(case.label, status, text, text, case.place), {}))
         for index, (outcome, measured) in run_cases(selected, options):
             self.results[index], case = (outcome, measured), selected[index]
-            states = f", {measured['distinct']:,} states" if measured else ""
+            states = f", {measured['distinct']:,} states" if measured.get("distinct") else ""
             self._print_line(outcome, f"{outcome.title or outcome.verdict + states} ({outcome.seconds:.1f} s)")
             for warning in outcome.warnings:
                 self._print(f"         warning: {warning}")
