@@ -137,7 +137,8 @@ class Judge:
     def _read_mapping(self) -> Mapping:
         """Return the mapping, as far as it is known before a trace names its module. Raises SpecError."""
         if self._mapping is None:
-            module = None if names_protocol(self.target, SPECS) else find_module(self.target, "", SPECS)
+            names_module = not names_protocol(self.target, SPECS) or (SPECS / f"{self.target}.tla").is_file()
+            module = find_module(self.target, "", SPECS) if names_module else None
             path = self.mapping or (mapping_beside(module) if module is not None else None)
             self._mapping = Mapping() if path is None else read_mapping(path)
         return self._mapping

@@ -1,6 +1,6 @@
 -------------------------- MODULE RaftSafetyProof ---------------------------
 (*****************************************************************************)
-(* Why Raft is safe: an inductive invariant of RaftGeneral, and so of Raft,  *)
+(* Why Raft is safe: an inductive invariant of GeneralSpec, and so of Raft,  *)
 (* for any number of servers, terms, entries and messages. Read Raft.tla     *)
 (* first. The argument has four parts:                                       *)
 (*                                                                           *)

@@ -10,6 +10,7 @@ ALWAYS = (
     r"no --[\w-]+ [A-Z]+",
     r"the corpus (has|holds) ",
     r"needs a current TLC",
+    r"needs Debian's ",
     r"this needs a JDK on the PATH, and a current tla2tools",
     r"the cases hold the codes of TLC 2\.15",
     # The case has nothing to compare.

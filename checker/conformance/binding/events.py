@@ -132,7 +132,7 @@ class Binder:
             words = "1 event checks" if idle.count == 1 else f"{idle.count} events check"
             text = f"{words} nothing, the first in {self._line(idle.first)}"
             account.expect("lines", "(checking nothing)", text, idle.count)
-        if blind.first is not None:
+        if blind.first is not None and not set(self.subject.mapping.unobserved).issuperset(self.subject.variables):
             words = "1 event observes nothing, and checks"
             if blind.count > 1:
                 words = f"{blind.count} events observe nothing, and check"

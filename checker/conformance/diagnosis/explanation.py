@@ -12,7 +12,7 @@ fails. Each failed attempt is called a refusal. Refusals are ranked by how close
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Callable, Iterable, Iterator
 from contextlib import suppress
 from dataclasses import dataclass, field
 from enum import StrEnum
@@ -271,6 +271,9 @@ class Explainer:
             return successors, None
         if not self._misses:
             return [], at.refusal(Kind.CHOICE, (-remaining, -1.0), step)
+        # A FALSE test in a set filter, a CHOOSE or the condition of an IF does not itself disable the step.
+        guards = {_start(node.span) for expr in self._expressions(step) for node in self._nodes(expr, set(), _guards)}
+        self._misses = [miss for miss in self._misses if _start(miss.node.span) in guards] or self._misses
         miss = self._nearest_miss(step)
         rank = (-remaining, 0.0, self._order(step, miss.node.span), -_operand_distance(miss))
         miss = self._not_offered(step, miss, at.state) or self._enclosing_disjunction(step, miss)
@@ -437,16 +440,18 @@ class Explainer:
             return [subject.problem.next]
         return [one.expr for one in subject.occurrences(step.action, step.given)]
 
-    def _nodes(self, node: ir.Node, entered: set[ir.Definition]) -> Iterator[ir.Node]:
+    def _nodes(
+        self, node: ir.Node, entered: set[ir.Definition], parts: Callable[[ir.Node], Iterable[ir.Node]] = ir.children
+    ) -> Iterator[ir.Node]:
         """Yield the nodes of an action in evaluation order, entering each definition at its first call."""
         yield node
-        for child in ir.children(node):
-            yield from self._nodes(child, entered)
+        for child in parts(node):
+            yield from self._nodes(child, entered, parts)
         if isinstance(node, ir.Call) and isinstance(node.target, ir.Definition):
             target = self.program.resolve(node.target)
             if isinstance(target, ir.Definition) and target not in entered:
                 entered.add(target)
-                yield from self._nodes(target.body, entered)
+                yield from self._nodes(target.body, entered, parts)
 
     def _mismatch(self, observation: Observation, state: State, step: Step | None) -> Mismatch:
         expected = observation.found(state)
@@ -465,6 +470,19 @@ class Explainer:
                     if isinstance(target, ir.VariableRef) and target.variable.index == variable:
                         found.setdefault(_start(node.span), node.span)
         return list(found.values())
+
+
+def _guards(node: ir.Node) -> Iterable[ir.Node]:
+    """Return the parts of a formula that may make it FALSE by being FALSE."""
+    match node:
+        case ir.SetFilter() | ir.Choose():
+            return ()
+        case ir.If():
+            return node.then, node.otherwise
+        case ir.Let():
+            return (node.body,)
+        case _:
+            return ir.children(node)
 
 
 def _start(span: Span) -> object:
