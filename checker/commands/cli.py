@@ -94,6 +94,7 @@ class Commands(Group):
 
     def format_commands(self, ctx: click.Context, formatter: click.HelpFormatter) -> None:
         width = max(map(len, SUBCOMMANDS))
+        formatter.write("\nCommands:\n")
         for task, names in TASKS.items():
             commands = {name.ljust(width): self.get_command(ctx, name) for name in names.split()}
             with formatter.section(task):
