@@ -30,6 +30,7 @@ Command             == To({})
 
 OneCommandEach == [t \in 1..Len(Candidates) |-> <<Command>>]
 TwoCommands == << <<Command, Command>> >>
+FirstOnly   == << <<Command>>, <<>>, <<>> >>
 Figure8     == << <<Command>>, <<Command>>, <<Command>>, <<>> >>
 TwoSteps    == << <<Command, To({1, 2}), To({1})>>, <<Command>> >>
 JointStep   == << <<Change({1}, Founders), To({1})>>, <<Command>> >>
@@ -66,11 +67,17 @@ Lead(i, t) ==
            ELSE PutMembership(i, t, k, AllOf(Plans[t][n].voters),
                               AllOf(Plans[t][n].old))
 
+MayBegin(u) == u > 1 => \E e \in elected : e.term = u - 1
+
+AfterCandidate(u) ==  \* Replaces MayBegin, so that elections overlap.
+  IF u < 3 THEN u > 1 => committed # <<>>
+           ELSE \E c \in Candidates[u - 1] : Cardinality(votesGranted[c]) > 1
+
 Act(i, t) ==
   \/ \E u \in (t + 1)..Len(Candidates) :
         /\ i \notin Busy
         /\ \/ \E j \in Server : currentTerm[j] = u
-           \/ i \in Candidates[u] /\ (u > 1 => \E e \in elected : e.term = u - 1)
+           \/ i \in Candidates[u] /\ MayBegin(u)
         /\ ReachTerm(i, u)
   \/ t > 0 /\ i \in Candidates[t] /\ role[i] = "Follower" /\ StandForElection(i, t)
   \/ \E c \in Server \ {i} : /\ role[c] = "Candidate"
