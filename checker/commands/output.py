@@ -22,11 +22,24 @@ RECORDING_SUFFIXES = (".ndjson", ".jsonl", ".edn", ".gz", ".itf.json", ".log", "
 """The suffixes of traces, histories, logs and mappings."""
 REPORT_START = rb'\s*(?:<\?xml|<!doctype html>|\{\s*"(?:exit_code|format)"\s*:|\Z)'
 """Matches the start of a JSON, JUnit, HTML or coverage report, or an empty file."""
+RUN_SUFFIXES = (".ndjson", ".jsonl", ".edn")
+"""The suffixes of recorded runs. An output replaces such a file only if it holds an earlier output."""
+OUTPUT_START = REPORT_START + rb'|\{\n|\{"scenario": 1, "step"|\{"index": 0, "initial"'
+"""Also matches indented JSON, scenarios and a state graph."""
 HAS_PRINTED = ContextVar("has_printed", default=False)
 """True once `write_output` has written to standard output."""
 
 
-def require_output(destination: str | Path | None, inputs: Iterable[str | Path] = (), *, is_edit: bool = False) -> None:
+def require_output(destination: str | Path | None, inputs: Iterable[str | Path] = ()) -> None:
+    """Check that an output file can be written, and that it would replace no input and no recorded run."""
+    require_no_input(destination, inputs)
+    if str(destination).endswith(RUN_SUFFIXES):
+        _require_start(str(destination), OUTPUT_START)
+
+
+def require_no_input(
+    destination: str | Path | None, inputs: Iterable[str | Path] = (), *, is_edit: bool = False
+) -> None:
     """Check that an output file can be written, and that writing it would not overwrite an input.
 
     The inputs are all source files and checkpoints, and the files in `inputs`. With `is_edit`, the command changes only
@@ -49,15 +62,19 @@ def require_report(
     A file that is named like a recording is therefore replaced only if it holds an earlier report. With
     `has_any_name`, recordings have no fixed suffix, so this applies to every file.
     """
-    require_output(destination, [*recordings, *filter(None, [mapping])])
+    require_no_input(destination, [*recordings, *filter(None, [mapping])])
     if destination is None or destination == STANDARD_OUTPUT:
-        return
-    if not os.path.isfile(destination) or _is_redirected(destination):
         return
     suffixes = {Path(one).suffix for one in recordings if os.path.isfile(one)}
     if has_any_name or destination.endswith(RECORDING_SUFFIXES) or Path(destination).suffix in suffixes:
+        _require_start(destination, REPORT_START)
+
+
+def _require_start(destination: str, pattern: bytes) -> None:
+    """Refuse an existing file unless it starts like an earlier output."""
+    if os.path.isfile(destination) and not _is_redirected(destination):
         with naming_errors(destination), open(destination, "rb") as file:
-            if not re.match(REPORT_START, file.read(1024)):
+            if not re.match(pattern, file.read(1024)):
                 raise InputError(
                     f"will not overwrite {destination}, which looks like an input file",
                     hint="the option takes the name of the report; put one after it, or delete this file",

@@ -6,6 +6,7 @@ from pathlib import Path
 
 import click
 
+from ...model import exit_codes
 from ...model.diagnostics import SpecError
 from ...model.modules.loader import load_module
 from ..lint import lint
@@ -16,8 +17,9 @@ from .target_options import library_option
 @click.command(short_help="Report the syntax and semantic errors of modules.")
 @click.argument("files", nargs=-1, required=True, type=click.Path(path_type=Path))
 @library_option
+@click.option("--strict", is_flag=True, help="Exit with 1 if there is a warning.")
 @click.pass_context
-def parse(ctx: click.Context, files: tuple[Path, ...], library: tuple[Path, ...]) -> None:
+def parse(ctx: click.Context, files: tuple[Path, ...], library: tuple[Path, ...], strict: bool) -> None:
     """Report the errors and likely mistakes in each of FILES, without a configuration or a search."""
     code, results = 0, list[dict[str, object]]()
     ctx.meta["report"] = {"files": results}
@@ -34,4 +36,5 @@ def parse(ctx: click.Context, files: tuple[Path, ...], library: tuple[Path, ...]
             click.echo(f"warning: {warning}", err=True)
         click.echo(f"{file}: module {module.name} is well formed")
         results.append({"file": str(file), "module": module.name, "error": None, "warnings": warnings})
-    ctx.exit(code)
+    is_refused = strict and any(one["warnings"] for one in results)
+    ctx.exit(code or (exit_codes.REFUTED if is_refused else exit_codes.SUCCESS))

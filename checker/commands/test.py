@@ -25,6 +25,7 @@ from .output import STANDARD_OUTPUT, naming_errors, require_distinct, require_re
 from .workers_option import workers_option_with
 
 MARKS = {"passed": "ok", "failure": "FAILED", "error": "ERROR"}
+UNFINISHED = "not finished"
 
 
 @click.command(short_help="Run a folder's models, proofs, traces and searches.")
@@ -60,7 +61,7 @@ def test(
     """
     require_distinct([json_file, junit_file])
     for file in (json_file, junit_file):
-        require_report(file, [], None)
+        require_report(file, [], None, has_any_name=True)
     run, code = _Run(is_quiet=STANDARD_OUTPUT in (json_file, junit_file)), exit_codes.SUCCESS
     try:
         for text in folders or ["."]:
@@ -105,8 +106,12 @@ class _Run:
                 hint = "`comitia new FOLDER` creates one, and --from copies that of a bundled protocol"
                 raise InputError(f"cannot record {case.entry.name}: it is in no {MODELS} of your own", hint=hint)
         for index, case in enumerate(self.collection.cases):
-            status, text = ("error", "not finished") if index in selected else ("skipped", "not selected")
+            status, text = ("error", UNFINISHED) if index in selected else ("skipped", "not selected")
             self.results.append((Outcome(case.label, status, text, text, case.place), {}))
+        for path in self.collection.unlisted if options.is_strict else ():
+            text = f"no entry uses it; add one, or list it under `unused` in {MODELS}"
+            self.results.append((outcome := Outcome(f"file {path}", "failure", "not run", text, (str(path), 1)), {}))
+            self._print_line(outcome, text)
         for index, (outcome, measured) in run_cases(selected, options):
             self.results[index], case = (outcome, measured), selected[index]
             states = f", {measured['distinct']:,} states" if measured.get("distinct") else ""
@@ -127,6 +132,8 @@ class _Run:
         self._print("")
         for outcome in detailed:
             self._print_line(outcome, outcome.title)
+        if waiting := [one.name for one, _ in self.results if one.verdict == UNFINISHED]:
+            self._print(f"first unfinished test: {waiting[0]}")
         if self.collection.unlisted:
             self._print(f"not run, because no entry uses them: {', '.join(map(str, self.collection.unlisted))}")
         counts = Counter(

@@ -482,7 +482,7 @@ def find_module(target: str, spec: str, specs: Path) -> Path:
             path = path.with_name(path.name + ".tla")
         if is_file(path):
             return path
-        known = sorted(path.parent.name for path in specs.glob(f"*/*{SUFFIX}"))
+        known = sorted({path.parent.name for path in specs.glob(f"*/*{SUFFIX}")})
         raise InputError(
             f"unknown specification: {target}",
             expected=f"the path of a .tla file, or one of: {', '.join(known)}",

@@ -9,7 +9,7 @@ from typing import Any
 
 from ..page.data import Data
 from ..page.options import DiagramOptions
-from ..targets.catalog import Target
+from ..targets.catalog import MODELS, Target
 from .explorer import Explorer, parse_request
 from .session import Session
 
@@ -33,6 +33,8 @@ class ReloadingExplorer:
         self._versions[version] = Explorer(session, self._diagram)
         self._versions.pop(version - KEPT_VERSIONS, None)
         files = [target.config, *(source.path for source in session.problem.sources if source.path)]
+        if entry := target.model or target.proof:
+            files.append(entry.root / entry.protocol / MODELS)
         self._stamps = _stamps([*files, *target.config.parent.glob("*.toml")]) | before
 
     def answer(self, command: str, request: Any) -> Data:

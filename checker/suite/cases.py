@@ -74,12 +74,12 @@ class Collection:
         path = Path(text).parent if Path(text).name == MODELS and is_file(Path(text)) else Path(text)
         if is_folder(path):
             found = self._below(path)
-        elif suite := find_suite(text):
-            found = _cases(suite)
         else:
+            found = _cases(suite) if (suite := find_suite(text)) else []
+        if not found:
             known = _cases(suite) if (suite := find_suite(str(path.parent))) else []
             found = [case for case in known if Path(case.entry.name).name == path.name]
-            if not found:
+            if not found and not is_folder(path):
                 hint = did_you_mean(text, [*bundled_protocols(), *(case.entry.name for case in known)])
                 raise InputError(f"no such folder, protocol or test: {text}", hint=hint)
         if not found:
@@ -106,14 +106,15 @@ class Collection:
         cases = [case for suite in suites.values() for case in _cases(suite)]
         configured = (one for suite in suites.values() for one in (*suite.models, *suite.proofs))
         used = {one.target().config.resolve() for one in configured}
+        for suite in suites.values():
+            used.update((suite.folder / name).resolve() for name in suite.file.document.get("unused", ()))
         for config in (one for folder in folders for one in _configurations(folder) if one.resolve() not in used):
             if any(folder in suites for folder in config.parents):
                 self.unlisted.append(config)
             else:
                 cases.append(_plain_case(config))
-        self.unlisted += [
-            path for one in suites.values() if not one.is_bundled for path in one.folder.glob("code.toml")
-        ]
+        cores = (path for one in suites.values() if not one.is_bundled for path in one.folder.glob("code.toml"))
+        self.unlisted += [path for path in cores if path.resolve() not in used]
         return cases
 
 

@@ -175,7 +175,8 @@ def _validate(entry: CatalogTrace) -> Finding:
     paths: list[Path] = []
     for pattern in entry.files:
         folder = entry.root / entry.name.rpartition("/")[0]
-        if not (names := sorted(glob.glob(pattern, root_dir=folder, recursive=True))):
+        literal = [pattern] if os.path.lexists(folder / pattern) else []
+        if not (names := literal or sorted(glob.glob(pattern, root_dir=folder, recursive=True))):
             raise InputError(f"no trace matches {folder / pattern}")
         paths += [folder / name for name in names]
     if not (runs := list(traces_of(map(str, paths), judge.log()))):

@@ -120,6 +120,8 @@ class CatalogModel(Struct, eq=True):
     """The number of warnings that checking this model gives on each topic."""
     quick: bool | None = None
     root: Path = Path()
+    sets_deadlock: bool = False
+    """True if `deadlock` is given, and so overrides the configuration."""
 
     def target(self) -> Target:
         module, config = self.root / self.module, self.root / self.config
@@ -294,6 +296,10 @@ class Suite:
         for key in ("module", "config", "mapping", "spec"):
             if key in fields and (key != "spec" or fields[key].endswith(SUFFIX)):
                 fields[key] = os.path.join(self.name, self._file(address, key, fields[key]))
+        if "spec" in table and not table["spec"].endswith(SUFFIX):
+            fields["spec"] = self._spec(table["spec"])
+        if "deadlock" in table:
+            fields["sets_deadlock"] = True
         fields |= {key: f"{self.name}/{table[key]}" for key in ("name", "twin_of") if key in table}
         if "library" in table:
             fields["library"] = tuple(self._library(address, name) for name in table["library"])
@@ -309,6 +315,14 @@ class Suite:
             hint = _near(str(path), "*")
             raise ConfigError(f"there is no file {path}", self.file.place(address, key), hint=hint)
         return name
+
+    def _spec(self, name: str) -> str:
+        """Resolve the name of a module or suite, so that it does not depend on the working directory."""
+        if is_file(self.folder / (name + SUFFIX)):
+            return os.path.join(self.name, name + SUFFIX)
+        head = name.partition("/")[0]
+        is_bundled = head in bundled_protocols() and not is_file(self.folder / head / MODELS)
+        return os.path.join(specs_folder() if is_bundled else self.folder, name)
 
     def _library(self, address: Address, name: str) -> Path:
         if is_folder(self.folder / name):

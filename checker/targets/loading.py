@@ -87,14 +87,26 @@ def model_values_of(target: Target) -> list[str]:
         return []
 
 
+def _read_configuration(target: Target) -> Source:
+    """Read the configuration file. The field `deadlock` of a suite's entry overrides its CHECK_DEADLOCK."""
+    source, model = read_source(target.config), target.model
+    if model is None or not model.sets_deadlock or target.config != model.root / model.config:
+        return source
+    config = read_config(source)
+    if config.check_deadlock_span is None or config.check_deadlock == model.deadlock:
+        return source
+    text = config.source.edited([(config.check_deadlock_span, str(model.deadlock).upper())])
+    return Source(str(target.config.with_suffix(".cfg")), text, source.path)
+
+
 def configuration(target: Target, module: ResolvedModule) -> Source:
     """Return the text of the model's configuration, with changes such as `--constant` applied."""
     if is_plain(target):
-        return read_source(target.config)
+        return _read_configuration(target)
     from .settings import configured, default_configuration, require_default
 
     if is_file(target.config):
-        return configured(read_source(target.config), target.settings, module)
+        return configured(_read_configuration(target), target.settings, module)
     require_default(target, module)
     return configured(default_configuration(str(target.config), module), target.settings, module)
 

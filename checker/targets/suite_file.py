@@ -114,7 +114,7 @@ REQUIRED = {
     "simulate": ("num", "depth", "seed"),
 }
 DEFAULTS = ("module", "config", "library", "constants", "deadlock", "source")
-"""The fields that may stand above the first entry, as defaults for the models."""
+"""The fields that may stand above the first entry, as defaults. A proof of another module does not get them."""
 
 
 class SuiteFile:
@@ -125,7 +125,8 @@ class SuiteFile:
         self.document = parse_toml(source, ConfigError)
         self.entries: list[tuple[Address, Table]] = []
         arrays = {kind: Shape(f"tables that start with [[{kind}]]", _is_array) for kind in FIELDS}
-        self._check(self.document, arrays | {key: FIELDS["model"][key] for key in DEFAULTS}, (), None)
+        defaults = {key: FIELDS["model"][key] for key in DEFAULTS}
+        self._check(self.document, arrays | defaults | {"unused": TEXTS}, (), None)
         for kind in FIELDS:
             for index, table in enumerate(self.document.get(kind, ())):
                 self.entries += [((kind, index), entry) for entry in self._read((kind, index), table)]
@@ -163,8 +164,12 @@ class SuiteFile:
                 raise ConfigError(f"the field `{key}` is missing", self.place(at, outer))
 
     def _read(self, address: Address, table: Table) -> Iterator[Table]:
-        kind = address[0]
-        defaults = {key: self.document[key] for key in DEFAULTS if kind == "model" and key in self.document}
+        kind, module = address[0], self.document.get("module")
+        inherits = kind == "model" or (kind == "proof" and module in (None, table.get("module", module)))
+        keys = (key for key in DEFAULTS if inherits and key in FIELDS[kind])
+        defaults = {key: self.document[key] for key in keys if key in self.document}
+        if (kind, table.get("verdict")) == ("model", "deadlock"):
+            defaults["deadlock"] = True
         entry = defaults | table
         self._check(entry, FIELDS[kind], REQUIRED[kind], address)
         if "constants" in entry:

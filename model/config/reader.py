@@ -167,3 +167,4 @@ class _Reader:
         if self._config.check_deadlock is not None:
             raise self._twice(keyword, None)
         self._config.check_deadlock = token.text == "TRUE"
+        self._config.check_deadlock_span = token.span

@@ -70,6 +70,7 @@ class ModelConfig(Struct, eq=True, frozen=False):
     view: ConfigName | None = None
     alias: ConfigName | None = None
     check_deadlock: bool | None = None
+    check_deadlock_span: Span | None = None
     """None if the file has no CHECK_DEADLOCK statement."""
     end: Span | None = None
     """The location of the end of the file. Errors about missing statements are reported there."""

@@ -13,6 +13,8 @@ from click.testing import CliRunner, Result
 from comitia.checker.commands import kills
 from comitia.checker.commands import test as command
 from comitia.checker.commands.cli import main
+from comitia.checker.interactive.reloading import ReloadingExplorer
+from comitia.checker.page.options import DiagramOptions
 from comitia.checker.suite.cases import Collection
 from comitia.checker.targets.catalog import bundled_protocols, catalog, find_target, proofs, specs_folder
 from comitia.checker.targets.code_models import code_models
@@ -177,6 +179,7 @@ def test_an_interrupted_suite_is_not_green(monkeypatch: pytest.MonkeyPatch) -> N
 
     monkeypatch.setattr(command, "run_cases", interrupt)
     result = run_suite(MODEL, "--junit", "report.xml")
+    assert "first unfinished test: model mine/m" in result.stdout
     assert result.exit_code and "1 not finished" in result.stdout and 'errors="1"' in Path("report.xml").read_text()
 
 
@@ -301,3 +304,76 @@ def test_a_table_keeps_the_edits_made_during_its_checks(monkeypatch: pytest.Monk
     monkeypatch.setattr(kills, "seeded_bugs", lambda _: edit("README.md", "old", "new") or [])
     assert run("kills", "raft", "--kind", "guards", "--write", "README.md").exit_code == 0
     assert Path("README.md").read_text().startswith("new\n<!-- kills: guards -->\n| dropped")
+
+
+@pytest.mark.parametrize("is_embedded", [False, True])
+def test_the_field_deadlock_overrides_the_configuration(is_embedded: bool) -> None:
+    config = CONFIG.replace("N = 2", "N = 1") + " CHECK_DEADLOCK FALSE"
+    Path("mine/C.cfg").write_text(config)
+    if is_embedded:
+        Path("mine/C.cfg").unlink()
+        Path("mine/C.tla").write_text(f"{COUNTER}\n---- CONFIG C ----\n{config}\n====\n")
+    assert run_suite(MODEL).exit_code == 0
+    assert run_suite(MODEL + "verdict = 'deadlock'").exit_code == 0
+    for more in ("", "constants = { N = 1 }"):
+        assert "deadlock; expected: pass" in run_suite(f"{MODEL}deadlock = true\n{more}").stdout
+    assert run("export", "mine/m", "--out", "out").exit_code == 0
+    assert "CHECK_DEADLOCK TRUE" in Path("out/MCC.cfg").read_text()
+
+
+@pytest.mark.parametrize(
+    ("module", "constants"), [("", ("N = 7",)), ("module = 'C.tla'", ("N = 7",)), ("module = 'D.tla'", ())]
+)
+def test_a_proof_gets_the_defaults_of_its_module(module: str, constants: tuple[str, ...]) -> None:
+    Path("mine/models.toml").write_text(f"{module}\nconstants.N = 7\ndeadlock = false\n{PROOF}invariant = 'Small'")
+    assert find_target("mine/p").settings.constants == constants
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("spec", ["C", ".", "../mine"])
+def test_the_spec_of_a_trace_starts_in_the_folder(spec: str) -> None:
+    Path("C.tla").write_text(COUNTER.replace("x + 1", "x + 2"))
+    Path("mine/C.trace.toml").touch()
+    Path("mine/bad.ndjson").rename("mine/run[1].ndjson")
+    result = run_suite(TRACE.replace("C.tla", spec) + "files = ['run[1].ndjson']")
+    assert "refused at line 2; expected: conforms" in result.stdout
+
+
+def test_strict_fails_on_a_configuration_that_is_not_run() -> None:
+    Path("mine/empty/D.cfg").write_text(CONFIG)
+    result = run_suite(MODEL, "--strict")
+    assert result.exit_code == 1 and "FAILED file mine/empty/D.cfg" in result.stdout
+    assert run_suite("unused = ['empty/D.cfg']\n" + MODEL, "--strict", "--record").exit_code == 0
+
+
+def test_a_folder_without_tests_does_not_hide_an_entry() -> None:
+    Path("mine/models.toml").write_text(MODEL.replace('"m"', '"empty"'))
+    (collection := Collection()).add("mine/empty")
+    assert [case.label for case in collection.cases] == ["model mine/empty"]
+
+
+@pytest.mark.parametrize("words", ["check --json", "check --dump", "check --junit", "types --json", "scenarios --out"])
+def test_an_output_replaces_an_earlier_one_but_no_recorded_run(words: str) -> None:
+    name, option = words.split()
+    assert "will not overwrite" in run(name, "mine/C.tla", option, "mine/good.ndjson").stderr
+    assert Path("mine/good.ndjson").read_text().startswith(HEADER)
+    assert [run(name, "mine/C.tla", option, "new.ndjson").exit_code for _ in range(2)] == [0, 0]
+
+
+def test_a_report_of_a_suite_replaces_no_other_file() -> None:
+    Path("package.json").write_text("{}")
+    assert run_suite(MODEL, "--json", "package.json").exit_code and Path("package.json").read_text() == "{}"
+
+
+def test_the_explorer_watches_a_suite_whose_configuration_is_elsewhere() -> None:
+    Path("mine/C.cfg").rename("mine/empty/C.cfg")
+    Path("mine/models.toml").write_text(MODEL + "config = 'empty/C.cfg'\nconstants.N = 3")
+    explorer = ReloadingExplorer(lambda: find_target("mine/m"), DiagramOptions(None, None))
+    edit("mine/models.toml", "3", "4")
+    assert "reloaded" in explorer.answer("poll", {"path": [0], "version": 1})
+
+
+def test_parse_fails_on_a_warning_only_if_strict() -> None:
+    assert run("parse", "mine/C.tla", "--strict").exit_code == 0
+    edit("mine/C.tla", r"Up \/ Reset", "Up")
+    assert [run("parse", "mine/C.tla", *more).exit_code for more in ([], ["--strict"])] == [0, 1]
