@@ -45,6 +45,7 @@ class Optimisations(Struct, eq=True):
     ordered_caches: bool = True
     early_handover: bool = True
     earlier_runs: bool = True
+    inference_budget: bool = True
     unpacked_logs: bool = True
     skipping_repeated_steps: bool = True
     symmetry_without_permuting: bool = True

@@ -32,6 +32,8 @@ from .reentry import call_operator
 from .selection import shuffled_arms, shuffled_witnesses, walk_selected
 from .tree import Const, Expr, NextValue, call, prim
 
+LONG_ARM_SIZE = 2_000
+"""The number of IR nodes from which an arm of an IF or CASE counts as long."""
 LoopBody = tuple[Context, ir.Expr]
 """A loop's context (its name bindings) and its body. The body omits conjuncts that are tested before the loop."""
 
@@ -285,18 +287,25 @@ class Walk(PathWriter):
                 if other is None:
                     self.statement(call("no_case"))
                 else:
-                    self.walk(other, context, shared)
+                    self.arm(other, lambda: self.walk(other, context, shared))
                 return
             condition, body = arms[index]
             test = self.emitter.test(condition, context)
             with self.when(test), self.path():
                 self.tested(condition, holds=True)
-                self.walk(body, context, shared)
+                self.arm(body, lambda: self.walk(body, context, shared))
             with self.otherwise(), self.path():
                 self.tested(condition, holds=False)
                 emit(shared, index + 1)
 
         share(self, then, len(arms) + 1, emit)
+
+    def arm(self, body: ir.Expr, emit: Callable[[], None]) -> None:
+        """Write a long arm as a branch, which can become a function. A huge function is slow to compile."""
+        if self.emitter.analysis.facts(body).size > LONG_ARM_SIZE:
+            self.branch(emit)
+        else:
+            emit()
 
     def called(self, node: ir.Call, context: Context, then: Continuation) -> None:
         emitter = self.emitter

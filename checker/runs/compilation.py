@@ -31,6 +31,8 @@ if TYPE_CHECKING:
     from ..compiled.optimise.layouts import Layouts
     from .checkpoints.compiled import Checkpoints
 
+INFERENCE_STEPS = 60_000
+"""The budget of type inference, which is about a second. It counts steps, so that equal models get equal code."""
 LOG_BYTES = 50_000
 """The size of input files from which a model counts as a trace specification."""
 
@@ -198,7 +200,11 @@ class Compilation:
             return None
         from ..compiled.optimise.layouts import model_layouts
 
-        inferred = model_layouts(program, program.optimisations.bit_sets)
+        # A search with checkpoints is long, and an old checkpoint needs the layouts that it was written with.
+        is_limited = program.optimisations.inference_budget and self._run.checkpointing is None
+        inferred = model_layouts(
+            program, program.optimisations.bit_sets, INFERENCE_STEPS if is_limited else float("inf")
+        )
         if self.checkpoints is not None:
             self.checkpoints.adopt_layouts(inferred)
         return inferred

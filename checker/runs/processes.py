@@ -4,11 +4,12 @@ from __future__ import annotations
 
 from collections import Counter
 from collections.abc import Iterator
+from contextlib import suppress
 from pathlib import Path
 from typing import cast
 
 from ...model import pluscal
-from ...model.diagnostics import ParseError, SemanticError
+from ...model.diagnostics import ParseError, SemanticError, SpecError
 from ...model.pluscal.algorithm import find_algorithm
 from ...model.semantics import ir
 from ...model.source import Source
@@ -26,33 +27,42 @@ def shared_identifier_warnings(program: Program, process_set: ir.Definition) -> 
     is_constant = problem.levels.definition_level(process_set) is ir.Level.CONSTANT
     if not (has_pc and is_constant and (span := process_set.span)) or problem.resolve(process_set) is not process_set:
         return
+    if find_algorithm(span.source) is None:
+        return
+    # Only overlapping sets are worth parsing the algorithm again, to see which unions the translator has written.
+    with suppress(SpecError):
+        if not _shared(program, _operands(process_set.body, None)):
+            return
     count = cached_tree(span.source, "!processes", _process_count, Path(pluscal.__file__).parent)
-    parts = _operands(process_set.body, count)
-    counts = Counter(one for part in parts for one in as_frozenset(constant_value(program, part)))
-    if shared := frozenset(one for one in counts if counts[one] > 1):
+    if shared := _shared(program, _operands(process_set.body, count)):
         yield (
             f"{span.place}: several processes have an identifier in {brief(shared)}. "
             "They share one entry of `pc`, so only the first of them runs"
         )
 
 
+def _shared(program: Program, parts: list[ir.Expr]) -> frozenset[object]:
+    counts = Counter(one for part in parts for one in as_frozenset(constant_value(program, part)))
+    return frozenset(one for one in counts if counts[one] > 1)
+
+
 def _process_count(source: Source) -> int:
-    if (header := find_algorithm(source)) is None:
-        return 0
     from ...model.pluscal.parser import parse_algorithm
 
+    header = find_algorithm(source)
+    assert header is not None
     try:
         return len(parse_algorithm(source, header).processes)
     except (ParseError, SemanticError):  # the loader has warned that only the file's translation is checked
         return 0
 
 
-def _operands(union: ir.Expr, count: int) -> list[ir.Expr]:
-    """Split `(A) \\cup (B) \\cup (C)` into `count` operands; `A` may be a union too. Return none if it has fewer."""
+def _operands(union: ir.Expr, count: int | None) -> list[ir.Expr]:
+    """Split `(A) \\cup (B) \\cup (C)` into `count` operands, or into all. Return none if it has fewer."""
     operands: list[ir.Expr] = []
-    for _ in range(count - 1):
+    while count is None or len(operands) < count - 1:
         if not (isinstance(union, ir.Builtin) and union.operator.name == "\\cup"):
-            return []
+            return [] if count else operands and [*operands, union]
         union, right = cast("tuple[ir.Expr, ir.Expr]", union.args)
         operands.append(right)
     return operands and [*operands, union]

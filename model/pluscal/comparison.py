@@ -12,6 +12,7 @@ from typing import Any
 from ..structs import Struct, names_of
 from ..syntax import tree
 
+TERMINATING = "Terminating"
 Inlined = Mapping[str, tree.Expr]
 
 
@@ -41,7 +42,7 @@ def _meanings(units: list[tree.Unit]) -> dict[str, Hashable]:
     inlined = {
         unit.name.name: unit.body
         for unit in units
-        if isinstance(unit, tree.OperatorDefinition) and unit.name.name == "Terminating"
+        if isinstance(unit, tree.OperatorDefinition) and unit.name.name == TERMINATING
     }
     meanings: dict[str, Hashable] = {}
     for unit in units:

@@ -17,7 +17,7 @@ from ..structs import Struct, names_of, replace
 from ..syntax import tree
 from ..syntax.parser import parse_module
 from .algorithm import BEGIN, END, Translated, find_algorithm, find_markers
-from .comparison import declared_names, differences, is_identical
+from .comparison import TERMINATING, declared_names, differences, is_identical
 from .layout import Origins, above
 from .options import FAIRNESS, Options, read_options
 from .translation import Translation
@@ -143,7 +143,8 @@ def _merged(
     definitions = {unit.name.name: unit for unit in ours if isinstance(unit, tree.OperatorDefinition)}
     pairs = ((unit, definitions.get(unit.name.name)) for unit in present if isinstance(unit, tree.OperatorDefinition))
     kept: dict[tree.Unit, tree.Unit] = {unit: other for unit, other in pairs if other and is_identical(unit, other)}
-    names = differences(ours, present)
+    settled = {one for pair in kept.items() for one in pair if declared_names(one)[0] not in (TERMINATING, "Next")}
+    names = differences(*([unit for unit in units if unit not in settled] for units in (ours, present)))
     if not names:
         return kept, None
     shown = ", ".join(f"`{name}`" for name in names[:SHOWN_NAMES]) + (", …" if len(names) > SHOWN_NAMES else "")
@@ -203,7 +204,7 @@ def _placed(node: Any, place: Any) -> Any:
     if isinstance(node, Span):
         return place(node)
     if isinstance(node, tuple):
-        return tuple(_placed(one, place) for one in node)
+        return tuple([_placed(one, place) for one in node])
     if isinstance(node, Struct):
-        return type(node)(*(_placed(getattr(node, name), place) for name in names_of(node)))
+        return type(node)(*[_placed(getattr(node, name), place) for name in names_of(node)])
     return node

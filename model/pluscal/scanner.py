@@ -51,7 +51,8 @@ def span_of(word: Word) -> Span:
 
 def column_of(span: Span) -> int:
     """Return the column at which a span starts, counted from 1, with tab stops every eight columns."""
-    return len(span.source.line(span.line)[: span.column - 1].expandtabs(8)) + 1
+    before = span.source.line(span.line)[: span.column - 1]
+    return len(before.expandtabs(8) if "\t" in before else before) + 1
 
 
 class Scanner:

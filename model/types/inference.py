@@ -4,7 +4,8 @@ from __future__ import annotations
 
 import sys
 from collections.abc import Iterable, Iterator, Mapping, Sequence
-from contextlib import contextmanager
+from contextlib import contextmanager, suppress
+from math import inf
 from typing import Final, Protocol
 
 from ..semantics import ir
@@ -13,7 +14,7 @@ from ..values.core import Domain, Value
 from . import actions, builtin_rules, expressions, guards
 from .actions import UNASSIGNED
 from .environment import Env
-from .interpreter import ConstantValue, Interpreter, Model, Records, Resolve
+from .interpreter import ConstantValue, Interpreter, Model, OutOfSteps, Records, Resolve
 from .lattice import Tags, join, join_all, leq, struct
 from .types import (
     BOOL,
@@ -121,22 +122,26 @@ def infer_types(
     *,
     of_nodes: bool = True,
     resolve: Resolve | None = None,
+    steps: float = inf,
 ) -> Types:
     """Infer the types of a problem's variables, and of everything that a check evaluates.
 
     `constant_value` evaluates constant definitions, where that gives more precise types. The result is valid until
     `values.set_string_order` is called again. With `of_nodes=False`, the pass that finds the types of nodes, locals and
     definitions is skipped. `resolve` replaces `problem.resolve`, for an engine that overrides further definitions.
+
+    Raises OutOfSteps if finding the variables' types takes more than `steps` expressions. The second fixpoint, which
+    tells the variants of records apart, is left out if it does not fit in the remaining steps.
     """
     with _deep_recursion():
-        first = _Analysis(problem, constant_value, {}, resolve)
-        first.run()
-        tags = choose_tags(first.records_made())
-        if not tags:
-            return first.result(of_nodes=of_nodes)
-        second = _Analysis(problem, constant_value, tags, resolve)
-        second.run()
-        return second.result(of_nodes=of_nodes)
+        best = _Analysis(problem, constant_value, {}, resolve)
+        left = best.run(steps)
+        if left >= steps / 2 and (tags := choose_tags(best.records_made())):
+            with suppress(OutOfSteps):
+                second = _Analysis(problem, constant_value, tags, resolve)
+                second.run(left)
+                best = second
+        return best.result(of_nodes=of_nodes)
 
 
 @contextmanager
@@ -229,9 +234,10 @@ class _Analysis:
         self.passes = 0
         self.interpreter.thresholds = _thresholds(problem)
 
-    def run(self) -> None:
-        """Grow the variables' types until Init and Next add no values, then try to narrow them."""
+    def run(self, steps: float) -> float:
+        """Grow the variables' types until Init and Next add no values, then narrow them. Return the steps left."""
         interpreter = self.interpreter
+        interpreter.steps_left = steps
         while True:
             before = interpreter.variables
             found = self.step()
@@ -244,6 +250,8 @@ class _Analysis:
             found = self._narrow(found)
             if found is None:
                 break
+        left, interpreter.steps_left = interpreter.steps_left, inf
+        return left
 
     def records_made(self) -> Mapping[Domain, set[tuple[Type, ...]]]:
         """Return the field types of the records that Init and Next construct, given the final variable types."""

@@ -104,6 +104,10 @@ class _Activation(Struct, frozen=False):
     round: int = 0
 
 
+class OutOfSteps(Exception):
+    """The analysis has used up its budget."""
+
+
 class Interpreter:
     """The state of one analysis. `variables` is the current approximation of the variables' types."""
 
@@ -117,6 +121,8 @@ class Interpreter:
         self.resolve = resolve or model.resolve
         self.tags = tags
         self.variables: tuple[Type, ...] = (NEVER,) * len(model.module.variables)
+        self.steps_left = float("inf")
+        """How many more expressions may be analysed."""
         self.thresholds: tuple[int, ...] = ()
         self.records: Records | None = None
         self.fields_seen: dict[Domain, set[tuple[Type, ...]]] = {}
@@ -180,7 +186,10 @@ class Interpreter:
     # --- expressions --------------------------------------------------------------------------------------------------
 
     def value(self, node: ir.Expr, env: Env) -> Type:
-        """Return the type of the value of `node`."""
+        """Return the type of the value of `node`. Raise OutOfSteps."""
+        self.steps_left -= 1
+        if self.steps_left < 0:
+            raise OutOfSteps
         if self._nesting > MAX_NESTING:
             return self.unknown(TOO_DEEP, node)
         self._nesting += 1

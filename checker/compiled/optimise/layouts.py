@@ -27,6 +27,7 @@ from ....model.problem import Problem
 from ....model.semantics import ir
 from ....model.structs import Struct, field
 from ....model.types import BoolType, IntType, SetType, StructType, Type, Types, infer_types, join, universe
+from ....model.types.interpreter import OutOfSteps
 from ....model.values import core
 from ....model.values.core import FALSE, TRUE, Bool, Domain, ModelValue, Value, expanded
 from ....model.values.order import ordered
@@ -464,9 +465,14 @@ def describe(layout: Layout) -> Description:
             return ["booleans"]
 
 
-def model_layouts(program: AnalysedProblem, has_bit_sets: bool = True) -> Layouts:
-    """Infer the types of the variables, and give a layout to each variable whose type is small enough."""
-    types = infer_types(program.problem, program.constant_value, of_nodes=False, resolve=program.resolve)
+def model_layouts(program: AnalysedProblem, has_bit_sets: bool, steps: float) -> Layouts:
+    """Give a layout to each variable whose type is small enough, unless inferring the types takes too many steps."""
+    try:
+        types = infer_types(
+            program.problem, program.constant_value, of_nodes=False, resolve=program.resolve, steps=steps
+        )
+    except OutOfSteps:
+        return Layouts(has_bit_sets=has_bit_sets)
     layouts = Layouts(types=types, has_bit_sets=has_bit_sets)
     for variable, t in types.variables.items():
         layouts.add_variable(variable.index, t)

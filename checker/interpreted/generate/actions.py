@@ -23,6 +23,11 @@ from .operands import FALSE, FOUND, TRUE, Py, literal, tuple_of
 
 UNUSED = Name("_")
 ONCE = prim("ONCE")
+LONG_STATEMENTS = 5_000
+"""After so many statements, each branch becomes a function.
+
+The time that Python needs to compile a function grows with the product of its locals and its nested functions.
+"""
 
 
 class PythonWalk(Walk):
@@ -61,10 +66,12 @@ class PythonWalk(Walk):
         self.emitter.failing(node, context, self.fail())
 
     def branch(self, emit: Callable[[], None]) -> None:
-        if self.is_deep(1):
+        if self.is_deep(1) or self.emitter.writer.written > LONG_STATEMENTS:
             name = self.function_name("f")
-            with self.function(name):
+            with self.emitter.writer.block_function(name), self.path():
                 emit()
+                if self.is_test:
+                    self.leave()
             self.call(call(name))
             return
         with self.emitter.writer.loop(UNUSED, ONCE), self.path():

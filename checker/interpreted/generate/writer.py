@@ -7,7 +7,7 @@ from contextlib import AbstractContextManager
 
 from ....model.semantics import ir
 from ....model.source import Span
-from ...codegen.tree import Block, Do, Expr, Func, Loop, Name, Statement, call, prim
+from ...codegen.tree import Block, Do, Expr, Func, Loop, Name, Role, Statement, call, has_role, join, prim
 from ...codegen.writer import BaseWriter
 from .printer import When
 
@@ -24,10 +24,13 @@ class Writer(BaseWriter):
         super().__init__()
         self.span: Span | None = None
         self.calls: Sequence[ir.Call] = ()
+        self.written = 0
+        """The number of statements so far."""
 
     def add(self, statement: Statement) -> None:
         statement.place = self.span, self.calls
         self.statements.append(statement)
+        self.written += 1
 
     def when(self, condition: Expr, statement: Statement) -> None:
         """Write `if condition: statement` on one line."""
@@ -60,6 +63,14 @@ class Writer(BaseWriter):
     def function(self, name: Name, *parameters: Name) -> AbstractContextManager[None]:
         """Start a nested Python function. It can read the variables of the enclosing code, but not assign to them."""
         return self._open(Func(name, call(name, *parameters), parameters), 0, name)
+
+    def block_function(self, name: Name) -> AbstractContextManager[None]:
+        """Start a nested function that is called at once. Unlike others, it can fill the enclosing code's slots."""
+        slots = [found for scope in self.scopes for key in scope if has_role(found := self.find(key), Role.SLOT)]
+        opened = self._open(Func(name, call(name)), 0)
+        if slots:
+            self.do(prim("nonlocal {}", join(", ", dict.fromkeys(slots))))
+        return opened
 
 
 class Located:
