@@ -110,6 +110,12 @@ class CppWalk(Walk):
             invocation = None if self.is_test else outline(emitter.unit, title, path, is_init=emitter.is_init)
         writer.add(path if invocation is None else Do(invocation))
 
+    def arm(self, body: ir.Expr, emit: Callable[[], None]) -> None:
+        if self.emitter.unit.counts_all:
+            emit()  # a function of its own might evaluate a lazy value again
+        else:
+            super().arm(body, emit)
+
     def last(self, emit: Callable[[], None]) -> None:
         self.branch(emit)  # the last disjunct needs its own C++ block too, because it declares locals
 

@@ -46,6 +46,25 @@ def test_optional_updates_give_every_combination(tmp_path, engine):
     assert (stats.generated, stats.distinct) == (1 + 2**9, 1 + 2**9)
 
 
+def test_long_actions_are_split_without_repeating_a_lazy_value(tmp_path, monkeypatch, capfd):
+    action = r"""Next == LET v == Print(x, x + 1) IN \E i \in 1..2 :
+        IF i = 1 THEN x < 2 /\ x' = v ELSE (x' = v % 2 \/ (ENABLED (IF x = 0 THEN x' = 1 ELSE FALSE) /\ x' = v))"""
+    posed = problem(tmp_path, PLAIN, module("VARIABLE x", "Init == x = 0", action))
+    expected, text = (essence(check(posed)), capfd.readouterr().out), translation(posed, Options())
+    monkeypatch.setattr("comitia.checker.codegen.walk.LONG_ARM_SIZE", 0)
+    monkeypatch.setattr("comitia.checker.interpreted.generate.actions.LONG_STATEMENTS", 0)
+    assert (essence(check(posed)), capfd.readouterr().out) == expected
+    assert translation(posed, Options()).count("do {") > text.count("do {")
+
+
+def test_type_inference_gives_up_at_its_budget(tmp_path, monkeypatch):
+    posed = problem(tmp_path, PLAIN, optional_updates(1))
+    monkeypatch.setattr("comitia.checker.runs.compilation.INFERENCE_STEPS", 5)
+    assert "make_numbers" not in translation(posed, Options())
+    monkeypatch.setenv("COMITIA_DISABLE", "inference_budget")
+    assert "make_numbers" in translation(posed, Options())
+
+
 def test_a_large_constant_is_built_by_the_search(tmp_path, compiler):
     text = module("VARIABLE x", "Big == {<<i, i % 7>> : i \\in 1..6000}", "Init == x \\in Big", "Next == x' = x")
     posed = problem(tmp_path, PLAIN, text)

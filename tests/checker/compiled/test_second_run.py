@@ -2,9 +2,11 @@
 
 from __future__ import annotations
 
+import errno
 import json
 import shlex
 from collections import Counter
+from itertools import count
 from pathlib import Path
 from random import Random
 from string import Template
@@ -12,10 +14,11 @@ from tempfile import mkdtemp
 
 import pytest
 from comitia.checker.codegen.optimisations import DISABLE_VARIABLE
+from comitia.checker.compiled.external.files import File
 from comitia.checker.compiled.generate import outlining
 from comitia.checker.compiled.toolchain import build, translation
 from comitia.checker.compiled.toolchain.incremental import IncrementalBuild
-from comitia.checker.engine.interface import Limits, Options, Simulation
+from comitia.checker.engine.interface import Checkpointing, Limits, Options, Simulation
 from comitia.checker.results.check_result import CheckResult
 from comitia.checker.runs.auto import AutoEngine
 from comitia.checker.runs.compilation import Compilation
@@ -26,7 +29,10 @@ from comitia.checker.runs.run import Engine
 from comitia.checker.targets.catalog import find_target
 from comitia.checker.targets.loading import load_problem
 from comitia.model.caching import CACHE_VARIABLE
+from comitia.model.problem import Problem
 from comitia.model.verifying import VERIFY_VARIABLE
+
+from .test_external import spilled
 
 pytestmark = pytest.mark.slow
 
@@ -116,6 +122,9 @@ class Project:
         method = getattr(owner, name)
         self.patch.setattr(owner, name, lambda *args: self.work.update([owner.__name__]) or method(*args))
 
+    def problem(self) -> Problem:
+        return load_problem(find_target(str(self.folder / "Jobs.tla")))
+
     def check(self, engine: Engine | None = None, cache: str = "cache", **edits: str) -> CheckResult:
         self.chosen |= edits
         self.work, self.compiled = Counter(), set()
@@ -124,7 +133,7 @@ class Project:
         self.patch.setenv(CACHE_VARIABLE, str(self.folder / cache))
         self.patch.setenv(DISABLE_VARIABLE, self.chosen["disabled"])
         self.patch.setenv("LENGTH", self.chosen["data"])
-        problem, engine = load_problem(find_target(str(self.folder / "Jobs.tla"))), engine or CompiledEngine()
+        problem, engine = self.problem(), engine or CompiledEngine()
         if self.chosen["task"] == "simulate":
             return engine.simulate(problem, Simulation(5, 8, 1))
         return engine.check(problem, Limits(), None, Options(**json.loads(self.chosen["options"])))
@@ -159,7 +168,7 @@ def test_random_edits(project: Project, seed: int, capfd: pytest.CaptureFixture[
 
 
 def test_an_unchanged_model_is_not_translated_and_keeps_its_warnings(project: Project) -> None:
-    first = project.check(config="INVARIANT Vacuous PROPERTY Works", log=CHOICES["log"][1], guard=CHOICES["guard"][0])
+    first = project.check(config="INVARIANT Vacuous PROPERTY Works", log=CHOICES["log"][1])
     assert project.work and len(first.warnings) >= 2
     assert facts(project.check()) == facts(first)
     assert not project.work
@@ -179,6 +188,24 @@ def test_only_changed_functions_and_their_callers_are_compiled(project: Project)
 @pytest.mark.parametrize("length", CHOICES["length"][2:4], ids=["file", "environment"])
 def test_data_is_read_again(project: Project, length: str) -> None:
     assert project.check(length=length).stats.distinct > project.check(data="1").stats.distinct > 0
+
+
+def test_a_cached_search_leaves_a_checkpoint_when_its_disk_fills(project: Project) -> None:
+    project.check(actions=CHOICES["actions"][1])
+    expected = facts(project.check(actions=CHOICES["actions"][0], guard=CHOICES["guard"][2]))  # its numbers have gaps
+    problem, calls, extended = project.problem(), count(), File.extended
+
+    def failing(file: File, pieces: list[bytes]) -> File:
+        if next(calls) == 8:
+            raise OSError(errno.ENOSPC, "No space left on device")
+        return extended(file, pieces)
+
+    spilled(problem, spill=project.folder)
+    project.work.clear()
+    project.patch.setattr(File, "extended", failing)
+    assert spilled(problem, spill=project.folder).error and not project.work
+    (folder,) = project.folder.glob("comitia-checkpoint-*")
+    assert facts(spilled(problem, checkpointing=Checkpointing(folder, resume=folder))) == expected
 
 
 def test_the_interpreter_is_skipped_while_the_search_is_long(project: Project) -> None:
