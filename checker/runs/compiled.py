@@ -32,4 +32,6 @@ def translation(problem: Problem, options: Options) -> str:
     if problem.init is None or problem.next is None:
         raise UnsupportedModelError("a model without behaviours has no C++: only its assumptions are checked")
     with prepared_interpreter():
-        return Compilation(Run(problem, None, options, CompiledEngine().make_search), Plan()).translate()[1].text
+        run = Run(problem, None, options, CompiledEngine().make_search)
+        run.program.optimisations = run.program.optimisations.without("earlier_runs")  # equal models give equal text
+        return Compilation(run, Plan()).translate()[1].text

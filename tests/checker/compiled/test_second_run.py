@@ -20,6 +20,7 @@ from comitia.checker.compiled.toolchain import build, translation
 from comitia.checker.compiled.toolchain.incremental import IncrementalBuild
 from comitia.checker.engine.interface import Checkpointing, Limits, Options, Simulation
 from comitia.checker.results.check_result import CheckResult
+from comitia.checker.runs import compiled
 from comitia.checker.runs.auto import AutoEngine
 from comitia.checker.runs.compilation import Compilation
 from comitia.checker.runs.compiled import CompiledEngine
@@ -188,6 +189,14 @@ def test_only_changed_functions_and_their_callers_are_compiled(project: Project)
 @pytest.mark.parametrize("length", CHOICES["length"][2:4], ids=["file", "environment"])
 def test_data_is_read_again(project: Project, length: str) -> None:
     assert project.check(length=length).stats.distinct > project.check(data="1").stats.distinct > 0
+
+
+def test_emitted_code_does_not_depend_on_earlier_runs(project: Project) -> None:
+    project.check(actions=CHOICES["actions"][1])
+    project.check(actions=CHOICES["actions"][0])
+    text = compiled.translation(project.problem(), Options())
+    project.patch.setenv(CACHE_VARIABLE, str(project.folder / "empty"))
+    assert compiled.translation(project.problem(), Options()) == text
 
 
 def test_a_cached_search_leaves_a_checkpoint_when_its_disk_fills(project: Project) -> None:
