@@ -98,6 +98,18 @@ def test_the_interpreter_takes_over_at_the_memory_limit(tmp_path, monkeypatch):
 
 
 @pytest.mark.slow
+def test_each_round_of_a_loop_frees_its_memory_if_that_is_short(tmp_path, monkeypatch):
+    monkeypatch.setattr(constant_unit, "ARENA_BYTES", 1 << 20)
+    loops = r"""Size(n) == Cardinality({<<a, n>> : a \in 1..n})
+    Even == {f \in [{1} -> 1..300] : Size(f[1]) % 2 = 0}
+    ASSUME {<<{Size(n) % 3}, <<n>> \in Even>> : n \in 1..300} = {{0}, {1}, {2}} \X BOOLEAN
+    ASSUME (CHOOSE <<n, m>> \in (1..300) \X {1} : Size(n) + m = 299) = <<298, 1>>
+    ASSUME Cardinality(Even) = 150 /\ \E n \in 1..300 : Size(n) = 300"""
+    model = problem(tmp_path, "", f"---- MODULE M ----\nEXTENDS Integers, FiniteSets\n{loops}\n====\n")
+    assert outcome(model) == (Verdict.PASS, "compiled")
+
+
+@pytest.mark.slow
 def test_no_compiler_is_needed(tmp_path, monkeypatch):
     monkeypatch.setattr(build, "_version", lambda *_: None)
     assert outcome(posed(tmp_path)) == (Verdict.PASS, "interpreted")
