@@ -116,6 +116,8 @@ class Problem(Struct, frozen=False):
     """The source texts of the modules (root first) and of the configuration."""
     is_retranslated: bool = False
     """True if the translations of PlusCal algorithms in `sources` are ignored."""
+    entry: str | None = None
+    """The name of the model in a `models.toml`, whose models may share all their files."""
     bundled: tuple[str, int | None] | None = None
     """The name and the recorded number of generated states, if this is an unchanged model of the catalog."""
     data_folder: Path | None = None

@@ -17,7 +17,7 @@ def lineage_of(run: Run) -> str | None:
     if is_verifying() or not run.program.optimisations.earlier_runs or problem.schema or run.checkpointing:
         return None
     paths = [one.path for one in problem.sources if one.path and one not in problem.module.sources[1:]]
-    return repr(([str(path.absolute()) for path in paths], problem.bundled)) if paths else None
+    return repr(([str(path.absolute()) for path in paths], problem.entry)) if paths else None
 
 
 class LastHandover:

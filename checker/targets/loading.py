@@ -27,6 +27,7 @@ def load_problem(target: Target) -> Problem:
         problem.sources = [*module.sources, text, *problem.sources]
     problem.is_retranslated = target.settings.retranslates
     problem.data_folder = target.data_folder
+    problem.entry = None if target.model is None else target.model.name
     if "Termination" in module.definitions and problem.next is not None:
         problem.warnings += _termination_warnings(problem, text)
     if target.model is not None and target.model.root == specs_folder() and target == target.model.target():

@@ -15,6 +15,7 @@ from comitia.checker.codegen.optimisations import DISABLE_VARIABLE
 from comitia.checker.compiled.toolchain.build import FLAGS_VARIABLE
 from comitia.checker.compiled.toolchain.cache import PROGRAM
 from comitia.model.caching import CACHE_VARIABLE
+from comitia.model.verifying import VERIFY_VARIABLE
 
 from ..generator.specs import Spec
 from .comparison import TLC
@@ -56,7 +57,7 @@ class Bench:
         self._setup = setup
         self._cache = setup.scratch / "cache"
         self._cache.mkdir(parents=True, exist_ok=True)
-        environment = {CACHE_VARIABLE: str(self._cache), FLAGS_VARIABLE: setup.flags}
+        environment = {CACHE_VARIABLE: str(self._cache), FLAGS_VARIABLE: setup.flags, VERIFY_VARIABLE: "1"}
         self._workers = {end: Comitia(list(setup.python), seed, environment) for end, seed in HASH_SEEDS.items()}
         self._tlc: Tlc | None = None
         self.seconds: Counter[str] = Counter()

@@ -19,6 +19,7 @@ from pathlib import Path
 
 from comitia.checker.compiled.toolchain.build import FLAGS_VARIABLE
 from comitia.model.caching import CACHE_VARIABLE
+from comitia.model.verifying import VERIFY_VARIABLE
 
 from ...differential.commands.bench import Bench, Result
 from ...differential.commands.cases import generate
@@ -37,7 +38,8 @@ class Campaign:
     def _servers(self) -> tuple[Bench, Tlc]:
         options, own = self._options, self._scratch / str(os.getpid())
         cache = (options.cache or self._scratch / "cache").absolute()
-        bench = Bench(own / "work", options.python, {CACHE_VARIABLE: str(cache), FLAGS_VARIABLE: "-O0"})
+        environment = {CACHE_VARIABLE: str(cache), FLAGS_VARIABLE: "-O0", VERIFY_VARIABLE: "1"}
+        bench = Bench(own / "work", options.python, environment)
         tlc = bench.start_tlc(own, options.modules)
         return self._stack.enter_context(closing(bench)), self._stack.enter_context(closing(tlc))
 
