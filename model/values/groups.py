@@ -6,7 +6,7 @@ import itertools
 from bisect import bisect_left, bisect_right
 from collections.abc import Iterable, Sequence
 
-from .core import Bool, Value
+from .core import ATOMIC, Bool, ModelValue, Value
 from .kinds import Kinds, python_type
 from .order import display_order
 
@@ -34,13 +34,15 @@ class Partition:
 
     def __init__(self, kind: type) -> None:
         self.kind = kind
-        self.atomic = None if kind is tuple else kind
+        self.atomic = kind if kind in ATOMIC else None
         self.kinds = Kinds()
         self.groups: dict[Value, Group] = {}
 
     def compares(self, value: Value) -> bool:
         """Test whether `value` can be compared, without a type error, with the field by which the records are split."""
-        return python_type(value) is self.kind and (self.kind is not tuple or self.kinds.admit(value))
+        if type(value) is ModelValue and value.type is None:
+            return True
+        return python_type(value) is self.kind and self.kinds.admit(value)
 
 
 class Group:
@@ -74,7 +76,7 @@ class Group:
         """
         if field not in self.partitions:
             kind = python_type(field_of(self.elements[0], field)) if self.elements else None
-            partition = Partition(kind) if kind in (int, str, Bool, tuple) else None
+            partition = Partition(kind) if kind in (int, str, Bool, ModelValue, tuple) else None
             fits = partition is not None and all(
                 _add_to_partition(partition, element, field) for element in self.elements
             )

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from weakref import WeakKeyDictionary
 
-from .core import ATOMIC, Bool, Domain, LazyFunction, Value
+from .core import ATOMIC, Bool, Domain, LazyFunction, ModelValue, Value
 
 
 def python_type(value: Value) -> type:
@@ -19,7 +19,8 @@ class Kinds:
     __slots__ = ("atomic", "buffers", "fields", "items", "keys", "kind")
 
     def __init__(self) -> None:
-        self.kind: type | None = None
+        self.kind: type | str | None = None
+        """A Python type, or the type of model values. One without a type is comparable with anything."""
         self.atomic: type | None = None
         """Equal to `kind` if the values have no parts."""
         self.keys: type | None = None
@@ -34,6 +35,10 @@ class Kinds:
     def admit(self, value: Value) -> bool:
         """Record the structure of `value`. Return True if it is certainly comparable with all values added before."""
         kind = type(value)
+        if kind is ModelValue:
+            if value.type is not None and self.kind is None:
+                self.kind = value.type
+            return value.type is None or value.type == self.kind
         if self.kind is not kind and self.kind is not (kind := python_type(value)):
             if self.kind is not None or kind not in (int, str, Bool, tuple, frozenset):
                 return False
@@ -65,12 +70,12 @@ class Kinds:
     def _admit_values(self, domain: Domain, value: Value) -> bool:
         keys = int if domain.is_sequence else type(domain.keys_in_order[0])
         if self.keys is not keys:
-            if self.keys is not None or keys not in (int, str):
+            if self.keys is not None or keys not in (int, str, ModelValue):
                 return False
             self.keys = keys
         if domain.is_sequence:
             return self._admit_entries(value)
-        if any(type(key) is not keys for key in domain.keys_in_order):
+        if any(type(key) is not keys or (keys is ModelValue and key.type is not None) for key in domain.keys_in_order):
             return False
         self.fields[domain] = [Kinds() for _ in value[1:]]
         return self._admit_function(value)

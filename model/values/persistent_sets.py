@@ -21,6 +21,8 @@ from .sets import COMPARED_ELEMENTS, LazySet
 from .text import show
 
 _MASK = (1 << 64) - 1
+SKIPS_PER_COPY = 16
+"""Copying an element costs about as much as skipping so many."""
 MAX_UNDONE = 16
 """To derive a set from an old version, so many changes are undone, or as many as the set has elements."""
 Key = Callable[[Value], int | None]
@@ -81,9 +83,9 @@ class _Index:
 class _Family:
     """The storage shared by sets that are derived from each other. Versions count up from 0."""
 
-    __slots__ = ("added", "groups", "indexes", "kinds", "latest", "members", "reads", "removed")
+    __slots__ = ("added", "groups", "indexes", "kinds", "latest", "members", "reads", "removed", "skipped")
 
-    def __init__(self, elements: Iterable[Value]) -> None:
+    def __init__(self, elements: Iterable[Value], kinds: Kinds | None = None) -> None:
         self.members: dict[Value, int | tuple[int, ...]] = {}
         """Maps each element to the number of the set version that added it.
 
@@ -95,7 +97,9 @@ class _Family:
         self.indexes: dict[Key, _Index] = {}
         self.latest = 0
         self.removed = 0
-        self.kinds: Kinds | None = Kinds()
+        self.skipped = 0
+        """How many removed elements the lookups have had to skip."""
+        self.kinds: Kinds | None = kinds or Kinds()
         """The common structure of the elements, which proves them comparable. None if they must be compared one by one.
         """
         self.groups: Group | None = None
@@ -202,14 +206,14 @@ class PersistentSet(LazySet):
         """Return the storage and the version number for a new set that is derived from this one.
 
         The storage is normally shared. If other sets were derived meanwhile, such as those of an action's other
-        successors, an intermediate version undoes their changes. The storage is copied if those are many, or if most of
-        the stored elements have been removed.
+        successors, an intermediate version undoes their changes. The storage is copied if those are many, or if removed
+        elements have cost as much as a copy.
         """
         family, touched, limit = self._family, [], max(MAX_UNDONE, self._size)
         if self._version != family.latest:
             touched = list(itertools.islice(family.touched_since(self._version), limit + 1))
-        if len(touched) > limit or family.removed > self._size + COMPARED_ELEMENTS:
-            family = _Family(self._elements())
+        if len(touched) > limit or family.removed + family.skipped // SKIPS_PER_COPY > self._size + COMPARED_ELEMENTS:
+            family = _Family(self._elements(), family.kinds)
         elif touched:
             family.latest += 1
             for element in touched:
@@ -237,9 +241,13 @@ class PersistentSet(LazySet):
         found, paths = family.grouped().passing(tests)
         if family.reads is not None:
             family.reads.paths += paths
-        if self._version == family.latest and not family.removed:
-            return found
-        return [element for element in found if family.has(element, self._version)]
+        return found if self._version == family.latest and not family.removed else self._present(found)
+
+    def _present(self, elements: Sequence[Value]) -> list[Value]:
+        family = self._family
+        found = [element for element in elements if family.has(element, self._version)]
+        family.skipped += len(elements) - len(found)
+        return found
 
     def decides(self, tests: Sequence[Test]) -> bool:
         """Return True if `candidates` gives exactly the elements that pass `tests`, and no element makes them fail."""
@@ -255,7 +263,7 @@ class PersistentSet(LazySet):
         self._record_full_read()
         family = self._family
         index = family.indexes.get(key) or family.indexes.setdefault(key, _Index())
-        return [one for one in index.find(family.added, key, wanted) if family.has(one, self._version)]
+        return self._present(index.find(family.added, key, wanted))
 
     def changed_since(self, other: PersistentSet) -> list[Value] | None:
         """Return the elements that only one of the two sets has, or None unless they share their storage."""

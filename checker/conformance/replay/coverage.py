@@ -11,6 +11,7 @@ from __future__ import annotations
 import json
 from collections import Counter
 from collections.abc import Iterable, Iterator
+from contextlib import suppress
 from hashlib import sha256
 from pathlib import Path, PurePath
 from typing import Any
@@ -86,7 +87,8 @@ class Recorder:
         key = (step.action, step.given)
         if key not in self._steps:
             self._steps[key] = self.subject.compiled(self._taken, *key)
-        self._steps[key](before, step.values)
+        with suppress(*EVALUATION_FAILURES):  # Only a value of an open parameter that the step did not take can fail.
+            self._steps[key](before, step.values)
         names = [self._evaluated.labels[label].name for after, label in self._successors if after == taken.state]
         # Several actions may lead to the same state, but only one is counted. Prefer the action that the event names.
         # Otherwise count the first in `names`: the event's action may be a sub-action that is listed under its caller.

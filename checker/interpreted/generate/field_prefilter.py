@@ -42,7 +42,9 @@ def filter_tests(emitter: Emitter, node: ir.SetFilter, context: Context) -> list
 
     The loop can skip the elements that fail them.
     """
-    return _filter_tests(emitter, node, _conditions(emitter, node.predicate, is_negated=False), context)
+    return _filter_tests(
+        emitter, node, _conditions(emitter, node.predicate, node.bound.locals[0], is_negated=False), context
+    )
 
 
 def removal_tests(emitter: Emitter, node: ir.SetFilter, context: Context) -> list[Expr]:
@@ -50,7 +52,7 @@ def removal_tests(emitter: Emitter, node: ir.SetFilter, context: Context) -> lis
 
     For `{e \\in log : e.id # id}` this is `e.id = id`.
     """
-    conditions = _conditions(emitter, node.predicate, is_negated=True)
+    conditions = _conditions(emitter, node.predicate, node.bound.locals[0], is_negated=True)
     return _filter_tests(emitter, node, [one for one in conditions if one.relation == "="], context)
 
 
@@ -67,7 +69,7 @@ def quantifier_domain(emitter: Emitter, node: ir.Quantifier, context: Context) -
     either the record itself or an index, as in `\\A k \\in 1..Len(log) : log[k].term # t`.
     """
     local = node.bounds[0].locals[0]
-    conditions = _conditions(emitter, node.body, is_negated=node.is_forall)
+    conditions = _conditions(emitter, node.body, local, is_negated=node.is_forall)
     tests = _tests(emitter, conditions, local, None, context)
     indexed = indexed_filter(emitter, node.bounds[0].set, context) if tests else None
     if indexed is not None:
@@ -134,7 +136,7 @@ def filtered_bound(emitter: Emitter, bound: ir.Bound, body: ir.Expr, context: Co
     return replace(bound, set=narrowed)
 
 
-def _field_test(conjunct: ir.Builtin, local: ir.Local) -> ir.Expr | None:
+def _field_test(conjunct: ir.Builtin, local: ir.Local) -> ir.Builtin | None:
     """Rewrite a relation so that a field of `local` is on its left. Return None if it compares no such field."""
     match conjunct.args:
         case [value, ir.FunctionApplication(function=ir.LocalRef(local=item), arg=ir.Literal()) as field] if (
@@ -160,7 +162,7 @@ def _guarded(elements: ir.Expr, guards: Sequence[ir.Expr]) -> ir.Expr:
     return ir.Let(span, (named,), ir.If(span, condition, value, empty))
 
 
-def _conditions(emitter: Emitter, node: ir.Expr, *, is_negated: bool) -> list[_Condition]:
+def _conditions(emitter: Emitter, node: ir.Expr, local: ir.Local, *, is_negated: bool) -> list[_Condition]:
     """Return the leading conjuncts of an expression, or of its negation, that compare a field."""
     if not emitter.optimisations.field_prefilter:
         return []
@@ -172,7 +174,7 @@ def _conditions(emitter: Emitter, node: ir.Expr, *, is_negated: bool) -> list[_C
         relation = NEGATIONS.get(name) if is_negation else name
         if relation is None or relation not in NEGATIONS.values():
             break
-        match conjunct.args:
+        match (_field_test(conjunct, local) or conjunct).args:
             case [ir.FunctionApplication(function=item, arg=ir.Literal(value=str(field))), value]:
                 found.append(_Condition(item, field, relation, value))
             case _:

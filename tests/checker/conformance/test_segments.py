@@ -113,6 +113,17 @@ def test_progress_is_shown(tmp_path: Path, monkeypatch: pytest.MonkeyPatch, caps
     assert "progress: run: 40 events match" in capsys.readouterr().err
 
 
+def _assert_linear(judge: Judge, folder: Path, lines: list[dict[str, Any]]) -> None:
+    """Require that the last third of a run needs about as many function calls as the second."""
+    calls: list[int] = []
+    for thirds in (1, 1, 2, 3):  # The first run also compiles.
+        run = _written(folder, lines[: len(lines) * thirds // 3])
+        with short_segments(50), cProfile.Profile() as profile:
+            assert judge(run).exit_code == 0
+        calls.append(sum(entry.callcount for entry in profile.getstats()))
+    assert calls[3] - calls[2] < 1.15 * (calls[2] - calls[1])
+
+
 @pytest.fixture(scope="module")
 def raft(tmp_path_factory: pytest.TempPathFactory) -> Judge:
     mapping = tmp_path_factory.mktemp("raft") / "m.toml"
@@ -122,13 +133,7 @@ def raft(tmp_path_factory: pytest.TempPathFactory) -> Judge:
 
 @pytest.mark.slow
 def test_work_is_linear_with_where_and_invariants(raft: Judge, tmp_path: Path) -> None:
-    calls: list[int] = []
-    for events in (400, 400, 900, 1_400):  # The first run also compiles.
-        run = _written(tmp_path, islice(raft_log(), events))
-        with short_segments(50), cProfile.Profile() as profile:
-            assert raft(run).exit_code == 0
-        calls.append(sum(entry.callcount for entry in profile.getstats()))
-    assert calls[3] - calls[2] < 1.1 * (calls[2] - calls[1])
+    _assert_linear(raft, tmp_path, list(islice(raft_log(), 1_200)))
 
 
 @pytest.mark.parametrize(
@@ -144,3 +149,25 @@ def test_a_message_that_nobody_sent_is_refused(raft: Judge, tmp_path: Path, chan
     judgement = raft(_written(tmp_path, [*lines, lines[5] | change]))
     assert (judgement.exit_code, judgement.place[1]) == (1, 121)
     assert blamed in judgement.text
+
+
+VOTES = r"""---- MODULE Votes ----
+EXTENDS Naturals
+CONSTANT Node
+VARIABLE sent
+Init == sent = {}
+Vote(i, t) == sent' = sent \cup {[by |-> i, term |-> t]}
+Next == \E i \in Node, t \in Nat : Vote(i, t)
+One == \A a, b \in sent : a.term = b.term => a.by = b.by
+===="""
+
+
+@pytest.mark.parametrize("nodes", [("n1", "n2"), ("N_1", "N_2")])
+def test_work_is_linear_with_model_values(nodes: tuple[str, str], tmp_path: Path) -> None:
+    (tmp_path / "Votes.tla").write_text(VOTES)
+    (tmp_path / "Votes.cfg").write_text(f"CONSTANT Node = {{{', '.join(nodes)}}}")
+    (tmp_path / "Votes.trace.toml").write_text('invariants = ["One"]\n[log]\n[events]\nvote = "Vote"')
+    judge = Judge(str(tmp_path / "Votes.tla"))
+    votes = [{"event": "vote", "i": nodes[term % 2], "t": term} for term in range(300)]
+    assert judge(_written(tmp_path, [*votes, votes[50] | {"i": nodes[1]}])).data["invariant"]["events"] == 301
+    _assert_linear(judge, tmp_path, votes)

@@ -9,7 +9,9 @@ import pickle
 import pytest
 from comitia.model.diagnostics import EvaluationError
 from comitia.model.values import record, show
-from comitia.model.values.core import Value
+from comitia.model.values.core import Value, function, model_value, sequence
+from comitia.model.values.kinds import Kinds
+from comitia.model.values.order import compare
 from comitia.model.values.persistent_sets import PersistentSet
 from comitia.model.values.sets import cardinality, is_member, is_subset
 from hypothesis import given, settings
@@ -104,3 +106,11 @@ def test_operators_treat_it_as_an_expanded_set() -> None:
         is_member("a", persistent)
     with pytest.raises(EvaluationError):
         persistent.with_elements(["a"])
+
+
+def test_values_that_are_admitted_together_are_comparable() -> None:
+    atoms = [1, "a", *map(model_value, ("n", "A_x", "A_y", "B_x"))]
+    values = [*atoms, *(sequence([one]) for one in atoms), *(function({one: 1}) for one in atoms)]
+    for triple in itertools.product(values, repeat=3):
+        for a, b in itertools.combinations(filter(Kinds().admit, triple), 2):
+            assert (compare(a, b) == 0) == (a == b)

@@ -19,7 +19,7 @@ from contextlib import suppress
 from dataclasses import replace
 from itertools import islice
 from pathlib import Path
-from typing import NamedTuple, TextIO
+from typing import Any, NamedTuple, TextIO
 
 from comitia.impl.raft import RaftCore
 from comitia.impl.simulator.pbft.run import simulate as simulate_pbft
@@ -55,12 +55,16 @@ class _FileRecorder(TraceRecorder):
                 raise EOFError
 
 
+def _large_core(node: str, peers: Any, config: Any, *more: Any, **named: Any) -> RaftCore:
+    return RaftCore(node, peers, replace(config, max_snapshot_bytes=2**30), *more, **named)
+
+
 def _raft(events: int, file: TextIO) -> None:
     """Simulate a Raft service with reads, snapshots, and a command in fewer than 30 events."""
     scenario = ServiceScenario(
         "busy", commands=events // 20, command_interval_ms=(5, 20), safety_phase_ms=1000 + 5 * events
     )
-    simulation = ServiceSimulation(1, scenario, RaftCore, judge=False)
+    simulation = ServiceSimulation(1, scenario, _large_core, judge=False)
     simulation.recorder = _FileRecorder(simulation.recorder.header, events, file)
     with suppress(EOFError):
         simulation.run()
