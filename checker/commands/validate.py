@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import sys
+import time
 from dataclasses import replace
 from pathlib import Path
 from typing import Any
@@ -15,6 +17,7 @@ from ..conformance.logs.files import STANDARD_INPUT
 from ..conformance.replay.coverage import coverage_object, merged, percentage
 from ..conformance.validation import HINT_SECONDS, MAX_STEPS, Verdict
 from ..engine import interrupts
+from ..report.progress import StatusLine
 from ..results.outcome import Outcome
 from .ci_options import ci_options, write_ci_reports
 from .conventions import json_option
@@ -115,7 +118,7 @@ def validate(
     _require_reports((json_file, junit_file, coverage_file), html_file, traces, mapping)
     is_covering = coverage_file is not None or min_coverage is not None
     judge = Judge(target, mapping, library, max_steps, strict, is_covering, mutations, hint_seconds, diagram, constants)
-    judge.shows_progress = True
+    judge.progress = EventCount
     if follow:
         _require_followable(judge, traces)
     paths = list(map(Path, traces)) if follow else list(traces_of(traces, judge.log()))
@@ -149,6 +152,21 @@ def validate(
             click.echo(f"warning: the page shows {len(pages)} of {len(found)} traces, failing ones first", err=True)
         write_page(html_file, pages)
     ctx.exit(code)
+
+
+class EventCount(StatusLine, Progress):
+    """Shows on standard error how many events of a run are matched."""
+
+    def __init__(self, name: str) -> None:
+        StatusLine.__init__(self, sys.stderr)
+        Progress.__init__(self, name)
+
+    def show(self, events: int) -> None:
+        minutes, seconds = divmod(int(time.monotonic() - self._start), 60)
+        self._update(f"{self.name}: {events:,} events match, {minutes}:{seconds:02}")
+
+    def close(self) -> None:
+        self.clear()
 
 
 def _require_reports(

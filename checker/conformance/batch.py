@@ -8,7 +8,6 @@ from __future__ import annotations
 import glob
 import os
 import signal
-import sys
 from collections import Counter
 from collections.abc import Callable, Iterable, Iterator, Sequence
 from contextlib import closing, suppress
@@ -22,7 +21,6 @@ from ...model.diagnostics import InputError, InternalError, MemoryExhausted, Spe
 from ...model.files import is_folder
 from ..engine.interrupts import POLL_SECONDS, STOP_REQUESTS
 from ..page.options import DiagramOptions
-from ..report.progress import EventCount
 from .follow import follow
 from .logs.folders import runs
 from .logs.live import live_run
@@ -87,6 +85,19 @@ class Judgement:
         return self.text.partition("\n")[0]
 
 
+class Progress:
+    """Receives the progress of one run, and shows nothing."""
+
+    def __init__(self, name: str) -> None:
+        self.name = name
+
+    def show(self, events: int) -> None:
+        """Show the number of events matched."""
+
+    def close(self) -> None:
+        """Erase what was shown."""
+
+
 @dataclass(slots=True)
 class Judge:
     """Validates traces one at a time. Each TLA+ module is loaded only once, however many traces name it."""
@@ -103,7 +114,8 @@ class Judge:
     diagram: DiagramOptions | None = None
     """The settings for the HTML page. If they are given, judgements get the data for it."""
     constants: tuple[str, ...] = ()
-    shows_progress: bool = field(default=False, kw_only=True)
+    progress: Callable[[str], Progress] = field(default=Progress, kw_only=True)
+    """Creates the display for the run of a given name."""
     _pages: Counter[bool] = field(default_factory=Counter)
     """The number of pages made so far, for failing traces (True) and for the others."""
     _searched: tuple[Result, Search] | None = None
@@ -169,16 +181,15 @@ class Judge:
             validator = self._validator("")
             run = Run(path, partial(read_batches, path, validator.mapping, validator.module.name, validator.actions()))
         searches: list[Search] = []
-        with closing(EventCount(sys.stderr, printable(path.name))) as line:
+        with closing(self.progress(printable(path.name))) as line:
 
             def early(result: Result) -> None:
-                line.clear()
+                line.close()
                 if announce is not None:
                     announce(text_report(result))
 
-            progress = line.show if self.shows_progress else None
             result = validator.validate(
-                run, covering=self.covering, announce=early, searched=searches.append, progress=progress
+                run, covering=self.covering, announce=early, searched=searches.append, progress=line.show
             )
         self._searched = result, searches[-1]
         judgement = self._judgement(path, result)

@@ -80,20 +80,6 @@ class ProgressBar(StatusLine):
     close = StatusLine.clear
 
 
-class EventCount(StatusLine):
-    """Shows how many events of a run are matched."""
-
-    def __init__(self, stream: TextIO, name: str) -> None:
-        super().__init__(stream)
-        self._name = name
-
-    def show(self, events: int) -> None:
-        minutes, seconds = divmod(int(time.monotonic() - self._start), 60)
-        self._update(f"{self._name}: {events:,} events match, {minutes}:{seconds:02}")
-
-    close = StatusLine.clear
-
-
 def progress_text(stats: Stats, rate: float, elapsed_seconds: float) -> str:
     """Format progress as `12,345 generated, 678 distinct, 90 on queue, depth 12, 3,456 states/s, 0:07`."""
     minutes, seconds = divmod(int(elapsed_seconds), 60)

@@ -12,6 +12,7 @@ from types import SimpleNamespace
 from typing import Any
 
 import pytest
+from comitia.checker.commands.validate import EventCount
 from comitia.checker.conformance.batch import Judge
 from comitia.checker.conformance.binding import messages
 from comitia.checker.conformance.replay import search
@@ -108,7 +109,7 @@ def test_progress_is_shown(tmp_path: Path, monkeypatch: pytest.MonkeyPatch, caps
     monkeypatch.setattr(search, "PROGRESS_EVENTS", 20)
     monkeypatch.setattr(progress, "LOG_SECONDS", 0)
     judge, run = _counter(tmp_path, UPS)
-    judge.shows_progress = True
+    judge.progress = EventCount
     judge(run)
     assert "progress: run: 40 events match" in capsys.readouterr().err
 
