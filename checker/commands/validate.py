@@ -12,7 +12,7 @@ import click
 
 from ...model import exit_codes
 from ...model.diagnostics import SpecError
-from ..conformance.batch import MAX_PAGE_TRACES, Judge, Judgement, followed, judgements, traces_of
+from ..conformance.batch import MAX_PAGE_TRACES, Judge, Judgement, Progress, followed, judgements, traces_of
 from ..conformance.logs.files import STANDARD_INPUT
 from ..conformance.replay.coverage import coverage_object, merged, percentage
 from ..conformance.validation import HINT_SECONDS, MAX_STEPS, Verdict
