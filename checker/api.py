@@ -1,6 +1,6 @@
 """The entry point for running a check, from a command or from Python.
 
-The functions that `comitia` exports are stable (docs/python.md). The commands call `run_check`, which returns
+The functions that `comitia` exports are stable (docs/api.md). The commands call `run_check`, which returns
 the engines' full result.
 
 Checks run one at a time, because the order of strings, which decides how sets are enumerated, is process-wide.
@@ -118,7 +118,7 @@ def check(
     seed: int | None = None,
     search: str = BREADTH_FIRST,
 ) -> Result:
-    """Check all reachable states of a model, as `comitia check` does. docs/python.md describes the parameters.
+    """Check all reachable states of a model, as `comitia check` does. docs/python.md has examples.
 
     `target` is a .tla file or a name from `comitia list`. Raise SpecError if the model cannot be loaded, and TypeError
     or ValueError for a bad argument. Violations and errors during the search are in the result.
@@ -190,7 +190,7 @@ def prove_inductive(
     recheck: bool = False,
     smtlib: AnyPath | None = None,
 ) -> Proof:
-    """Prove that an invariant is inductive, as `comitia prove inductive` does. docs/proofs.md has the parameters.
+    """Prove that an invariant is inductive, as `comitia prove inductive` does. docs/proofs.md has examples.
 
     Raise SpecError if the model cannot be loaded, or uses a construct that the prover does not support.
     """
@@ -244,7 +244,7 @@ def prove_infer(
     seed: int | None = None,
     stop_after: float | None = None,
 ) -> InferredProof:
-    """Find lemmas that make an invariant inductive, as `comitia prove infer` does. docs/proofs.md has the parameters.
+    """Find lemmas that make an invariant inductive, as `comitia prove infer` does. docs/proofs.md has examples.
 
     Raise SpecError if the model cannot be loaded or encoded, or if an atom is invalid.
     """
@@ -329,7 +329,7 @@ def mutate(
     engine: str = "auto",
     workers: int | str = AUTO,
 ) -> MutationResult:
-    """Check mutants of a module against models, as `comitia mutate` does. docs/mutation.md has the parameters.
+    """Check mutants of a module against models, as `comitia mutate` does. docs/mutation.md has examples.
 
     Raise SpecError if a model cannot be loaded, or if none passes without a mutation.
     """

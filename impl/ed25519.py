@@ -1,6 +1,6 @@
 """The keyring to use outside of simulations: Ed25519 signatures (RFC 8032) and HMAC-SHA-256 codes (RFC 2104).
 
-Needs the `cryptography` package: `pip install comitia[pbft]`.
+Needs the `cryptography` package.
 """
 
 from __future__ import annotations

@@ -43,7 +43,7 @@ EXIT_CODES = {
 
 @dataclass(frozen=True, slots=True)
 class HistoryResult:
-    """The verdict on one history. docs/histories.md describes the fields. `str` gives the report."""
+    """The verdict on one history. `str` gives the report."""
 
     history: str
     verdict: Literal["linearizable", "not linearizable", "checks too little", "inconclusive"]

@@ -14,7 +14,7 @@ EngineName = Literal["interpreted", "compiled", "symbolic", "python"]
 
 
 class ExplanationData(TypedDict):
-    """The explanation of a violation, as in the JSON report. docs/checking.md describes the keys."""
+    """The explanation of a violation, as in the JSON report. docs/reference.md describes the keys."""
 
     state: int | None
     conjunct: dict[str, Any] | Any
@@ -121,7 +121,7 @@ class Validation(Struct, eq=True):
 
 
 class Proof(Struct, eq=True):
-    """The outcome of `prove_inductive`. It is truthy only if the invariant is proved. docs/proofs.md has the fields."""
+    """The outcome of `prove_inductive`. It is truthy only if the invariant is proved."""
 
     verdict: Literal["proved", "refuted", "vacuous", "undecided", "error"]
     bounds: tuple[str, ...]

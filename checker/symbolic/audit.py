@@ -26,7 +26,7 @@ QUANTIFIED = (
 def require_available(options: SolverOptions) -> None:
     """Raise InputError if cvc5 is needed but missing, or if the folder for the queries cannot be written."""
     if options.recheck and find_spec("cvc5") is None:
-        raise InputError("--recheck needs cvc5", hint="pip install 'comitia[recheck]'")
+        raise InputError("--recheck needs cvc5", hint="pip install cvc5")
     if options.smtlib is not None:
         try:
             require_writable_folder(options.smtlib)

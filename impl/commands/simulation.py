@@ -195,7 +195,7 @@ def attack(ctx: click.Context, protocol: str, runs: int, seed: int, kind: str | 
     "--plot",
     type=click.Path(path_type=Path, dir_okay=False),
     metavar="FILE",
-    help="Plot the results, as .svg, .png or .pdf. Needs comitia[plot].",
+    help="Plot the results, as .svg, .png or .pdf. Needs matplotlib.",
 )
 @click.pass_context
 def measure(ctx: click.Context, faults: int, latency: Path | None, leader: str | None, plot: Path | None) -> None:
@@ -256,7 +256,7 @@ def _load_plots(file: Path) -> ModuleType:
     try:
         from ..simulator import plots
     except ImportError as error:
-        raise click.UsageError("drawing needs matplotlib: pip install 'comitia[plot]'") from error
+        raise click.UsageError("drawing needs matplotlib: pip install matplotlib") from error
     require_output(file)
     return plots
 

@@ -4,7 +4,7 @@ core            the replica, built on `agreement` and `guards`
 client          the client
 effects         the contract with the driver
 messages        the messages and their validation
-authentication  signatures and MACs; `ed25519` has the keys for production, and needs `comitia[pbft]`
+authentication  signatures and MACs; `ed25519` has the keys for production, and needs `cryptography`
 tracing         trace events
 """
 

@@ -6,7 +6,9 @@
 from importlib.util import find_spec
 
 if find_spec("msgspec") is None:
-    raise ImportError("services need more packages: pip install 'comitia[service]'")
+    raise ImportError(
+        "services need more packages: pip install cryptography msgspec prometheus-client psutil structlog uvloop"
+    )
 
 from .admin.recovery import recover, survey
 from .admin.replacement import cancel_replacement, replace_member

@@ -5,7 +5,7 @@ and never goes back. Since a stamp from the future cannot be undone, no single c
 the accepting member stamps the median of the members' clocks, and under Byzantine faults f + 1 members must have signed
 the time (see `members.operations`). Clients' clocks are never used. Leases do not depend on this time (see `timers`).
 
-Release 2dbf04e does not understand stamps, so there are none until every member has been upgraded (see `peers`).
+Release 0.2.0 does not understand stamps, so there are none until every member has been upgraded (see `peers`).
 Likewise, stamps and readings are *current* once every member speaks wire protocol 4. The first current one marks the
 position in the log from which the rules of that protocol hold.
 """
@@ -30,7 +30,7 @@ MICROSECONDS = 1e6
 OFFSET_SAMPLES = 32
 """A delayed report makes a clock seem late, so the highest of this many samples counts."""
 STEP_MICROSECONDS = 100_000
-NOT_UPGRADED = "the agreed time starts once every member has run this version"
+NOT_UPGRADED = "the agreed time starts once every member has run Comitia 0.3.0 or later"
 
 
 class Context(msgspec.Struct, frozen=True, gc=False):

@@ -2,9 +2,9 @@
 
 These commands need the agreed time and one order on all replicas, so the store accepts them only with a `Context`.
 Revisions and the history of changes begin with the first of them: until then, members may have started from snapshots
-of release 2dbf04e, which count nothing.
+of release 0.2.0, which count nothing.
 
-Leases end by `timers`. Until every member speaks wire protocol 4, and so in old logs, the rules of release 47da3c2
+Leases end by `timers`. Until every member speaks wire protocol 4, and so in old logs, the rules of release 0.3.0
 hold instead: a lease ends with the first command whose agreed time is late enough, which clients cause with `Advance`,
 and the history is limited by its number of changes.
 """

@@ -21,7 +21,7 @@ from .storage.files import make_folder, sync, sync_folder
 try:
     from ..ed25519 import Ed25519Keyring, public_key_of
 except ImportError as error:
-    raise ServiceError("signatures need more packages: pip install 'comitia[service,pbft]'") from error
+    raise ServiceError("signatures need more packages: pip install cryptography") from error
 
 KEY_BYTES = 32
 

@@ -68,7 +68,7 @@ class KeyValueStore:
     """The store as a state machine.
 
     Until the first command of `coordination` comes with a context, its results, exceptions and saved state are exactly
-    those of release 2dbf04e. Until `is_current` is set by the `AgreedClock`, they are those of release 47da3c2.
+    those of release 0.2.0. Until `is_current` is set by the `AgreedClock`, they are those of release 0.3.0.
     """
 
     def __init__(self) -> None:
@@ -212,7 +212,7 @@ class KeyValueStore:
 
 
 STORE_CLASS = KeyValueStore.__name__
-NO_STORE_YET = "the store and the versions of a class start once every member has run this release"
+NO_STORE_YET = "the store and the versions of a class start once every member has run Comitia 0.4.0 or later"
 
 
 def lacks_store(error: CommandFailed) -> bool:

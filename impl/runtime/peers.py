@@ -5,10 +5,10 @@ the sender's origin and lineage, its sightings of the others, and the checksums 
 between members of different origins, or to or from a member whose folder has lost something. A member stops itself if
 others show that its folder has lost something, or that it has diverged.
 
-Members of release 2dbf04e send no reports. So the upgrade from that release is final once a member has a report from
+Members of release 0.2.0 send no reports. So the upgrade from that release is final once a member has a report from
 every other, or hears that another has. From then on it refuses old members, and may issue time stamps and accept the
 commands that depend on them. It reports this before it sends anything else, so no member passes a stamp to an old one.
-The upgrade from release 47da3c2 becomes final in the same way, once every member has reported wire protocol 4.
+The upgrade from release 0.3.0 becomes final in the same way, once every member has reported wire protocol 4.
 
 A new cluster need not wait for members that have never started. A member is *native* if it began with this release and
 has met no older one. Native quorums of the founders and of the voters show that older members have decided nothing.

@@ -15,6 +15,7 @@ import math
 import time
 from collections.abc import AsyncIterator, Callable, Collection, Mapping
 from concurrent.futures import ThreadPoolExecutor
+from importlib.metadata import version
 from pathlib import Path
 from types import TracebackType
 from typing import Any
@@ -51,6 +52,8 @@ MAX_WAITING = 10_000
 """Above this number of queued inputs, reading stops until half of them are handled."""
 COMPACT_BYTES = 64 * 2**20
 REPORT_SECONDS = 0.2
+RELEASE = version("comitia")
+"""Read on import, because an upgrade replaces the installed package while the old code still runs."""
 HAND_OVER_SECONDS = 3.0
 SIGHTINGS_SECONDS = 2.0
 """The interval at which the progress of other members is stored."""
@@ -215,6 +218,7 @@ class Replica(Receiver):
     def status(self) -> dict[str, object]:
         """Return `role`, `leader`, `applied` and more of this started replica, as JSON values."""
         status = {"name": self.name, **self._member.status(), "machine": self._admission.machine_class}
+        status["comitia"] = RELEASE
         if self._rollout is not None:
             status |= self._rollout.status(self._member.members)
         if self._peers.mismatch is not None:

@@ -30,7 +30,7 @@ _HARMLESS = frozenset({Kind.STATUS, Kind.SEAL})
 FORMAT = 2
 """The format of the note. Format 1 is a bare list of members."""
 _CHALLENGE_PREFIX = b"final seals:"
-"""Marks the challenges of members that know final seals. Release 47da3c2 takes only three fields of a request."""
+"""Marks the challenges of members that know final seals. Release 0.3.0 takes only three fields of a request."""
 
 
 class SealRequest(NamedTuple):

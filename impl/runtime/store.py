@@ -344,9 +344,9 @@ class AsyncStore:
                 deadline = min(deadline, time.monotonic() + UPGRADE_SECONDS)
                 if time.monotonic() >= deadline:
                     raise NotUpgraded(
-                        "leases, locks, watches and transactions start once every member has run this version;"
-                        " `comitia client status` lists the others as not_upgraded, and shows whether the machine is"
-                        " the KeyValueStore"
+                        "leases, locks, watches and transactions start once every member has run Comitia 0.3.0"
+                        " (with a class, 0.4.0) or later; `comitia client status` lists the others as not_upgraded,"
+                        " and shows whether the machine is the KeyValueStore"
                     ) from None
             await asyncio.sleep(LAST_POLL_SECONDS)
 

@@ -1,6 +1,6 @@
 """Plots the results of `comitia measure`: messages by cluster size, and commit latency by site.
 
-Needs matplotlib: `pip install comitia[plot]`.
+Needs matplotlib.
 """
 
 from __future__ import annotations

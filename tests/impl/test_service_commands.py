@@ -11,6 +11,7 @@ import sys
 import urllib.request
 from pathlib import Path
 
+import comitia
 import pytest
 from click.testing import CliRunner
 from comitia.checker.commands.cli import main
@@ -70,6 +71,7 @@ def test_a_cluster_on_this_machine(tmp_path):
     code, text = client(folder, "status")
     members = {member["name"]: member for member in map(json.loads, text.splitlines())}
     assert code == 0 and sorted(members) == ["n1", "n2", "n3"]
+    assert {member["comitia"] for member in members.values()} == {comitia.__version__}
     follower = next(name for name, member in members.items() if member["role"] == "follower")
     assert client(folder, "transfer", follower) == (0, "")
     # One member may crash, and is told of.
@@ -165,10 +167,15 @@ def test_a_bad_cluster_file_is_told(tmp_path, text, message):
 @pytest.mark.parametrize(
     ("package", "command", "code", "message"),
     [
-        ("msgspec", ["client", "get", "a"], 2, "services need more packages: pip install 'comitia[service]'"),
+        (
+            "msgspec",
+            ["client", "get", "a"],
+            2,
+            "services need more packages: pip install cryptography msgspec prometheus-client psutil structlog uvloop",
+        ),
         (
             *("cryptography", ["cluster", "pbft"], 255),
-            "signatures need more packages: pip install 'comitia[service,pbft]'",
+            "signatures need more packages: pip install cryptography",
         ),
     ],
 )

@@ -49,7 +49,7 @@ class World(Ranks):
             from mpi4py import MPI
             from mpi4py.util import pkl5
         except (ImportError, RuntimeError) as missing:
-            raise InputError("--distributed needs MPI", hint="pip install 'comitia[mpi]'") from missing
+            raise InputError("--distributed needs MPI", hint="pip install mpi4py mpich") from missing
         self._group = pkl5.Intracomm(MPI.COMM_WORLD)  # allows messages of more than 2 GB
         self._interruption = interruption
         self._is_in_step = True

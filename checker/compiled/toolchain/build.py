@@ -241,7 +241,7 @@ def find_zig(*flags: str) -> Compiler:
         if version := _version(command, folder):
             return Compiler(command, version, libcxx=zig.parent / "lib" / "libcxx" / "src")
     raise CompilerMissing(
-        "no C++ compiler was found: install g++ or clang++, name one in $CXX, or `pip install comitia[native]`"
+        "no C++ compiler was found: install g++ or clang++, name one in $CXX, or `pip install ziglang~=0.17.1`"
     )
 
 

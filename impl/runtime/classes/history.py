@@ -32,7 +32,7 @@ FORMAT = 1
 RECORD_SECONDS = 1.0
 SMALL_STATE_BYTES = 2**17
 """A larger state is recorded only at a clean stop, because its digest would delay commands."""
-_DECLARE = "Keep the previous code, and declare the change with @version; see docs/services.md"
+_DECLARE = "Keep the previous code, and declare the change with @version; see docs/classes.md"
 
 
 class Replayed(WrongCode):
@@ -152,16 +152,14 @@ class History:
             )
 
     def _inherit(self, notebook: Notebook) -> _Versions:
-        """Return the note for a folder of release 47da3c2, which has recorded the signatures."""
+        """Return the note for a folder of release 0.3.0, which has recorded the signatures."""
         if 1 not in self.service.codes:
             raise WrongCode("the data needs version 1 of the class; keep it as `previous` in @version")
         signatures, before = self.service.codes[1].signatures, commands_of(notebook)
-        # A folder without either note is of release 2dbf04e, which has only plain state machines.
+        # A folder without either note is of release 0.2.0, which has only plain state machines.
         if before is not None or notebook.read_note(BODIES) is None:
             self._require_same("commands", before or {}, signatures)
-        self._log.warning(
-            "the earlier release has recorded no results, so this replay assumes that the class is unchanged"
-        )
+        self._log.warning("Comitia 0.3.0 has recorded no results, so this replay assumes that the class is unchanged")
         return _Versions(1, has_released_log=True)
 
     def _require_same(self, subject: str, before: Mapping[str, str], now: Mapping[str, str]) -> None:

@@ -59,7 +59,7 @@ class Rollout:
     def offer(self) -> Offer:
         """Return this member's offer."""
         note = self._history.note
-        # Release 47da3c2 has allowed members to begin with different states.
+        # Release 0.3.0 has allowed members to begin with different states.
         uses_first_state = self._history.uses_first_state and not note.has_released_log
         return Offer(note.first, self._current, self._own, note.has_released_log, uses_first_state)
 
@@ -73,7 +73,7 @@ class Rollout:
             history.join(other.first, has_released_log=other.has_released_log)
 
     def difference(self, other: Offer | None) -> str | None:
-        """Return why a member with the offer `other` cannot work with this one. Release 47da3c2 makes no offer."""
+        """Return why a member with the offer `other` cannot work with this one. Release 0.3.0 makes no offer."""
         own = self.offer()
         if other is None:
             return "its release of Comitia knows no versions of a class" if own.current > 1 else None

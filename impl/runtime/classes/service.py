@@ -2,7 +2,7 @@
 
     saved state   MARK  version  index  progress  the objects  the store  the length of the objects: u64
 
-Release 47da3c2 knows no versions and no store, and saves only the objects. So a service behaves exactly like that
+Release 0.3.0 knows no versions and no store, and saves only the objects. So a service behaves exactly like that
 release until the log shows that every member has been upgraded. From that command on it `is_extended`.
 """
 
@@ -89,7 +89,7 @@ class Service:
         self.extensible_service = self
         self.faults: FaultModel = CrashFaults()
         self.has_released_log = False
-        """True if release 47da3c2 has applied the first commands."""
+        """True if release 0.3.0 has applied the first commands."""
         self.moved: Callable[[], None] = lambda: None
         self.working: Callable[[], None] = lambda: None
         if any(hasattr(code.kind, "state_digest") for code in self.codes.values()):
@@ -124,7 +124,7 @@ class Service:
 
     @property
     def need(self) -> Need:
-        """The need for the agreed time. Until `extend` it is the same as in release 47da3c2."""
+        """The need for the agreed time. Until `extend` it is the same as in release 0.3.0."""
         code = self.codes.get(self._first_version)
         return Need.REQUIRED if code is None or code.takes_context or self.is_extended else Need.NONE
 
@@ -192,7 +192,7 @@ class Service:
     def read(self, query: bytes) -> bytes:
         code = self._current()
         if self.faults.votes_on_states and not self.is_extended:
-            # These members all execute each query, and those of release 47da3c2 keep its changes.
+            # These members all execute each query, and those of release 0.3.0 keep its changes.
             return self._call(code, query, None, is_query=True)
         if _is_for_store(query):
             return self.coordinated_store.read(query)

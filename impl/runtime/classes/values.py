@@ -64,7 +64,7 @@ class ValueType:
     def encode(self, value: object, *, is_exact: bool = False, as_released: bool = False) -> bytes:
         """Return bytes that are the same on all replicas. Raises TypeError if `value` is not of this type.
 
-        With `is_exact`, it must arrive as it is. `as_released` gives the bytes of release 47da3c2, which converts times
+        With `is_exact`, it must arrive as it is. `as_released` gives the bytes of release 0.3.0, which converts times
         to UTC and keeps the changes of `__post_init__`.
         """
         has_times = self._has_times and not as_released

@@ -8,7 +8,7 @@ may also hold clock readings that members have signed. The agreed time moves to 
 reached, so no faulty member or client can push it past a correct clock. A client collects 2f + 1 readings, so faulty
 members cannot hold it back either.
 
-Release 2dbf04e knows no bundles. A correct member signs readings only once every member has been upgraded. Until a
+Release 0.2.0 knows no bundles. A correct member signs readings only once every member has been upgraded. Until a
 bundle with f + 1 readings has been executed, all bundles fail exactly as they do in that release.
 
 Wire protocol 4 begins likewise, with f + 1 current readings in one bundle. These also have the ages of the member's due
@@ -64,7 +64,7 @@ _CLOCK = struct.Struct(f">{len(_CLOCK_MARK)}sQQ")
 class Reading(NamedTuple):
     """The time of a member's clock, with its signature.
 
-    In a current reading the encoded ages follow the signature, so that clients of release 47da3c2 pass them on.
+    In a current reading the encoded ages follow the signature, so that clients of release 0.3.0 pass them on.
     """
 
     microseconds: Annotated[int, msgspec.Meta(gt=0, le=MAX_NUMBER)]

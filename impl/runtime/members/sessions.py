@@ -130,9 +130,9 @@ class _Saved(NamedTuple):
     machine: Any
     """Bytes. An earlier release stored a string if `save` returned one."""
     clock: tuple[int, int] = (0, 0)
-    """The agreed time and index. It is omitted before the first stamp, because release 2dbf04e must read the state."""
+    """The agreed time and index. It is omitted before the first stamp, because release 0.2.0 must read the state."""
     is_current: bool = False
-    """It is omitted unless it is set, because release 47da3c2 must read the state."""
+    """It is omitted unless it is set, because release 0.3.0 must read the state."""
 
 
 _encode = msgspec.msgpack.Encoder().encode

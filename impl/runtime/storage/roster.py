@@ -4,7 +4,7 @@
     location      identifies the folder's files, so that a copy is noticed; after a clean stop, also member.json
     upgraded      exists once every member has run a version that has these notes; it names their wire protocol
     machine       the class of the state machine, so that no command replays the log on another
-    versions, results   the history of a service class; see `classes.history`. Release 47da3c2 wrote `bodies` instead
+    versions, results   the history of a service class; see `classes.history`. Release 0.3.0 wrote `bodies` instead
     stopped       the reason why the member must not start again
     replaced      the same, if the reason is that another cluster has taken the place of this one
 
@@ -36,7 +36,7 @@ class Origin(msgspec.Struct, frozen=True):
 
     A Raft member that joined later has no `founders`. Without `is_certain` they were taken from the node list of a
     later start, which may include members that joined. `commands` has the signatures of a service class, for
-    members of release 47da3c2.
+    members of release 0.3.0.
     """
 
     founders: dict[str, str]

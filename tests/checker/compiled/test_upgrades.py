@@ -1,6 +1,6 @@
 """A checkpoint resumes after an upgrade, and never hides a violation that the new version would find.
 
-The files `format-3-*.checkpoint` were written by commit 2dbf04e with `--max-depth 5`. Later versions are simulated by
+The files `format-3-*.checkpoint` were written by release 0.2.0 with `--max-depth 5`. Later versions are simulated by
 changing the problem or the code generator between writing and resuming.
 """
 

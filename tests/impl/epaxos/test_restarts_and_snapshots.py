@@ -114,7 +114,7 @@ RELEASED_RECORD = bytes.fromhex(
     "86a7656e74726965738192000287a5706861736503a662616c6c6f7400a5766f74656400a769735f6e6f6f70c2a7636f6d6d616e64c40374"
     "776fa4646570739101a56f6666657290a46261736590a76170706c69656400a5686561726480a4646f6e6580a8736e617073686f74c0"
 )
-"""A snapshot after the command `one`, and the command `two`, written in format 1 by the release 2dbf04e."""
+"""A snapshot after the command `one`, and the command `two`, written in format 1 by release 0.2.0."""
 
 
 def test_a_state_of_the_first_format_is_migrated() -> None:

@@ -261,7 +261,7 @@ def test_a_seal_needs_the_members_key_lasts_over_a_restart_and_can_be_cancelled(
     run(main)
 
 
-def test_the_seals_and_requests_of_release_47da3c2_still_work(tmp_path):
+def test_the_seals_and_requests_of_release_0_3_0_still_work(tmp_path):
     async def main():
         async with deployed(tmp_path, "zab", size=1) as cluster:
             await cluster.stop()

@@ -25,7 +25,7 @@ from .harness import Counter
 
 NAMES = ("n1", "n2", "n3", "n4")
 FORMAT_1 = Path(__file__).parents[2] / "testdata" / "members"
-"""The checkpoint and records of each member, as commit 2dbf04e wrote them for three commands that each add 1."""
+"""The checkpoint and records of each member, as release 0.2.0 wrote them for three commands that each add 1."""
 
 
 class Members:

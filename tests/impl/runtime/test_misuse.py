@@ -73,7 +73,7 @@ def test_recover_needs_the_class_of_the_service(tmp_path, protocol, compact_byte
             with pytest.raises(ServiceError, match="state machine Jobs, not of KeyValueStore; start the member"):
                 await cluster.start(machine=KeyValueStore)
             line, before = ("recover", "--accept-loss", "--cluster", cluster.file), cluster.file.read_bytes()
-            # The second pass has a folder like those of release 2dbf04e.
+            # The second pass has a folder like those of release 0.2.0.
             for _ in range(2):
                 code, output = await invoke(*line)
                 assert code == 255 and "--machine MODULE:CLASS" in output and cluster.file.read_bytes() == before

@@ -21,7 +21,7 @@ NAMES = "n1", "n2", "n3", "n4"
 RELEASED_CHECKPOINT = bytes.fromhex(
     "81199603c290810b9300c42000000000000000000000000000000000000000000000000000000000000000008103920090c0c0"
 )
-"""A checkpoint in format 1, written by the release 2dbf04e."""
+"""A checkpoint in format 1, written by release 0.2.0."""
 
 
 def test_a_checkpoint_of_the_first_format_opens():

@@ -24,7 +24,7 @@ from comitia.impl.runtime.storage.interface import Recovered
 from comitia.impl.runtime.traces.tracing import merge
 
 FORMAT_2 = Path(__file__).parents[2] / "testdata" / "members" / "raft-format-2.msgpack"
-"""Written by release 47da3c2: d joins a, b and c, and takes a snapshot at index 1, before it knows a membership."""
+"""Written by release 0.3.0: d joins a, b and c, and takes a snapshot at index 1, before it knows a membership."""
 
 
 def run_round(member, *messages, ticks=0):

@@ -1,4 +1,4 @@
-"""Real processes move from release 47da3c2 to this one, while a client of that release keeps working."""
+"""Real processes move from release 0.3.0 to this one, while a client of that release keeps working."""
 
 from __future__ import annotations
 

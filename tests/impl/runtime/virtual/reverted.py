@@ -34,7 +34,7 @@ def _trust_copies() -> None:
 
 
 def _follow_the_wall_clock() -> None:
-    """End leases by the agreed time, as release 47da3c2 does."""
+    """End leases by the agreed time, as release 0.3.0 does."""
     Coordination.start_timers = lambda _self: None
 
 
