@@ -1,4 +1,4 @@
-"""The examples in README.md work exactly as printed."""
+"""The examples in README.md, docs/cores.md and docs/first-service.md work exactly as printed."""
 
 from __future__ import annotations
 
@@ -9,42 +9,48 @@ import sys
 from pathlib import Path
 
 import pytest
-from click.testing import CliRunner
-from comitia.checker.commands.cli import main
 from comitia.impl.runtime.processes import free_addresses
 
-README = (Path(__file__).parent.parent / "README.md").read_text(encoding="utf-8")
+ROOT = Path(__file__).parents[1]
 
 
-def blocks(language: str) -> list[str]:
-    """Return the README's fenced code blocks in the given language."""
-    return re.findall(rf"^```{language}\n(.*?)^```$", README, re.DOTALL | re.MULTILINE)
+def blocks(page: str, language: str) -> list[str]:
+    """Return a page's fenced code blocks in the given language."""
+    text = (ROOT / page).read_text(encoding="utf-8")
+    return re.findall(rf"^```{language}\n(.*?)^```$", text, re.DOTALL | re.MULTILINE)
 
 
-def test_the_counterexample(tmp_path: Path) -> None:
-    (module,), (config,), (shown,) = blocks("tla"), blocks("cfg"), blocks("text")
-    (tmp_path / "Light.tla").write_text(module)
-    (tmp_path / "Light.cfg").write_text(config)
-    outcome = CliRunner().invoke(main, ["check", str(tmp_path / "Light.tla")])
-    assert outcome.exit_code == 12
-    assert shown in outcome.output.replace(f"{tmp_path}/", "")
-
-
-def test_the_recorded_runs(tmp_path: Path) -> None:
-    (module,), (program,), (shown,) = blocks("tla"), [text for text in blocks("sh") if "END" in text], blocks("console")
-    (tmp_path / "Light.tla").write_text(module)
-    path = f"{Path(sys.executable).parent}{os.pathsep}{os.environ['PATH']}"
-    environment = {**os.environ, "PATH": path}
-    run = subprocess.run(
-        ["sh"], input=program, cwd=tmp_path, env=environment, check=False, capture_output=True, text=True
+def paste(word: str, folder: Path) -> subprocess.CompletedProcess[str]:
+    """Run the README's one shell block that contains `word`, until a command fails."""
+    (script,) = [text for text in blocks("README.md", "sh") if word in text]
+    environment = {**os.environ, "PATH": f"{Path(sys.executable).parent}{os.pathsep}{os.environ['PATH']}"}
+    return subprocess.run(
+        ["sh", "-ec", script], cwd=folder, env=environment, check=False, capture_output=True, text=True
     )
-    assert run.returncode == 1
-    for line in shown.splitlines():
-        assert line in run.stdout
+
+
+@pytest.mark.full
+def test_the_checks(tmp_path: Path) -> None:
+    run = paste("check pbft", tmp_path)
+    assert run.returncode == 12 and "no error found" in run.stdout
+    assert (tmp_path / "bug.html").exists()
+
+
+@pytest.mark.slow
+def test_the_recorded_runs(tmp_path: Path) -> None:
+    run = paste("validate", tmp_path)
+    assert (run.returncode, run.stdout.count(".ndjson: conforms")) == (0, 2), run.stderr
+
+
+@pytest.mark.parametrize(("core", "names"), [("RaftCore", "abc"), ("PbftCore", "abcd")])
+def test_the_imports(tmp_path: Path, core: str, names: str) -> None:
+    run = paste(core, tmp_path)
+    assert run.returncode == 0, run.stderr
+    assert sorted(re.findall(r"(\w) applies b'set x 1'", run.stdout)) == list(names)
 
 
 def test_the_program() -> None:
-    program, _ = blocks("python")
+    program, _ = blocks("docs/cores.md", "python")
     output = subprocess.run([sys.executable, "-c", program], capture_output=True, text=True, check=True).stdout
     applied = [(name, value, index) for index, value in ((1, None), (2, b"set x 1")) for name in "abc"]
     assert output.splitlines() == [f"{name} applies {value!r} at {index}" for name, value, index in applied]
@@ -52,7 +58,7 @@ def test_the_program() -> None:
 
 @pytest.mark.slow
 def test_the_service(tmp_path: Path) -> None:
-    _, program = blocks("python")
+    (program,) = blocks("docs/first-service.md", "python")
     for number, address in enumerate(free_addresses(3), 1):
         program = program.replace(f"127.0.0.1:700{number}", address)
     (tmp_path / "counter.py").write_text(program)

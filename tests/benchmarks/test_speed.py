@@ -67,9 +67,9 @@ def test_counts_that_differ_must_equal_those_of_one_worker(alone, has_failed, tm
 
 @pytest.mark.parametrize("half", HALVES)
 def test_the_documented_halves_follow_the_rule(half):
-    text = (Path(__file__).parents[2] / "docs" / "performance.md").read_text(encoding="utf-8")
-    names = re.search(rf"^\| {half} \| (.*) \|$", text, re.MULTILINE)[1].split(", ")
-    assert {half_of(name.partition("@")[0].replace("/", "+")) for name in names} == {half}
+    text = (Path(__file__).parents[1] / "tools/benchmarks/corpus.csv").read_text(encoding="utf-8")
+    names = re.findall(rf"^{half},(.*),", text, re.MULTILINE)
+    assert {half_of(name.replace("/", "+")) for name in names} == {half}
 
 
 @pytest.mark.full

@@ -122,11 +122,12 @@ def test_a_class_as_a_service(tmp_path, protocol):
 
 
 def test_the_examples_in_the_manual(tmp_path, monkeypatch):
-    manual = (Path(__file__).parents[3] / "docs" / "services.md").read_text(encoding="utf-8")
+    docs = Path(__file__).parents[3] / "docs"
+    manual = "".join((docs / page).read_text(encoding="utf-8") for page in ("services.md", "classes.md"))
     blocks = re.findall(r"^```python\n(.*?)^```$", manual, re.DOTALL | re.MULTILINE)
     store, bank, client = [block for block in blocks if "connect" in block]
     names = {"__name__": __name__}
-    exec(compile(bank, "services.md", "exec", dont_inherit=True), names)
+    exec(compile(bank, "classes.md", "exec", dont_inherit=True), names)
 
     async def main(folder, machine, program):
         async with deployed(folder, "raft", machine=machine):
@@ -135,7 +136,7 @@ def test_the_examples_in_the_manual(tmp_path, monkeypatch):
 
     run(lambda: main(tmp_path / "store", KeyValueStore, store))
     run(lambda: main(tmp_path / "bank", names["Bank"], client))
-    exec(compile(next(one for one in blocks if "@version" in one), "services.md", "exec", dont_inherit=True), names)
+    exec(compile(next(one for one in blocks if "@version" in one), "classes.md", "exec", dont_inherit=True), names)
     run(lambda: main(tmp_path / "fees", names["BankWithFees"], client.replace("== 5", "== 4")))
 
 

@@ -1,0 +1,111 @@
+"""Configures Sphinx for the manual's site: `sphinx-build -W -c docs . build/site`, in the root of the repository.
+
+The pages are plain Markdown, so that they also read well in the repository. This file adds what only the site has: the
+navigation, from the README's table of pages, and the reference of the commands and the API, from the code.
+"""
+
+from __future__ import annotations
+
+import re
+import shutil
+from collections.abc import Iterator
+from importlib import import_module
+
+import click
+import comitia
+from comitia.checker.commands.cli import main
+from docutils import nodes
+from sphinx import addnodes
+from sphinx.application import Sphinx
+
+project = "Comitia"
+release = comitia.__version__
+root_doc = "README"
+include_patterns = ["*.md", "docs/**.md", "specs/*/README.md"]
+exclude_patterns = [".*", "build"]
+extensions = ["myst_parser", "sphinx.ext.autodoc"]
+myst_heading_anchors = 4
+smartquotes = False
+highlight_language = "text"
+suppress_warnings = ["misc.highlighting_failure"]  # Pygments knows neither TLA+ nor EDN
+default_role = "literal"
+add_module_names = False
+toc_object_entries = False
+autodoc_member_order = "bysource"
+autodoc_inherit_docstrings = False
+autodoc_use_type_comments = False
+maximum_signature_line_length = 100
+html_theme = "furo"
+html_title = f"Comitia {release}"
+html_show_copyright = False
+html_copy_source = False
+
+
+def navigation(readme: str) -> Iterator[str]:
+    """Yield a table of contents for each row of the table of pages, and one for the specifications and examples."""
+    for part, pages in re.findall(r"^\| (.+?) \| (\[.+) \|$", readme, re.MULTILINE):
+        entries = "\n".join(f"{title} <{page}>" for title, page in re.findall(r"\[(.+?)\]\((.+?)\)", pages))
+        yield f"```{{toctree}}\n:hidden:\n:caption: '{part}'\n\n{entries}\n```"
+    for part, folder in (("Specifications", "specs"), ("Examples", "docs/examples")):
+        yield f"```{{toctree}}\n:hidden:\n:glob:\n:caption: {part}\n\n{folder}/*/README\n```"
+
+
+def help_of(command: click.Command, name: str, parent: click.Context | None = None) -> Iterator[str]:
+    """Yield a section with the help of `command`, and those of its subcommands."""
+    context = click.Context(command, parent, name, terminal_width=88)
+    yield f"## {context.command_path}\n\n```text\n{command.get_help(context)}\n```"
+    if isinstance(command, click.Group):
+        for one in command.list_commands(context):
+            yield from help_of(command.get_command(context, one), one, context)
+
+
+def api(page: str) -> Iterator[str]:
+    """Yield a section for each module that the page lists. A class that several export is described once."""
+    homes: dict[type, str] = {}
+    for module in re.findall(r"`(comitia[\w.]*)`", page):
+        loaded = import_module(module)
+        exports = {name: getattr(loaded, name) for name in getattr(loaded, "__all__", ())}
+        classes = {name: homes.setdefault(one, module) for name, one in exports.items() if isinstance(one, type)}
+        repeated = [name for name, home in classes.items() if home != module]
+        options = f"   :members:\n   :undoc-members:\n   :exclude-members: {', '.join(repeated)}"
+        yield f"## {module}\n\n```{{eval-rst}}\n.. automodule:: {module}\n{options}\n```"
+        if repeated:
+            yield "It also exports " + ", ".join(f"`{classes[name]}.{name}`" for name in repeated) + "."
+
+
+GENERATED = {"README": navigation, "docs/commands": lambda _: help_of(main, "comitia"), "docs/api": api}
+
+
+def append_generated(_: Sphinx, name: str, source: list[str]) -> None:
+    if name in GENERATED:
+        source[0] = "\n\n".join([source[0], *GENERATED[name](source[0])])
+
+
+def keep_layout(_: Sphinx, kind: str, name: str, value: object, options: object, lines: list[str]) -> None:
+    """Show a docstring's indented or aligned paragraphs as they are, since docstrings are not reStructuredText."""
+    paragraphs = "\n".join(lines).split("\n\n")
+    lines.clear()
+    for text in paragraphs:
+        if re.search(r"  |^===|\|\w", text, re.MULTILINE):
+            lines += ["::", "", *(f"  {line}" for line in text.splitlines()), ""]
+        else:
+            lines += [*re.sub(r"(`[^`]+`)(\w?)", lambda found: r"\ ".join(found.groups()), text).splitlines(), ""]
+
+
+def unlink_types(_: Sphinx, tree: nodes.document) -> None:
+    """Show annotations as text. Sphinx links them by name, and would confuse the classes of different protocols."""
+    for link in list(tree.findall(addnodes.pending_xref)):
+        if link.get("refdomain") == "py":
+            link.replace_self(link.children)
+
+
+def write_index(app: Sphinx, error: Exception | None) -> None:
+    if error is None:
+        shutil.copy(app.outdir / f"{root_doc}.html", app.outdir / "index.html")
+
+
+def setup(app: Sphinx) -> None:
+    app.connect("source-read", append_generated)
+    app.connect("autodoc-process-docstring", keep_layout)
+    app.connect("doctree-read", unlink_types)
+    app.connect("build-finished", write_index)

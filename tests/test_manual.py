@@ -1,0 +1,105 @@
+"""The manual's links, names and version numbers are true, and its site builds."""
+
+from __future__ import annotations
+
+import inspect
+import re
+import subprocess
+import sys
+import tomllib
+from functools import cache
+from pathlib import Path
+
+import pytest
+from comitia.checker.commands.cli import SUBCOMMANDS
+from comitia.impl.pbft import ClientCore, PbftCore
+from comitia.impl.raft import RaftCore
+
+ROOT = Path(__file__).resolve().parents[1]
+PAGES = [*ROOT.glob("*.md"), *ROOT.glob("docs/**/*.md"), *ROOT.glob("specs/*/README.md")]
+
+
+def read(path: str | Path) -> str:
+    return (ROOT / path).read_text(encoding="utf-8")
+
+
+@cache
+def prose(page: Path) -> str:
+    return re.sub(r"(?s)```.*?```", "", read(page))
+
+
+def links(page: Path) -> list[tuple[Path, str]]:
+    """Return the file and the anchor of each link within the repository."""
+    found = re.findall(r"\]\((?!https?:)([^)#]*)#?([^)]*)\)", re.sub(r"`[^`\n]*`", "", prose(page)))
+    return [((page.parent / file).resolve() if file else page, anchor) for file, anchor in found]
+
+
+def anchors(page: Path) -> set[str]:
+    return {
+        re.sub(r"[^\w -]", "", title).lower().replace(" ", "-") for title in re.findall(r"(?m)^#+ (.*)", prose(page))
+    }
+
+
+def test_every_link_leads_to_a_file_and_a_heading():
+    broken = [
+        f"{page.relative_to(ROOT)}: {file.name}#{anchor}"
+        for page in PAGES
+        for file, anchor in links(page)
+        if not file.is_file() or (anchor and anchor not in anchors(file))
+    ]
+    assert not broken, "\n".join(broken)
+
+
+def test_the_readme_is_short_and_lists_every_page():
+    assert len(read("README.md").split()) <= 900
+    assert set(ROOT.glob("docs/*.md")) <= {file for file, _ in links(ROOT / "README.md")}
+
+
+def test_the_code_names_only_pages_that_exist_and_needs_no_package_index():
+    for path in (path for folder in ("model", "checker", "impl") for path in (ROOT / folder).rglob("*.py")):
+        text = read(path)
+        assert all((ROOT / page).exists() for page in re.findall(r"docs/[\w-]+\.md", text)), path
+        assert "comitia[" not in text, path
+
+
+def test_the_version_has_release_notes_and_formats():
+    version = tomllib.loads(read("pyproject.toml"))["project"]["version"]
+    assert f"\n## {version}\n\n### Check again if" in read("CHANGELOG.md")
+    assert f"\n| {version} |" in read("docs/upgrading.md")
+
+
+def rules(protocol: str) -> list[tuple[list[str], list[str]]]:
+    """Return the definitions and the methods in each row of a protocol's table."""
+    section = read("docs/papers.md").split(f"\n## {protocol}\n")[1].split("\n## ")[0]
+    rows = re.findall(r"(?m)^\| .* \| (`.*) \| (`.*) \|$", section)
+    return [(re.findall(r"\w+", names), re.findall(r"\w+", methods)) for names, methods in rows]
+
+
+@pytest.mark.parametrize(
+    ("protocol", "modules", "cores", "faults"),
+    [("Raft", ["Raft", "RaftExtended"], [RaftCore], {"Lose"}), ("PBFT", ["PBFT"], [PbftCore, ClientCore], {"Restart"})],
+)
+def test_the_way_from_paper_to_code_has_true_names_and_every_action(protocol, modules, cores, faults):
+    spec = "".join(read(f"specs/{protocol.lower()}/{module}.tla") for module in modules)
+    listed = {name for names, _ in rules(protocol) for name in names}
+    assert listed <= set(re.findall(r"(?m)^(\w+)(?:\(.*\))? ==", spec))
+    assert set(re.findall(r":\s+(\w+)\(", spec.split("\nNext ==")[1].split("\n\n")[0])) - listed == faults
+    for _, methods in rules(protocol):
+        assert any(all(inspect.isfunction(getattr(core, name, None)) for name in methods) for core in cores), methods
+
+
+def test_each_raft_action_is_reported_by_a_method_of_its_row():
+    core = inspect.getsource(RaftCore)
+    for names, methods in rules("Raft"):
+        source = "".join(inspect.getsource(getattr(RaftCore, name)) for name in methods)
+        assert all((f'"{name}"' in source) == (f'"{name}"' in core) for name in names), names
+
+
+@pytest.mark.full
+def test_the_site_builds_without_a_warning_and_loads_nothing_from_the_network(tmp_path):
+    subprocess.run([sys.executable, "-m", "sphinx", "-qW", "-c", "docs", ".", tmp_path], cwd=ROOT, check=True)
+    assert all(f'id="comitia-{name}"' in read(tmp_path / "docs/commands.html") for name in SUBCOMMANDS)
+    for name in ("comitia.check", "comitia.impl.raft.RaftCore.step", "comitia.impl.runtime.Replica.submit"):
+        assert f'id="{name}"' in read(tmp_path / "docs/api.html")
+    for path in (tmp_path / "index.html", *tmp_path.glob("docs/*.html"), *tmp_path.rglob("*.css")):
+        assert not re.search(r"""(src=|<link[^>]*href=|url\()["']?(https?:)?//""", read(path)), path
