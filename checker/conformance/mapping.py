@@ -1,6 +1,6 @@
 """Reads a mapping, the TOML file that relates the names in a trace to a specification.
 
-The default file is `<Spec>.trace.toml`, beside the module. `docs/traces.md` describes its keys, and `logs.table` reads
+The default file is `<Spec>.trace.toml`, beside the module. docs/mappings.md describes its keys, and `logs.table` reads
 its `[log]` table.
 """
 

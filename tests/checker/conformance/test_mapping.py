@@ -117,7 +117,7 @@ def test_arguments_that_an_event_lacks(mapping: str, message: str) -> None:
 
 
 def test_the_example_in_the_manual_parses() -> None:
-    manual = (Path(__file__).parents[3] / "docs" / "traces.md").read_text(encoding="utf-8")
-    parsed = parse_mapping(Source("traces.md", manual.partition("```toml\n")[2].partition("```")[0]))
+    manual = (Path(__file__).parents[3] / "docs" / "mappings.md").read_text(encoding="utf-8")
+    parsed = parse_mapping(Source("mappings.md", manual.partition("```toml\n")[2].partition("```")[0]))
     assert set(parsed.events) == {"Elected", "Received", "Appended", "Flushed"}
     assert parsed.rule("Appended").alternatives == ((Member("UpdateTerm", {}, True), Member("HandleAppendRequest")),)
