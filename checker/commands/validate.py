@@ -12,7 +12,7 @@ import click
 
 from ...model import exit_codes
 from ...model.diagnostics import SpecError
-from ..conformance.batch import MAX_PAGE_TRACES, Judge, Judgement, Progress, followed, judgements, traces_of
+from ..conformance.batch import MAX_PAGE_TRACES, Judge, Judgement, Progress, followed, judgements
 from ..conformance.logs.files import STANDARD_INPUT
 from ..conformance.replay.coverage import coverage_object, merged, percentage
 from ..conformance.validation import HINT_SECONDS, MAX_STEPS, Verdict
@@ -121,7 +121,7 @@ def validate(
     judge.progress = EventCount
     if follow:
         _require_followable(judge, traces)
-    paths = list(map(Path, traces)) if follow else list(traces_of(traces, judge.log()))
+    paths = list(map(Path, traces)) if follow else judge.traces(traces)
     summary = Summary(len(paths), is_quiet=json_file == STANDARD_OUTPUT, shows_account=strict)
     found: list[Judgement] = []
     coverage: dict[str, Any] = {}

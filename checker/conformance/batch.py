@@ -22,8 +22,9 @@ from ...model.files import is_folder
 from ..engine.interrupts import POLL_SECONDS, STOP_REQUESTS
 from ..page.options import DiagramOptions
 from .follow import follow
-from .logs.folders import runs
+from .logs.folders import outside_runs, runs
 from .logs.live import live_run
+from .logs.rotation import uncompressed
 from .logs.runs import joined, read_batches
 from .logs.table import Log
 from .mapping import Mapping, mapping_beside, read_mapping
@@ -52,8 +53,8 @@ MAX_PAGE_TRACES = 10
 """The number of traces that the HTML page shows. Failing ones come first."""
 STOP_SECONDS = 5.0
 """How long an interrupted `--follow` waits for the summaries of its processes."""
-TRACE_EXTENSIONS = (".ndjson", ".jsonl", ".ndjson.gz", ".jsonl.gz", ".itf.json")
-"""File extensions that identify the traces in a folder."""
+TRACE_EXTENSIONS = (".ndjson", ".jsonl", ".itf.json")
+"""File extensions that identify the traces in a folder, apart from that of compression."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -122,6 +123,17 @@ class Judge:
     _mapping: Mapping | None = None
     _validators: dict[Path, Validator] = field(default_factory=dict)
     _errors: dict[Path, SpecError] = field(default_factory=dict)
+    _strays: dict[Path, list[Path]] = field(default_factory=dict)
+    """The first run under a folder → the files under that folder that belong to no run."""
+
+    def traces(self, arguments: Iterable[str]) -> list[Path]:
+        """Find the runs as `traces_of` does, and note the remaining files for the strict account."""
+        arguments, log = list(arguments), self.log()
+        found = list(traces_of(arguments, log))
+        for folder in filter(_is_folder, _expanded(arguments)) if log is not None and self.is_strict else ():
+            if first := next((one for one in found if folder in one.parents), None):
+                self._strays.setdefault(first.absolute(), []).extend(outside_runs(folder, found))
+        return found
 
     def __call__(self, path: Path, announce: Callable[[str], None] | None = None) -> Judgement:
         """Validate a trace file. An error in the file or the specification is returned as a judgement, not raised.
@@ -179,7 +191,8 @@ class Judge:
             validator = self._validator(run.first.header.spec)
         else:
             validator = self._validator("")
-            run = Run(path, partial(read_batches, path, validator.mapping, validator.module.name, validator.actions()))
+            read = partial(read_batches, path, validator.mapping, validator.module.name, validator.actions())
+            run = Run(path, partial(read, self._strays.get(path.absolute(), ())))
         searches: list[Search] = []
         with closing(self.progress(printable(path.name))) as line:
 
@@ -291,20 +304,22 @@ def traces_of(arguments: Iterable[str], log: Log | None = None) -> Iterator[Path
     trace. Raises InputError if the arguments name only some of the logs in such a folder.
     """
     if log is not None:
-        paths = [Path(name) for one in arguments for name in sorted(glob.glob(one, recursive=True)) or [one]]
-        yield from runs(paths, log)
+        yield from runs(_expanded(arguments), log)
         return
     for argument in arguments:
         path = Path(argument)
         if _is_folder(path):
-            found = sorted(
-                inner for inner in path.rglob("*") if inner.name.endswith(TRACE_EXTENSIONS) and inner.is_file()
-            )
+            named = (inner for inner in path.rglob("*") if uncompressed(inner).name.endswith(TRACE_EXTENSIONS))
+            found = sorted(inner for inner in named if inner.is_file())
         elif glob.has_magic(argument) and not os.path.lexists(path):
             found = [Path(name) for name in sorted(glob.glob(argument, recursive=True)) if not os.path.isdir(name)]
         else:
             found = [path]
         yield from found or [path]
+
+
+def _expanded(arguments: Iterable[str]) -> list[Path]:
+    return [Path(name) for one in arguments for name in sorted(glob.glob(one, recursive=True)) or [one]]
 
 
 def _is_folder(path: Path) -> bool:

@@ -152,10 +152,7 @@ class TraceItem(pytest.Item):
 def pytest_collection_modifyitems(session: pytest.Session, config: pytest.Config, items: list[pytest.Item]) -> None:
     arguments = config.getoption("comitia_traces")
     if arguments:
-        from .batch import traces_of
-
-        log = _judge(config, _settings(config, None, config.rootpath)).log()
-        for path in traces_of(arguments, log):
+        for path in _judge(config, _settings(config, None, config.rootpath)).traces(arguments):
             items += TraceFile.from_parent(session, path=path.absolute()).collect()
 
 
@@ -164,13 +161,11 @@ def pytest_generate_tests(metafunc: pytest.Metafunc) -> None:
     test = metafunc.definition
     closest = test.get_closest_marker(MARKER)
     if "comitia_trace" in metafunc.fixturenames:
-        from .batch import traces_of
-
         folder = test.path.parent
         found: list[tuple[Path, pytest.Mark]] = []
         for marker in (one for one in test.iter_markers(MARKER) if one.args):
-            log = _judge(metafunc.config, _settings(metafunc.config, test, folder, marker)).log()
-            found += [(path, marker) for path in traces_of((str(folder / name) for name in marker.args), log)]
+            judge = _judge(metafunc.config, _settings(metafunc.config, test, folder, marker))
+            found += [(path, marker) for path in judge.traces(str(folder / name) for name in marker.args)]
         if not found:
             raise pytest.UsageError(f"{test.nodeid}: no traces: use @pytest.mark.{MARKER}('runs', …)")
         ids = [str(path.relative_to(folder)) if path.is_relative_to(folder) else str(path) for path, _ in found]

@@ -164,7 +164,7 @@ def _prove(entry: CatalogProof, workers: int) -> Finding:
 
 
 def _validate(entry: CatalogTrace) -> Finding:
-    from ..conformance.batch import Judge, traces_of
+    from ..conformance.batch import Judge
     from ..conformance.validation import Verdict as TraceVerdict
 
     mapping = None if entry.mapping is None else entry.root / entry.mapping
@@ -179,7 +179,7 @@ def _validate(entry: CatalogTrace) -> Finding:
         if not (names := literal or sorted(glob.glob(pattern, root_dir=folder, recursive=True))):
             raise InputError(f"no trace matches {folder / pattern}")
         paths += [folder / name for name in names]
-    if not (runs := list(traces_of(map(str, paths), judge.log()))):
+    if not (runs := judge.traces(map(str, paths))):
         raise InputError(f"there is no run in {', '.join(entry.files)}")
     for found in map(judge, runs):
         is_refused = found.verdict is TraceVerdict.DOES_NOT_CONFORM

@@ -63,6 +63,8 @@ class Binder:
     """(action, name) → the first event for which that name in a `where` condition meant a variable."""
     _is_field: dict[tuple[object, ...], tuple[bool, Event]] = field(default_factory=dict)
     """(event name, condition, name that the module defines) → whether the first such event had it as a field."""
+    _is_given: dict[tuple[object, ...], tuple[bool, Event]] = field(default_factory=dict)
+    """A step of the mapping and a parameter that its `where` reads → whether the first such event gave it."""
     _idle: _Tally = field(default_factory=_Tally)
     """The events that check nothing."""
     _blind: _Tally = field(default_factory=_Tally)
@@ -340,10 +342,15 @@ class Binder:
         if not is_same:
             return None
         self._named[action] = None
-        if len(positions) < len(action.params):
-            for position, param in enumerate(action.params):
-                if position not in positions and param.name not in left_open and param.name not in member.names:
-                    self.open.setdefault((action.name, param.name), event)
+        for position, param in enumerate(action.params):
+            is_given = position in positions
+            if param.name in member.names:  # `where` stands in for the argument only if no such event gives it
+                key = (event.actions, action.name, member.condition, *member.args.items(), param.name)
+                was_given, first = self._is_given.setdefault(key, (is_given, event))
+                if was_given != is_given:
+                    self.open.setdefault((action.name, param.name), first if is_given else event)
+            elif not is_given and param.name not in left_open:
+                self.open.setdefault((action.name, param.name), event)
         fields = self._fields_of(event, action, member, used) if member.condition is not None else {}
         condition = member.condition
         if event.node is not None and (of_node := self._nodes.condition(action, positions)):

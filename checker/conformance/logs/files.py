@@ -23,6 +23,8 @@ COMPRESSION = re.compile(rb"(?P<gzip>\x1f\x8b)|(?P<bz2>BZh[1-9][1\x17])|(?P<lzma
 """Matches the start of a compressed file. The group's name is the module that reads it."""
 WIDE_TEXT = re.compile(rb"\xff\xfe|\xfe\xff|.{0,3}\0", re.DOTALL)
 """Matches the start of UTF-16 and UTF-32, which cannot be split into lines before they are decoded."""
+HOLE = bytes(4)
+"""The start of a log that was truncated under its writer. No encoding begins like this."""
 MAX_UNPACKED = 2**30
 """Maximum number of bytes that are held in memory as one piece."""
 BLOCK_BYTES = 1 << 18
@@ -111,7 +113,7 @@ def recordings(path: Path, is_document: Callable[[bytes], object] = lambda _: Fa
     for block in _blocks(origin, name, warnings):
         if len(held) >= BLOCK_BYTES:
             if is_whole is None:
-                is_whole = bool(WIDE_TEXT.match(held) or is_document(bytes(held)))
+                is_whole = bool((WIDE_TEXT.match(held) and not held.startswith(HOLE)) or is_document(bytes(held)))
             if not is_whole and (end := end_of_lines(block)):
                 recording = piece(bytes(held) + block[:end], name, origin, skipped, [])
                 held, block, skipped = bytearray(), block[end:], skipped + len(recording.source.lines) - 1
@@ -129,7 +131,7 @@ def end_of_lines(data: bytes) -> int:
 
 def piece(data: bytes, name: str, path: Path | None, skipped: int, warnings: list[str]) -> Recording:
     """Decode the bytes that follow line `skipped` of a file."""
-    if skipped and WIDE_TEXT.match(data):
+    if (skipped and WIDE_TEXT.match(data)) or data.startswith(HOLE):
         data = b"    " + data  # only the start of a file decides its encoding
     return recording_of(decode(data, name, path), warnings, skipped)
 

@@ -68,6 +68,23 @@ def files_of(folder: Path, log: Log) -> tuple[list[Path], list[Path]]:
     return [one for one in is_own if is_own[one]], others
 
 
+def outside_runs(folder: Path, found: Iterable[Path]) -> list[Path]:
+    """Return the visible files under a folder that belong to none of the runs `found`."""
+    inside = set(found)
+    files = (one for one in _files_under(folder) if inside.isdisjoint((one, current_of(one), *one.parents)))
+    return [one for one in files if not any(part.startswith(".") for part in one.relative_to(folder).parts)]
+
+
+def folders_without_log(run: Path, logs: Iterable[Path], log: Log) -> list[Path]:
+    """Return the nodes' folders in which `files` finds nothing, unless the mapping excludes them."""
+    first, *rest = Path(log.files).parts
+    if not rest or first == ANY_FOLDERS:
+        return []
+    filled = {folder for path in logs for folder in path.parents}
+    empty = (one for one in sorted(run.glob(first)) if os.path.isdir(one) and one not in filled and one.name[0] != ".")
+    return [one for one in empty if not (log.may_be_idle(one.name) or is_ignored(one.joinpath(*rest), log))]
+
+
 def _files_under(folder: Path, above: tuple[str, ...] = ()) -> Iterator[Path]:
     """Yield the files under a folder, also behind links, and the subfolders that cannot be read."""
     real = os.path.realpath(folder)
@@ -94,6 +111,8 @@ def _is_selected(path: Path, folder: Path, log: Log, *prefix: str) -> bool:
     names = [path]
     if not os.path.exists(plain := uncompressed(path)):
         names.append(plain)
+    elif plain != path and current_of(path):
+        return False  # Rotation is still compressing this part.
     if log.is_folder and (current := current_of(path)):
         names.append(uncompressed(current))
     return any(_matches(one.relative_to(folder).parts, (*prefix, *Path(log.files).parts)) for one in names)

@@ -30,6 +30,11 @@ def _words(text: str) -> list[str]:
     return WORD.findall(text.casefold())
 
 
+def squeezed(name: str) -> str:
+    """Return a name without letter case and punctuation."""
+    return "".join(_words(name))
+
+
 @lru_cache
 def unanchored(pattern: re.Pattern[str], flags: int = 0) -> re.Pattern[str]:
     """Return `pattern` without a leading `^` and a trailing `$`."""
@@ -50,7 +55,7 @@ class IgnoredLines:
         self.counts: Counter[str] = Counter()
         self._events = {name: _words(name) for name in events}
         self._squeezed = {"".join(words): name for name, words in self._events.items()}
-        self._actions = {"".join(_words(name)): name for name in actions}
+        self._actions = {squeezed(name): name for name in actions}
         self._patterns = {name: unanchored(pattern, re.IGNORECASE) for name, pattern in log.patterns.items()}
         self._listed = re.compile("|".join(map(translate, log.ignore))) if log.ignore else None
         self._suspects: dict[str, tuple[int, str]] = {}
@@ -103,12 +108,12 @@ class IgnoredLines:
         return True
 
     def _find_lookalike(self, name: str) -> str | None:
-        squeezed = "".join(_words(name))
-        near = get_close_matches(squeezed, self._squeezed, n=1, cutoff=TYPO_SIMILARITY)
+        plain = squeezed(name)
+        near = get_close_matches(plain, self._squeezed, n=1, cutoff=TYPO_SIMILARITY)
         event = self._squeezed[near[0]] if near else self.mentioned(name)
         if event is not None:
             return f"the event `{event}`"
-        return f"the action `{self._actions[squeezed]}`" if squeezed in self._actions else None
+        return f"the action `{self._actions[plain]}`" if plain in self._actions else None
 
     def _suspect(self, key: str, resembled: str | None, where: str) -> None:
         self._first.setdefault(key, where)

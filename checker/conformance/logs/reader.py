@@ -18,7 +18,7 @@ from ..trace import Event, Header, Trace
 from .docker import DOCKER, DockerLines
 from .files import Recording, cut_line, uncoloured
 from .formats import ABSENT, Lines, field_at, groups, is_torn, joined_logfmt, values_at
-from .ignored import EXCLUDED, NO_EVENT, IgnoredLines, line_place, unanchored
+from .ignored import EXCLUDED, NO_EVENT, IgnoredLines, line_place, squeezed, unanchored
 from .json_lines import DuplicateKey, check_characters
 from .merging import Line
 from .rotation import uncompressed
@@ -27,6 +27,7 @@ from .times import SECOND, Times
 
 SEPARATOR = " "
 """Joins the field values when several fields make up an event's name."""
+MAX_KEYS = 1_000
 MAX_NAMES = 6
 """Maximum number of event names listed in an error."""
 
@@ -66,6 +67,8 @@ class LogReader:
         """(field, event name) → the location of the first such event without that field."""
         self._with_message: set[str] = set()
         self._defaults = [(name, name.split("."), value) for name, value in sorted(log.defaults.items())]
+        self._instead: dict[str, set[str]] = {name: set() for name in log.defaults}
+        """Each field with a default → the keys of the objects that omit it."""
         self.events = 0
         self._hint: str | None = None
         self._latest: dict[str, dict[str, Any]] = {}
@@ -104,9 +107,12 @@ class LogReader:
         if log.time is not None:
             is_excluded = self.order != "time" and (log.order or log.clock)
             (account.exclude if is_excluded else account.use)("times", self._times.form, self._names.total())
-        ranges = ((start, one.chains[chain]) for one in self.logs.values() for chain, start in one.starts.items())
+        ranges = [(start, one.chains[chain]) for one in self.logs.values() for chain, start in one.starts.items()]
         if self.order == "time" and self._times.are_apart(ranges):
             account.expect("times", "(far apart)", "the times of the nodes lie far apart; log one unit, or the zone")
+        unit = self._times.larger_unit() if self.order == "time" and ranges else None
+        if unit and max(map(max, ranges)) - min(map(min, ranges)) <= log.skew * SECOND:
+            account.expect("times", "(no order)", f"all times lie within `skew`; `time_format` may have to be {unit}")
         self._enter_fields(account)
         return account
 
@@ -128,6 +134,12 @@ class LogReader:
             elif is_needed and name in account.used("fields"):
                 reason = f"`{event}` has no field `{name}` ({where}); list it in the event's `ignore` if it has none"
                 account.expect("fields", f"{name} of {event}", reason)
+        known = {one.rpartition(".")[2] for one in (*log.defaults, *account.used("fields"))}
+        for name, keys in self._instead.items():
+            spellings = {squeezed(name), squeezed(name.rpartition(".")[2])}
+            for key in sorted(one for one in keys - known if squeezed(one) in spellings):
+                reason = f"a line has `{key}`, but took the default of `{name}`; if both exist, give both a default"
+                account.expect("fields", key, reason)
         for event in log.sending:
             if event not in rules:
                 account.expect("fields", f"{log.message} of {event}", f"`sending` names `{event}`, which is no event")
@@ -206,11 +218,16 @@ class LogReader:
             if fields.get(name) is not None:
                 continue
             if len(keys) == 1 or (self.log.format != "json" and keys[0] not in fields):
-                fields[name] = deepcopy(value) if type(value) is dict else value
+                self._set_default(name, fields, name, value)
             elif keys[0] in fields:
                 for parent in values_at(fields, keys[:-1]):
                     if type(parent) is dict and parent.get(keys[-1]) is None:
-                        parent[keys[-1]] = deepcopy(value) if type(value) is dict else value
+                        self._set_default(name, parent, keys[-1], value)
+
+    def _set_default(self, name: str, parent: dict[str, Any], key: str, value: Any) -> None:
+        if key not in parent and len(self._instead[name]) < MAX_KEYS:
+            self._instead[name].update(parent)
+        parent[key] = deepcopy(value) if type(value) is dict else value
 
     def _is_excluded(self, fields: dict[str, Any]) -> bool:
         return any(field_at(fields, name) not in values for name, values in self.only.items())

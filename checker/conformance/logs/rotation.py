@@ -9,10 +9,12 @@ from pathlib import Path
 
 from ....model.diagnostics import TraceError
 
-ROTATED = re.compile(r"(?P<current>.+?)(?:\.(?P<age>\d{1,5})|[.-](?P<date>\d{4}-?\d\d-?\d\d[\dT_-]*))")
+ROTATED = re.compile(r"(?P<current>.+?)(?:\.(?P<age>\d{1,5})|[.-](?P<date>\d{4}-?\d\d-?\d\d[\dT_-]*(?:\.\d+)?))")
 """Matches the names that logrotate and Python's logging give to old files. A higher number means an older file."""
 STAMPED = re.compile(r"(.+)-\d{4}-\d\d-\d\dT\d\d-\d\d-\d\d\.\d{3}(\.\w+)")
 """Matches the names that Go's lumberjack gives to old files, such as `app-2026-05-01T12-00-00.000.log`."""
+NUMBERED = re.compile(r"(.+)\.([1-9]\d?)(\.\w+)")
+"""Matches `app.1.log`. Loggers count these in either direction, so each is read as a log of its own."""
 COMPRESSED = (".gz", ".bz2", ".xz")
 DIGITS = re.compile(r"(\d+)")
 
@@ -55,7 +57,7 @@ def rotations(paths: Iterable[Path]) -> list[list[Path]]:
 
     Raises TraceError if the order of a log's files is unknown, or if one of them is missing.
     """
-    paths = sorted(paths, key=_natural)
+    paths = sorted(_without_aliases(paths), key=_natural)
     older: dict[Path, list[Path]] = {}
     for path in paths:
         current = current_of(path)
@@ -66,8 +68,25 @@ def rotations(paths: Iterable[Path]) -> list[list[Path]]:
     return [[*_oldest_first(files), current] for current, files in older.items()]
 
 
+def missing_numbers(logs: Iterable[Path]) -> list[Path]:
+    """Return the files that are missing in a series such as `app.log`, `app.1.log`, `app.2.log`."""
+    names, wanted = set(map(uncompressed, logs)), set[Path]()
+    for path in names:
+        if (match := NUMBERED.fullmatch(path.name)) and path.with_name(match[1] + match[3]) in names:
+            wanted.update(path.with_name(f"{match[1]}.{number}{match[3]}") for number in range(1, int(match[2])))
+    return sorted(wanted - names)
+
+
+def _without_aliases(paths: Iterable[Path]) -> Iterable[Path]:
+    """Keep one name for a file and the links to it. Prefer that of a current log, and then the file's own."""
+    found: dict[str, Path] = {}
+    for path in sorted(paths, key=lambda one: (current_of(one) is not None, os.path.islink(one))):
+        found.setdefault(os.path.realpath(path), path)
+    return found.values()
+
+
 def _natural(path: Path) -> list[str | int]:
-    return [int(part) if index % 2 else part for index, part in enumerate(DIGITS.split(str(path)))]
+    return [int(part) if index % 2 else part for index, part in enumerate(DIGITS.split(str(uncompressed(path))))]
 
 
 def _oldest_first(files: list[Path]) -> list[Path]:

@@ -20,12 +20,12 @@ from ....model.source import Source
 from ..mapping import NODE, Mapping
 from ..trace import Event, Trace, TraceReader
 from .files import Recording, recordings
-from .folders import files_of, is_ignored, names_folder
+from .folders import files_of, folders_without_log, is_ignored, names_folder
 from .formats import values_at
 from .itf import is_itf, parse_itf
 from .merging import Line, after_by_time, ordered, sorted_by_time
 from .reader import LogReader
-from .rotation import origin_of, rotations, uncompressed
+from .rotation import missing_numbers, origin_of, rotations, uncompressed
 from .table import FILE, FOLDER
 from .times import SECOND
 
@@ -45,10 +45,13 @@ def joined(batches: Iterable[Trace]) -> Trace:
     return replace(traces[-1], events=[event for trace in traces for event in trace.events], settled=None)
 
 
-def read_batches(path: Path, mapping: Mapping, spec: str, actions: Iterable[str] = ()) -> Iterator[Trace]:
+def read_batches(
+    path: Path, mapping: Mapping, spec: str, actions: Iterable[str] = (), strays: Iterable[Path] = ()
+) -> Iterator[Trace]:
     """Read one run, a file or a folder of logs, as a trace of the module `spec`, whose actions are `actions`.
 
-    The last batch has the account of the whole run, and may have no events.
+    The last batch has the account of the whole run, and may have no events. That account also covers `strays`, the
+    files that belong to no run.
 
     Raises:
         InputError: a file cannot be read.
@@ -61,7 +64,7 @@ def read_batches(path: Path, mapping: Mapping, spec: str, actions: Iterable[str]
     if not files:
         raise InputError(f"there is no log in the folder {path}", expected=f"files such as {log.files}")
     if log.format != "trace":
-        return _Run(path, files, mapping, spec, actions).batches(others)
+        return _Run(path, files, mapping, spec, actions).batches([*others, *strays])
     if len(files) > 1:
         raise InputError(f"{files[1]} is a second trace", expected="one trace file per run")
     batches = _trace_batches(files[0], may_be_itf=False)
@@ -213,12 +216,19 @@ class _Run:
                 account.use("files", str(part))
             if (origin := origin_of(current)) and origin.suffix in suffixes - {current.suffix}:
                 account.expect("files", str(origin), f"{current} is an older part of a log that is missing")
+        for path in missing_numbers(parts[-1] for parts in self.logs):
+            if not is_ignored(path, self.log):
+                account.expect("files", str(path), f"{path} is missing; {advice}")
         for path in others:
             what = "is an older part of a log" if origin_of(path) else "may be a log"
-            reason = f"{path.relative_to(self.path)} {what}, but was not read; select it with `files`, or {advice}"
+            name = path.relative_to(self.path) if path.is_relative_to(self.path) else path
+            reason = f"{name} {what}, but was not read; select it with `files`, or {advice}"
             account.expect("files", str(path), reason)
             if is_ignored(path, self.log) or not self._may_be_log(path):
                 account.exclude("files", str(path))
+        if names_folder(self.path) and self.log.collect:  # No fixed constant would reveal the missing node.
+            for folder in folders_without_log(self.path, chain.from_iterable(self.logs), self.log):
+                account.expect("files", str(folder), f"{folder} has no log; list it in `idle_nodes` under [log]")
         if not names_folder(self.path) and not self.mapping.begins_anywhere:
             for part in sorted(self.path.parent.glob(f"{glob.escape(uncompressed(self.path).stem)}?*")):
                 if origin_of(part) == uncompressed(self.path) and not is_ignored(part, self.log):

@@ -129,7 +129,8 @@ def read_log(data: dict[str, Any], make_error: ErrorFactory) -> Log:
     if "pattern" in data:
         made["pattern"] = _pattern("pattern", data["pattern"], make_error)
     made["patterns"] = {name: _pattern(name, text, make_error) for name, text in data.get("patterns", {}).items()}
-    made["defaults"] = dict(_flattened(data.get("defaults", {})))
+    for key in ("only", "defaults"):
+        made[key] = dict(_flattened(data.get(key, {})))
     made["collect"] = {key: one if isinstance(one, list) else [one] for key, one in data.get("collect", {}).items()}
     for key, names in made["collect"].items():
         if not names or not all(isinstance(name, str) and name for name in names):

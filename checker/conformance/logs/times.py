@@ -25,6 +25,10 @@ GO_ZONE = re.compile(r" ([+-]\d{4}) [\w+-]+(?: m=[+-][\d.]+)?$")
 """Matches the end of Go's `2026-05-01 12:00:00.5 +0200 CEST m=+0.01`."""
 BELOW_MICROSECONDS = re.compile(r"(?<=\.\d{6})\d{1,3}")
 TIME_OF_DAY = "a time of day"
+DAY_OF_YEAR = "a date without a year"
+LEAP_YEAR = 2000
+RECENT_SECONDS = range(1_000_000_000, 4_000_000_000)
+"""The years 2001 to 2096."""
 
 
 class Times:
@@ -49,6 +53,8 @@ class Times:
         if not self.form:
             self.form, self._first = form, moment
             self._span = DAY // 2 if form.startswith(TIME_OF_DAY) else YEAR
+        if form == DAY_OF_YEAR:
+            moment -= round((moment - self._first) / YEAR) * YEAR  # The run may cross New Year.
         is_near = abs(moment - self._first) < self._span
         self.problem = None
         if form != self.form:
@@ -69,11 +75,20 @@ class Times:
                 return True
         return False
 
+    def larger_unit(self) -> str | None:
+        """Return a unit above the stated one in which the first time is a recent date, if there is one."""
+        own = UNITS.get(self.stated or "", SECOND)
+        larger = (unit for unit in UNITS if UNITS[unit] > own)
+        return next((unit for unit in larger if self._first * UNITS[unit] // own // SECOND in RECENT_SECONDS), None)
+
     def _parsed(self, value: Any) -> tuple[str, int]:
         stated = self.stated
         if stated is not None and stated not in UNITS:
-            moment = datetime.strptime(BELOW_MICROSECONDS.sub("", str(value)), stated)
-            return stated if re.search("%[djcx]", stated) else TIME_OF_DAY, _since_epoch(moment, str(value))
+            text = BELOW_MICROSECONDS.sub("", str(value))
+            form = stated if re.search("%[djcx]", stated) else TIME_OF_DAY
+            if re.search("%[mbBj]", stated) and not re.search("%[YyGcx]", stated):
+                form, text, stated = DAY_OF_YEAR, f"{LEAP_YEAR} {text}", f"%Y {stated}"
+            return form, _since_epoch(datetime.strptime(text, stated), str(value))
         if type(value) is str:
             if not (numeral := NUMERAL.fullmatch(value)) or (stated is None and re.match(r"0\d", value)):
                 if stated is not None:
@@ -95,7 +110,7 @@ def _described(form: str) -> str:
 def _from_text(text: str) -> tuple[str, int]:
     text = text.strip().replace("/", "-").replace(",", ".")
     if " " in text:
-        text = GO_ZONE.sub(r"\1", text)
+        text = GO_ZONE.sub(r"\1", text).replace(" UTC", "Z")
     try:
         form, moment = "a date", datetime.fromisoformat(text)
     except ValueError:

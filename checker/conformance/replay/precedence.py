@@ -62,15 +62,12 @@ class Precedence:
 def _predecessors(events: Sequence[Event]) -> list[tuple[int, ...]]:
     """Return the indices of each event's direct predecessors in the partial order of the trace.
 
-    Implied predecessors may be omitted. If an event E follows all events before it, a later event lists E but not the
-    events before E.
+    An event that follows all earlier ones lists only those that imply the others.
     """
     found: list[tuple[int, ...]] = []
-    since = 0
+    latest: set[int] = set()  # the events that have no successor yet
     for index, event in enumerate(events):
-        if event.after is not None:
-            found.append(event.after)
-            continue
-        found.append(tuple(range(since, index)))
-        since = index
+        found.append(tuple(sorted(latest)) if event.after is None else event.after)
+        latest.difference_update(found[-1])
+        latest.add(index)
     return found

@@ -17,6 +17,8 @@ from comitia.checker.commands.validate import validate
 from comitia.checker.conformance.batch import Judge, Judgement, traces_of
 from comitia.checker.conformance.logs import files, runs
 from comitia.checker.conformance.logs.merging import Line, after_by_time
+from comitia.checker.conformance.replay.precedence import _predecessors
+from comitia.checker.conformance.trace import Event
 from comitia.checker.histories import edn
 from comitia.checker.histories.history import read_history
 from comitia.model.source import Source
@@ -69,7 +71,7 @@ def check(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Check:
             path.parent.mkdir(parents=True, exist_ok=True)
             path.write_bytes(PACK.get(path.suffix, bytes)(text.encode()))
         judge = Judge("Door.tla", is_strict=True, hint_seconds=0)
-        return min(map(judge, traces_of(["run"], judge.log())), key=lambda one: one.exit_code)
+        return min(map(judge, judge.traces(["run"])), key=lambda one: one.exit_code)
 
     return check
 
@@ -228,3 +230,86 @@ def test_the_times_of_a_history_are_compared(tmp_path: Path, time: str, warning:
 
 def test_hexadecimal_edn() -> None:
     assert edn.parse("[0x1F -0XaN 0xg]")[0] == [31, -10, "0xg"]
+
+
+@pytest.mark.parametrize(
+    ("logs", "log", "missed"),
+    [
+        ({"x.log": A + LATE, "y.out": B}, 'node = "node"\nfiles = "*.log"\n', "y.out"),
+        ({"1/x.log": A + LATE, "2/x.out": B}, LOGS, "2/x.out"),
+        ({"a.2.log": A, "a.log": LATE}, LOGS, "a.1.log"),
+        ({"x.log-20260501": A, "x.log-20260501.gz": A, "x.log": LATE}, FOLDER, "x.log-20260501.gz"),
+    ],
+)
+def test_no_file_is_passed_over(check: Check, logs: dict[str, str], log: str, missed: str) -> None:
+    refused = check(logs, log)
+    assert refused.exit_code == 2 and missed in refused.text
+    assert check(logs, f'{log}ignore_files = ["{missed}"]').exit_code == 0
+
+
+def test_collected_nodes_need_a_log_in_each_folder(check: Check) -> None:
+    logs = {"a/x.log": A, "b/x.log": LATE, "c/pid": "7"}
+    log = FOLDER + 'files = "*/x.log"\ncollect.Client = "$node"\n'
+    assert "run/c has no log" in check(logs, log).text
+    assert check(logs, log + 'idle_nodes = ["c"]').exit_code == 0
+
+
+def test_a_folder_has_traces_in_each_compression(tmp_path: Path) -> None:
+    paths = sorted(tmp_path / f"a.ndjson{suffix}" for suffix in PACK)
+    for path in paths:
+        path.touch()
+    assert list(traces_of([str(tmp_path)])) == paths
+
+
+@pytest.mark.parametrize("older", [(".2026-05-01.9.gz", ".2026-05-01.10.gz"), ("-20260501.gz", "-20260501-1")])
+def test_each_part_is_read_once_and_in_order(check: Check, older: tuple[str, str]) -> None:
+    Path("run").mkdir()
+    Path("run/latest.log").symlink_to("x.log")
+    logs = {f"x.log{older[0]}": take("a"), f"x.log{older[1]}": give("a"), "x.log": take("b")}
+    assert check(logs, LOGS + 'order = "file"').exit_code == 0
+
+
+@pytest.mark.parametrize(
+    ("early", "late", "stated"),
+    [
+        ("Dec 31 23:59:59", "Jan  1 00:00:01", 'time_format = "%b %d %H:%M:%S"'),
+        ("0229 23:59:59", "0301 00:00:01", 'time_format = "%m%d %H:%M:%S"'),
+        ("2026-05-01 10:00:00.5 UTC", "2026-05-01 10:00:01 UTC", ""),
+    ],
+)
+def test_dates_order_the_nodes(check: Check, early: str, late: str, stated: str) -> None:
+    for a, b, code in ((early, late, 1), (late, early, 0)):
+        assert check({"a.log": take("a", a), "b.log": take("b", b) + give("b", b)}, LOGS + stated).exit_code == code
+
+
+def test_a_unit_that_erases_the_order_is_noticed(check: Check) -> None:
+    now = 1_777_000_000_000
+    logs = {"a.log": take("a", now), "b.log": take("b", now + 500) + give("b", now + 600)}
+    assert "may have to be ms" in check(logs, LOGS + 'time_format = "ns"').text
+
+
+def test_a_default_does_not_hide_another_spelling(check: Check) -> None:
+    logs = {"x.log": A + take("b") + '{"event": "give", "node": "b", "Owner": "b"}\n'}
+    assert "a line has `Owner`" in check(logs, 'node = "node"\ndefaults.owner = "none"').text
+    assert check(logs, 'node = "node"\ndefaults = { owner = "none", Owner = "" }').exit_code == 0
+
+
+def test_only_takes_dotted_keys(check: Check) -> None:
+    logs = {"x.log": take("a", span={"tag": 1}) + take("b", span={"tag": 1, "id": 2})}
+    assert check(logs, 'node = "node"\nonly = { span.tag = 1 }').exit_code == 1
+
+
+def test_a_log_may_begin_with_a_hole(check: Check) -> None:
+    assert "50 zero bytes" in check({"x.log": "\0" * 50 + A + LATE}).text
+
+
+def test_where_does_not_hide_a_lost_argument(check: Check) -> None:
+    log = "[events.took]\naction = 'Take'\nwhere = 'c # \"z\"'"
+    text = take("a", event="took", c="a") + take("a", event="give", owner="none", c="a") + take("b", event="took")
+    assert "`c` of Take is not given (line 3)" in check({"x.log": text}, log).text
+
+
+def test_an_event_after_a_pause_lists_one_predecessor_for_each_node() -> None:
+    after = [(), (), *((index,) for index in range(98)), None]
+    events = [Event(Source("", ""), 1, 1, None, None, {}, {}, {}, None, after=one) for one in after]
+    assert _predecessors(events)[-1] == (98, 99)
