@@ -34,14 +34,12 @@ class Form:
 
     `read` returns a hashable label and the parts. `create` gets the label and the parts. A mutable object exists
     before its parts, which may refer to it: `create` can use only the first `early` of them, and `fill` adds the rest.
-    For a set, `backwards` is the class that iterates in the opposite order.
     """
 
     read: Callable[[Any], tuple[Any, Iterable[Any]]]
     create: Callable[[Any, list[Any]], Any]
     fill: Callable[[Any, Any, list[Any]], object] | None = None
     early: int = 0
-    backwards: Any = None
 
 
 class Shape:
@@ -55,26 +53,6 @@ class Shape:
         self.parts = [one.value if type(one) is Shape else one for one in parts]
 
 
-def _backwards(base: Any) -> Any:
-    """Return a class of sets that iterate in the opposite order, as do the results of their operators."""
-
-    def derived(method: Any) -> Any:
-        return lambda *sets: kind(result) if isinstance(result := method(*sets), base) else result
-
-    def pop(self: Any) -> Any:
-        self.remove(element := next(iter(self), "pop from an empty set"))
-        return element
-
-    names = [f"__{side}{name}__" for side in ("", "r") for name in ("and", "or", "sub", "xor")]
-    methods = {name: derived(getattr(base, name)) for name in (*names, "copy", "difference", "intersection", "union")}
-    methods |= {"__iter__": lambda self: reversed([*base.__iter__(self)]), "__repr__": lambda self: repr(base(self))}
-    kind: Any = type(base.__name__, (base,), methods | {"pop": pop} if base is set else methods)
-    return kind
-
-
-_BACKWARDS = {base: _backwards(base) for base in (set, frozenset)}
-
-
 class _Incomparable(Exception):
     def __init__(self, what: str) -> None:
         self.what, self.path = what, ""
@@ -83,8 +61,7 @@ class _Incomparable(Exception):
 class Freezer:
     """Interns the shapes of one search. `visited` has the mutable objects of the last graph."""
 
-    def __init__(self, *, may_reverse: bool = False) -> None:
-        self._may_reverse = may_reverse
+    def __init__(self) -> None:
         self.visited: list[Any] = []
         self._numbers: dict[int, int] = {}
         self._shapes: dict[tuple[Any, ...], Shape] = {}
@@ -93,12 +70,8 @@ class Freezer:
         self._ranks: dict[Frozen, int] = {}
         self._is_local = False
         self._forms: dict[type, Form | None] = {**_FORMS}
-        for base, form in (
-            (set, Form(self._read_set, lambda *_: set(), lambda new, _, parts: new.update(parts))),
-            (frozenset, Form(self._read_set, lambda _, parts: frozenset(parts))),
-        ):
-            form.backwards = _BACKWARDS[base]
-            self._forms[base] = self._forms[form.backwards] = form
+        self._forms[set] = Form(self._read_set, lambda *_: set(), lambda new, _, parts: new.update(parts))
+        self._forms[frozenset] = Form(self._read_set, lambda _, parts: frozenset(parts))
 
     def constant(self, value: object) -> Shape:
         """Compare an object by identity from now on, and never copy it."""
@@ -150,17 +123,21 @@ class Freezer:
         shape = self._shapes.get(tuple(key))
         if shape is None:
             shape = self._shapes[tuple(key)] = Shape(form, label, key[2:])
-            if form.fill is None and not shape.holes and not (form.backwards and self._may_reverse):
+            if form.fill is None and not shape.holes:
                 # Keep the original where possible, so that `is` still recognises a constant.
                 is_usable = all(map(is_, parts, shape.parts))
                 shape.value = value if is_usable else form.create(label, shape.parts)
                 self._constants[id(shape.value)] = shape
         return shape
 
+    def has_changed(self, value: object, frozen: Frozen) -> bool:
+        """Return True if an object no longer has a shape, whether that is local or not."""
+        return frozen not in (self.freeze(value, "", is_local=is_local) for is_local in (True, False))
+
     def check_constants(self) -> None:
         """Raise CodeError if an object has changed that copies share because its class is immutable."""
         for shape in self._constants.values():
-            if shape.form is not None and shape.form.backwards is None:
+            if shape.form is not None and type(shape.value) is not frozenset:
                 label, parts = shape.form.read(shape.value)
                 if label != shape.label or not all(map(is_, parts, shape.parts)):
                     name = type(shape.value).__name__
@@ -178,38 +155,38 @@ class Freezer:
         self._numbers = outer
         return self._ranks.setdefault(frozen, len(self._ranks))
 
-    def thaw(self, frozen: Frozen, *, backwards: bool = False) -> Any:
-        """Return a new object graph with this shape. With `backwards`, its sets iterate in the opposite order."""
+    def thaw(self, frozen: Frozen) -> Any:
+        """Return a new object graph with this shape."""
         if type(frozen) is not Shape:
             return frozen
         try:
-            return _build(frozen, [], backwards) if frozen.value is None else frozen.value
+            return _build(frozen, []) if frozen.value is None else frozen.value
         except Exception as failure:
             text, hint = failure_text(reportable(failure)), "a key's hash may depend on an object that holds the key"
             raise CodeError(f"an object cannot be copied: {text}", failure_span(failure), hint=hint) from failure
 
 
-def _build(shape: Shape, made: list[Any], backwards: bool) -> Any:
+def _build(shape: Shape, made: list[Any]) -> Any:
     form, parts, holes = shape.form, shape.parts, shape.holes
     if form is None:
         return made[shape.label]
-    if not parts and form.fill is not None and not backwards:
+    if not parts and form.fill is not None:
         made.append(form.create(shape.label, parts))
         return made[-1]
     if holes:
         parts = parts.copy()
     if form.fill is None:
         for at, hole in holes:
-            parts[at] = _build(hole, made, backwards)
-        return form.backwards(parts) if backwards and form.backwards else form.create(shape.label, parts)
+            parts[at] = _build(hole, made)
+        return form.create(shape.label, parts)
     number = len(made)
     made.append(None)
     while holes and holes[0][0] < form.early:
         (at, hole), *holes = holes
-        parts[at] = _build(hole, made, backwards)
-    new = made[number] = form.backwards() if backwards and form.backwards else form.create(shape.label, parts)
+        parts[at] = _build(hole, made)
+    new = made[number] = form.create(shape.label, parts)
     for at, hole in holes:
-        parts[at] = _build(hole, made, backwards)
+        parts[at] = _build(hole, made)
     if parts:
         form.fill(new, shape.label, parts)
     return new

@@ -101,6 +101,10 @@ def all_choices(work: Callable[[Choices], T | None]) -> dict[T, tuple[int, ...]]
         script[-1] += 1
 
 
+class _Postponed(BaseException):
+    """Ends a handler that does not take its input."""
+
+
 def _in_handler(method: Method) -> Method:
     """Restrict a method to the handlers of its node, and keep its refusal in case a handler catches that."""
 
@@ -130,7 +134,7 @@ class Context:
     @_in_handler
     def saved(self) -> Any:
         """A copy of the value that this node has saved last, or None."""
-        return self._driver.thaw(self._driver.host.disk)
+        return self._driver.freezer.thaw(self._driver.host.disk)
 
     @_in_handler
     def send(self, dest: str, message: object) -> None:
@@ -174,8 +178,9 @@ class Context:
 
     @_in_handler
     def postpone(self) -> None:
-        """Declare that the node does not take this input now. The step is discarded, and the input stays available."""
+        """End the handler without taking its input. The step is discarded, and the input stays available."""
         self._driver.output.is_possible = False
+        raise _Postponed
 
     @_in_handler
     def record(self, event: object) -> None:
@@ -197,6 +202,9 @@ class Context:
             event = {"node": node or self.name, "action": action, "args": as_json(args), "obs": as_json(observed)}
             self._emit(TRACE, json.dumps(event))
 
+    def __deepcopy__(self, memo: object) -> Context:
+        return self
+
     def _emit(self, kind: str, value: object) -> None:
         self._driver.output.effects.append((kind, value))
 
@@ -215,11 +223,9 @@ class Driver:
     def __init__(self, system: System, reads_messages: bool) -> None:
         self.system = system
         self.members = (*system.nodes, *system.faulty)
-        self.freezer = Freezer(may_reverse=not system.trusted)
+        self.freezer = Freezer()
         self.timer_names: set[str] = set()
         self.host, self.output, self.choices = Host(""), Output(), Choices()
-        self.backwards = False
-        """True while the sets in inputs are to iterate in the opposite order."""
         self.watch: Callable[..., Any] = operator.call
         """Calls a function that runs a handler."""
         self.refusal: CodeError | None = None
@@ -229,9 +235,6 @@ class Driver:
         is_lossy = system.keeps_messages or (system.capacity != math.inf and not system.ordered)
         self._may_lose_all = system.losses == math.inf or (is_lossy and not reads_messages)
 
-    def thaw(self, frozen: Frozen) -> Any:
-        return self.freezer.thaw(frozen, backwards=self.backwards)
-
     def give(self, host: Host, move: Move, choices: Choices) -> Output:
         """Change `host` by one move. `choices` also decides where handlers are cut short by a crash."""
         output, given, chosen = Output(), move, len(choices.taken)
@@ -240,6 +243,8 @@ class Driver:
             disk, first = host.disk, len(output.effects)
             try:
                 self.watch(self._handle, host, move)
+            except _Postponed:
+                pass  # `postpone` has marked the output.
             except BaseException as failure:
                 output.failure, output.is_possible = reportable(failure), True
             if self.refusal is not None:
@@ -259,7 +264,7 @@ class Driver:
         return output
 
     def _handle(self, host: Host, move: Move) -> None:
-        name, arguments = HANDLERS[move.kind], [self.thaw(move.payload)]
+        name, arguments = HANDLERS[move.kind], [self.freezer.thaw(move.payload)]
         if name == "on_start":
             host.node = called(f"creating node {host.name}", self.system.nodes[host.name])
             host.timers, arguments = frozenset(), []

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import dis
+import gc
 import inspect
 import operator
 import random
@@ -19,6 +20,7 @@ from typing import Any, TypeVar
 
 from .errors import CodeError, is_under_test, line_span, short_path
 from .freezing import BY_IDENTITY, PLAIN, Freezer, attributes, cell_contents, is_plain_class
+from .orders import Orders
 
 T = TypeVar("T")
 _IMPURE = {open, input, random.random, random.getrandbits}
@@ -191,6 +193,8 @@ class Monitor:
 
     def __init__(self, is_trusted: bool) -> None:
         self.shared = SharedState()
+        self.orders = Orders()
+        self._frames: list[FrameType] = []
         self.reached: set[tuple[str, int]] = set()
         self._is_trusted = is_trusted
         self._unreached: dict[int, tuple[CodeType, set[int]]] = {}
@@ -206,6 +210,9 @@ class Monitor:
             return work(*arguments)
         finally:
             sys.settrace(before)
+            while self._frames:  # A finished frame refers to its function.
+                referents = gc.get_referents(self._frames.pop())
+                self.orders.functions.update(one for one in referents if type(one) is FunctionType)
 
     def audited(self, work: Callable[..., T], *arguments: object) -> T:
         """Call `work`. Raise CodeError if it reads a clock, random numbers or a file."""
@@ -245,6 +252,7 @@ class Monitor:
         lines, imported = self._lines(code), list[str]()
         if is_under_test(code.co_filename) and code.co_flags & inspect.CO_OPTIMIZED:
             if not self._is_trusted:
+                self._frames.append(frame)
                 self.shared.add_names(frame.f_globals, code.co_names)
                 imported = [one.argval for one in dis.get_instructions(code) if one.opname == "IMPORT_NAME"]
             if code.co_varnames[:1] == ("self",):

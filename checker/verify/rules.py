@@ -8,7 +8,7 @@ from itertools import combinations
 from typing import Generic, TypeVar
 
 from .display import text_of
-from .errors import called
+from .errors import CodeError, called, function_span
 from .freezing import Frozen
 from .hosts import CRASH, DUPLICATE, FORGE, LOSE, REQUEST, TIMER, Driver, Move
 from .system import Envelope
@@ -53,6 +53,7 @@ class Rules:
         ]
         self._keeps_messages = system.keeps_messages
         self._forged: dict[int, tuple[object, Frozen]] = {}
+        self.has_forged = False
         self.forgeries = cache(self._forgeries)
         self.title = cache(self._title)
 
@@ -123,7 +124,11 @@ class Rules:
         def forge(member: str) -> None:
             assert self.system.byzantine is not None
             messages = [self.freezer.thaw(self.payloads.listed[number]) for number in sorted(seen)]
-            for message in self.system.byzantine.forge(member, messages):
+            forged = self.system.byzantine.forge(member, messages)
+            if forged and isinstance(forged, str | bytes | dict | tuple):  # This may be a single message.
+                span = function_span(self.system.byzantine.forge)
+                raise CodeError("`forge` must return a list of messages, or yield them", span, got=f"{forged!r:.80}")
+            for message in forged:
                 known = self._forged.get(id(message))
                 if known is None:
                     known = message, self.freezer.freeze(message, "a forged message")
@@ -133,6 +138,7 @@ class Rules:
 
         for member in self.system.faulty:
             called("`forge`", forge, member)
+        self.has_forged |= bool(found)
         return tuple(found)
 
     def _title(self, move: Move) -> str:

@@ -165,21 +165,28 @@ class Run:
         self._check()
 
     def _check(self) -> None:
-        state: dict[str, Any] = {
-            "nodes": {name: host.node for name, host in self.hosts.items()},
-            "disks": {name: self.rules.freezer.thaw(host.disk) for name, host in self.hosts.items()},
-            "history": self.history,
-        }
+        """Evaluate the properties. Undo what they change, as a look-up in a `defaultdict` does."""
+        freezer, hosts = self.rules.freezer, self.hosts
+        places = {"nodes": [(host, "node") for host in hosts.values()], "history": [(self, "history")]}
         for one in self._properties:
             if self.finding is not None:
                 return
-            if "messages" in one.reads:
-                state["messages"] = self.rules.envelopes(self.network)
+            read = [place for name in one.reads for place in places.get(name, ())]
+            before = [freezer.freeze(getattr(*place), f"the {place[1]}", is_local=True) for place in read]
+            state: dict[str, Any] = {
+                "nodes": {name: host.node for name, host in hosts.items()},
+                "disks": "disks" in one.reads and {name: freezer.thaw(host.disk) for name, host in hosts.items()},
+                "messages": "messages" in one.reads and self.rules.envelopes(self.network),
+                "history": self.history,
+            }
             try:
                 if not one.holds([state[name] for name in one.reads]) and one.is_invariant:
                     self.finding = Finding(Verdict.INVARIANT, one.name, function_span(one.function))
             except BaseException as failure:
                 self._fail(reportable(failure))
+            for (owner, name), frozen in zip(read, before, strict=True):
+                if freezer.has_changed(getattr(owner, name), frozen):
+                    setattr(owner, name, freezer.thaw(frozen))
 
 
 class PrefixError(ConfigError):
@@ -190,7 +197,7 @@ def tell(history: Any, records: Sequence[tuple[str, Any]], rules: Rules) -> Base
     """Pass recorded events to the history. Return the exception that it raises, if any."""
     try:
         for name, event in records:
-            rules.driver.watch(call_handler, history, "on_record", name, rules.driver.thaw(event))
+            rules.driver.watch(call_handler, history, "on_record", name, rules.freezer.thaw(event))
     except BaseException as failure:
         return reportable(failure)
     return None

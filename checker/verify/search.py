@@ -16,7 +16,7 @@ import numpy as np
 
 from ...model.diagnostics import ConfigError
 from ..results.check_result import Fingerprints, Stats
-from .errors import CodeError, reportable
+from .errors import reportable
 from .freezing import Frozen
 from .properties import Property
 from .run import Step
@@ -49,9 +49,14 @@ class Path(NamedTuple):
 
 
 class Search:
-    """`unmet` has the "sometimes" properties that no state has satisfied so far."""
+    """`unmet` has the "sometimes" properties that no state has satisfied so far.
 
-    def __init__(self, transitions: Transitions, max_depth: int | None, goes_on: Callable[[Stats], bool]) -> None:
+    With `shares`, all evaluations of properties read one copy of each state of a node. Otherwise each gets its own.
+    """
+
+    def __init__(
+        self, transitions: Transitions, max_depth: int | None, goes_on: Callable[[Stats], bool], *, shares: bool
+    ) -> None:
         self._transitions, self._max_depth, self._goes_on = transitions, max_depth, goes_on
         self._offers, self._deliveries = Relation(transitions.offers, 2), Relation(transitions.deliveries, 3)
         self._receipts, self._own = Relation(transitions.receipts, 4), Relation(transitions.own_steps, 4)
@@ -63,9 +68,11 @@ class Search:
         """The states of each depth, in parts. Each has a further row with the index of its parent in its level."""
         self._beginnings: dict[Row, tuple[int, ...]] = {}
         self._checked = {one.reads: KeySet() for one in transitions.properties}
-        self._lent: dict[Frozen, Any] = {}
-        self._node = cache(lambda host: self._lend(transitions.hosts.listed[host].node))
-        self._disk = cache(lambda host: self._lend(transitions.hosts.listed[host].disk))
+        self._lent: dict[tuple[str, Frozen], Any] = {}
+        self._shares, hosts = shares, transitions.hosts.listed
+        memoised: Any = cache if shares else lambda read: read
+        self._node = memoised(lambda host: self._lend(hosts[host].name, hosts[host].node))
+        self._disk = memoised(lambda host: self._lend(hosts[host].name, hosts[host].disk))
         self._started = time.perf_counter()
         self._generated = self._expanded = 0
         self.unmet = [one for one in transitions.properties if not one.is_invariant]
@@ -84,11 +91,11 @@ class Search:
             if (bad := self._first_violation(states[:-1])) is not None:
                 self._levels[-1][-1], self.is_violated = states[:, [bad]], True
                 break
-        for frozen, value in self._lent.items():
-            if frozen not in (self._transitions.freezer.freeze(value, "", is_local=local) for local in (True, False)):
-                hint = "a look-up in a `defaultdict` and a `cached_property` also change their object"
-                raise CodeError(f"a property changes the {type(value).__name__} that it reads", hint=hint)
         return self._path()
+
+    def is_valid(self) -> bool:
+        """Return False if a property has changed a shared copy, and may thus have misled another."""
+        return not any(self._transitions.freezer.has_changed(one, frozen) for (_, frozen), one in self._lent.items())
 
     def _discover(self) -> Iterator[Array]:
         """Yield batches of new states, with their parents."""
@@ -174,7 +181,9 @@ class Search:
                 keys ^= self._network_codes.of(states[NETWORK])
             new = checked.add(keys)
             # A property may consume the list of messages, so each gets its own.
-            shared = {name: self._arguments(name, states[:, new]) for name in reads if name != "messages"}
+            shared = {
+                name: self._arguments(name, states[:, new]) for name in reads if self._shares and name != "messages"
+            }
             for one in group:
                 columns = [shared.get(name) or self._arguments(name, states[:, new]) for name in reads]
                 if (at := self._first_failure(one, zip(*columns, strict=True))) is not None:
@@ -201,15 +210,16 @@ class Search:
     def _arguments(self, name: str, states: Array) -> list[Any]:
         transitions = self._transitions
         if name == "history":
-            return [self._lend(transitions.worlds.listed[world].history) for world in states[WORLD].tolist()]
+            return [self._lend("", transitions.worlds.listed[world].history) for world in states[WORLD].tolist()]
         if name == "messages":
             return [transitions.rules.envelopes(transitions.networks.listed[one]) for one in states[NETWORK].tolist()]
         read, names = self._node if name == "nodes" else self._disk, transitions.system.nodes
         rows = zip(*(map(read, column) for column in states[:WORLD].tolist()), strict=True)
         return list(map(MappingProxyType, map(dict, map(zip, repeat(names), rows))))
 
-    def _lend(self, frozen: Frozen) -> Any:
-        """Return the copy that all properties share. `run` checks in the end that they have not changed it."""
-        if frozen not in self._lent:
-            self._lent[frozen] = self._transitions.freezer.thaw(frozen)
-        return self._lent[frozen]
+    def _lend(self, owner: str, frozen: Frozen) -> Any:
+        """Return a copy for properties. Nodes never have the same one, so `is` tells them apart."""
+        lent = self._lent if self._shares else {}
+        if (owner, frozen) not in lent:
+            lent[owner, frozen] = self._transitions.freezer.thaw(frozen)
+        return lent[owner, frozen]

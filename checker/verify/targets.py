@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import importlib
 import os
+import pkgutil
 import sys
 from dataclasses import replace
 from pathlib import Path
@@ -14,6 +15,9 @@ from ..targets.catalog import CatalogSearch, find_entry, names_near
 from ..targets.code_models import code_models
 from .errors import called
 from .system import System
+
+_FOLDERS: set[Path] = set()
+"""The folders from which targets have been imported."""
 
 
 def find_system(target: str) -> tuple[str, System]:
@@ -50,19 +54,35 @@ def _named_system(target: str, base: Path) -> System:
     return variables[name]
 
 
+def _home(name: str) -> Path | None:
+    """Return the folder in which a top-level module was found, if it has been imported from one."""
+    file = getattr(sys.modules.get(name), "__file__", None)
+    return Path(file).absolute().parents[Path(file).stem == "__init__"].resolve() if file else None
+
+
+def _prefer(folder: Path) -> set[str]:
+    """Let a folder's modules replace their namesakes from earlier targets. Return their names."""
+    provided = {one.name for one in pkgutil.iter_modules([str(folder)])}
+    stale = {name for name in provided if _home(name) in _FOLDERS - {folder}}
+    for name in [name for name in sys.modules if name.partition(".")[0] in stale]:
+        del sys.modules[name]
+    _FOLDERS.add(folder)
+    sys.path[:] = dict.fromkeys([str(folder), *sys.path])
+    return provided
+
+
 def _imported(place: str, base: Path) -> ModuleType:
     is_file, path = place.endswith(".py"), base / place
     folder, name = (str(path.resolve().parent), path.stem) if is_file else (os.path.abspath(base), place)
     if is_file and not path.is_file():
         raise InputError(f"no such file: {place}")
-    if folder not in sys.path:
-        sys.path.insert(0, folder)
+    provided = _prefer(Path(folder).resolve())
     try:
         module = importlib.import_module(name)
     except ModuleNotFoundError as error:
         if not f"{name}.".startswith(f"{error.name}."):
             raise
         raise InputError(f"no such module: {name}") from None
-    if is_file and Path(getattr(module, "__file__", "")).resolve() != path.resolve():
+    if (top := name.partition(".")[0]) in provided and _home(top) != Path(folder).resolve():
         raise InputError(f"another module is named {name}", hint=f"rename {place}")
     return module

@@ -13,7 +13,7 @@ from functools import cache, partial
 from typing import Any, NamedTuple, TypeVar
 
 from ...model.source import Span
-from .errors import CodeError, function_span
+from .errors import CodeError, function_span, line_span, short_path
 from .freezing import Frozen
 from .hosts import (
     CRASH,
@@ -109,11 +109,11 @@ class Transitions:
         monitor = self.monitor
         while True:
             first = self._touched = {}
-            result = self._watched(work, is_audit=False)
+            result = self._watched(work, monitor.traced)
             if self.system.trusted:
                 return result
             second = self._touched = {}
-            again = self._watched(work, is_audit=True)
+            again = self._watched(work, monitor.audited)
             if (name := monitor.shared.changed()) is not None:
                 title, span = blame()
                 hint = "give each node its own copy in `__init__`; use the system's `history` to observe all nodes"
@@ -126,15 +126,28 @@ class Transitions:
                 continue
             if result != again:
                 title, span = blame()
-                hint = "it may depend on the order of a set (use `sorted`), on `id`, or on data outside the node"
+                hint = "it may depend on `id`, or on data outside the node"
                 raise CodeError(f"the code is not deterministic: two runs differ when {title}", span, hint=hint)
+            self._check_orders(work, result, blame)
             return result
 
-    def _watched(self, work: Callable[[], T], *, is_audit: bool) -> T:
-        driver = self.rules.driver
-        driver.backwards, driver.watch = is_audit, self.monitor.audited if is_audit else self.monitor.traced
+    def _check_orders(self, work: Callable[[], T], result: T, blame: Callable[[], tuple[str, Span | None]]) -> None:
+        orders = self.monitor.orders
+        orders.turn, orders.turns, orders.places = 0, 1, {}
+        while orders.turn < orders.turns:
+            if self._watched(work, orders.call) != result:
+                (title, span), places = blame(), list(orders.places)
+                hint = "it may depend on `id`, or its source may have changed since the import"
+                if places:
+                    span, lines = line_span(*places[-1]), ", ".join(f"{short_path(file)}:{at}" for file, at in places)
+                    hint = f"it depends on the order of a set (use `sorted`), or on `hash`: see {lines}"
+                raise CodeError(f"the code is not deterministic: two runs differ when {title}", span, hint=hint)
+            orders.turn += 1
+
+    def _watched(self, work: Callable[[], T], watch: Callable[..., Any]) -> T:
+        self.rules.driver.watch = watch
         result = work()
-        driver.backwards, driver.watch = False, operator.call
+        self.rules.driver.watch = operator.call
         return result
 
     def _freeze(self, value: object, title: str) -> Frozen:
@@ -151,7 +164,7 @@ class Transitions:
     def _copy(self, host: FrozenHost) -> Host:
         if host in self._spares:
             return self._spares.pop(host)
-        return Host(host.name, self.rules.driver.thaw(host.node), host.disk, host.timers, self._pasts[host])
+        return Host(host.name, self.freezer.thaw(host.node), host.disk, host.timers, self._pasts[host])
 
     def _original(self, host: FrozenHost) -> Host:
         """Bring a new node to this state without copying it."""
@@ -218,7 +231,7 @@ class Transitions:
 
     def _new_history(self, history: Frozen, records: tuple[tuple[str, Frozen], ...]) -> Frozen | None:
         def work() -> Frozen | None:
-            live = self.rules.driver.thaw(history)
+            live = self.freezer.thaw(history)
             failure = tell(live, records, self.rules)
             return self._freeze(live, "the history") if failure is None else None
 

@@ -103,9 +103,12 @@ class Verification:
         for function in () if system.trusted else functions:
             outside.add_function(function)
         transitions = Transitions(*self._parts, self.monitor)
-        search = Search(transitions, limits.max_depth, goes_on)
+        search = Search(transitions, limits.max_depth, goes_on, shares=True)
         try:
             path = search.run()
+            if not search.is_valid():
+                search = Search(transitions, limits.max_depth, goes_on, shares=False)
+                path = search.run()
         finally:
             self.result = replace(self.result, stats=search.stats())
         transitions.freezer.check_constants()
@@ -139,6 +142,10 @@ class Verification:
         self._warn(
             *(f"no node sets the timer `{one}`" for one in system.timeouts if one not in rules.driver.timer_names)
         )
+        if sourceless := ", ".join(sorted(self.monitor.orders.sourceless)):
+            self._warn(f"only one order of sets was tried in code without a source file: {sourceless}")
+        if system.byzantine is not None and system.byzantine.messages and not rules.has_forged:
+            self._warn("`forge` has never returned a message")
         if self.result.stats.depth == 1:
             self._warn("no step leads to a new state")
         verdict, violated = (Verdict.ASSUMPTION, search.unmet[0].name) if search.unmet else (Verdict.PASS, None)

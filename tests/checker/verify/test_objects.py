@@ -3,6 +3,7 @@
 import array
 import collections
 import contextvars
+import copy
 import dataclasses
 import datetime
 import decimal
@@ -10,7 +11,9 @@ import enum
 import functools
 import logging
 import os
+import pickle
 import random
+import sys
 import threading
 import time
 import uuid
@@ -121,6 +124,17 @@ def system_of(step, shared=None, **fields):
     return comitia.System(nodes={"a": Node, "b": Node}, **fields)
 
 
+class Ring(set):
+    def __init__(self):
+        super().__init__("xy")
+
+    @property
+    def first(self):
+        assert all(one for one in self)
+        first, *_ = self
+        return first
+
+
 def set_global(node):
     global COUNT
     COUNT = 1
@@ -168,6 +182,13 @@ def remembering(nodes):
         (lambda node: (node.names - {"z"}).pop(), "two runs differ"),
         (lambda node: node.ctx.saved.pop(), "two runs differ"),
         (lambda node: node.twins[0] is node.twins[1], "behaves unlike the original"),
+        (lambda node: max(set("xy"), key="xy".count), "order of a set"),
+        (lambda node: [*{1, 2, 3}][0] == 2, "order of a set"),  # noqa: RUF015
+        (lambda node: [one for _ in "x" for one in {1: 0, 2: 0}.keys() - {3}], "order of a set"),
+        (lambda node: (lambda: "".join(node.names))(), "order of a set"),
+        (lambda node: [*map(list, [node.names])], "order of a set"),
+        (lambda node: Ring().first, "order of a set"),
+        (lambda node: hash("key") % 3 == 1, "or on `hash`"),
         (with_import, "`SEEN` is shared"),
         (lambda node: registry().add(1), "`the result of registry` is shared"),
         (lambda node: node.ids_.append(1), "`Node.ids_` is shared"),
@@ -216,7 +237,7 @@ def test_constants_keep_their_identity_and_logging_is_harmless(monkeypatch):
     ("fields", "message"),
     [
         ({"invariants": [lambda nodes: (False for _ in nodes)]}, "must return True or False"),
-        ({"invariants": [lambda nodes: not nodes["a"].names.clear()]}, "a property changes the Node"),
+        ({"byzantine": comitia.Byzantine(["d"], lambda *_: ("vote", 1))}, "must return a list of messages"),
         ({"invariants": [remembering]}, "uses `VALUES`, which changes"),
         ({"invariants": [lambda nodes: not nodes["a"].ctx.saved]}, "outside a handler of a"),
         ({"byzantine": comitia.Byzantine(["d"], lambda *_: [random.random()])}, "not deterministic"),
@@ -283,6 +304,63 @@ def test_a_crash_strikes_between_an_event_and_a_save(losses, tmp_path):
     path.write_text("---- MODULE Once ----\nVARIABLE x\nInit == x = 0\nNext == x = 0 /\\ x' = 1\n====\n")
     system = comitia.System(nodes={"a": Node}, crashes=1, losses=losses, spec=comitia.Spec(path))
     assert comitia.verify(system).verdict == "action"
+
+
+def test_harmless_uses_of_sets_and_contexts_are_accepted():
+    def step(node):
+        names, both = pickle.loads(pickle.dumps(copy.deepcopy(node).names)), node.names
+        assert type(both) is set and max(both, names, key=len) is dict.fromkeys("x", both)["x"]
+        return sorted(names), {one * 2 for one in names}, hash(3) % 2, lambda: min(names)
+
+    code, result = step.__code__, comitia.verify(system_of(step, invariants=[lambda nodes: True]))
+    assert result and result.distinct == 4 and not result.warnings and step.__code__ is code
+
+
+def test_a_pass_warns_of_missing_sources_and_silent_forgers():
+    exec("def step(node): pass", names := {})
+    warnings = str(comitia.verify(system_of(names["step"], byzantine=comitia.Byzantine(["d"], lambda *_: []))).warnings)
+    assert "without a source file: step" in warnings and "never returned a message" in warnings
+
+
+def test_equal_nodes_are_distinct_objects():
+    class Node:
+        leads = False
+
+        def on_request(self, ctx, request):
+            self.leads = not self.leads
+
+    def one_leader(nodes):
+        return len({node for node in nodes.values() if node.leads}) < 2
+
+    system = comitia.System(
+        nodes={"a": Node, "b": Node}, requests=[(0, ["a"]), (0, ["b"])] * 2, invariants=[one_leader]
+    )
+    assert comitia.verify(system).violated == "one_leader"
+
+
+@pytest.mark.parametrize(("size", "verdict"), [(0, "invariant"), (1, "pass")])
+def test_changes_by_a_property_reach_nothing_else(size, verdict):
+    invariants = [
+        lambda nodes: nodes["a"].value is None or nodes["a"].value["absent"] == 0,
+        lambda nodes: nodes["a"].value is None or len(nodes["a"].value) != size,
+    ]
+    assert comitia.verify(system_of(lambda _: collections.defaultdict(int), invariants=invariants)).verdict == verdict
+
+
+def test_postpone_ends_the_handler():
+    result = comitia.verify(system_of(lambda node: node.ctx.postpone() or node.absent))
+    assert result and result.distinct == 1
+
+
+def test_targets_in_two_folders_do_not_share_modules(tmp_path, monkeypatch):
+    monkeypatch.setattr(sys, "path", [*sys.path])
+    text = "import comitia, namesake\nsystem = comitia.System(nodes={'a': list}, invariants=[namesake.holds])"
+    for holds in (True, False):
+        (folder := tmp_path / str(holds)).mkdir()
+        (folder / "namesake.py").write_text(f"def holds(nodes): return {holds}")
+        (folder / f"uses_{holds}.py").write_text(text)
+    for holds in (True, False, True):
+        assert bool(comitia.verify(f"{tmp_path}/{holds}/uses_{holds}.py:system")) is holds
 
 
 def test_a_coroutine_is_no_handler():
