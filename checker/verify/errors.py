@@ -11,12 +11,11 @@ from functools import cache
 from pathlib import Path
 from typing import Any
 
-from ...impl import trace
 from ...model import exit_codes
 from ...model.diagnostics import SpecError
 from ...model.source import Source, Span
 
-_CHECKER = str(Path(__file__).parents[1]) + os.sep, trace.__file__
+_CHECKER = str(Path(__file__).parents[1]) + os.sep, str(Path(__file__).parents[2] / "impl" / "trace.py")
 _STANDARD = sysconfig.get_path("stdlib") + os.sep
 
 
