@@ -79,7 +79,7 @@ class Orders:
     def items(self, value: Any) -> Any:
         if callable(value):  # as in `map(list, sets)`
             return self.callee(value)
-        if getattr(type(value), "__iter__", None) not in (set.__iter__, frozenset.__iter__) or len(value) < 2:
+        if not _may_vary(value):
             return value
         self._note(len(value))
         listed, first = [*value][::-1], self.turn % len(value)
@@ -88,8 +88,9 @@ class Orders:
     def callee(self, function: Any) -> Any:
         plain = function.__func__ if type(function) is MethodType else function
         self._swap(plain)
-        name, owner = getattr(plain, "__name__", None), getattr(plain, "__self__", None)
-        if name == "pop" and type(plain) is BuiltinFunctionType and isinstance(owner, set) and owner:
+        name = getattr(plain, "__name__", None)
+        owner: Any = getattr(plain, "__self__", None)
+        if name == "pop" and type(plain) is BuiltinFunctionType and _may_vary(owner):
             return lambda: set.remove(owner, first := next(iter(self.items(owner)))) or first
         if name not in _READERS or (getattr(plain, "__module__", None) or "builtins") not in sys.stdlib_module_names:
             return function
@@ -107,6 +108,12 @@ class Orders:
             return value
         self._note(MAX_TURNS)
         return hash(value) % sys.hash_info.modulus + self.turn
+
+
+def _may_vary(value: Any) -> bool:
+    """Return True for a set with several orders. The integers below 8 have their own slots under every hash seed."""
+    is_set = getattr(type(value), "__iter__", None) in (set.__iter__, frozenset.__iter__)
+    return is_set and len(value) > 1 and not all(type(one) is int and 0 <= one < 8 for one in value)
 
 
 def _key(code: CodeType) -> object:

@@ -183,8 +183,8 @@ def remembering(nodes):
         (lambda node: node.ctx.saved.pop(), "two runs differ"),
         (lambda node: node.twins[0] is node.twins[1], "behaves unlike the original"),
         (lambda node: max(set("xy"), key="xy".count), "order of a set"),
-        (lambda node: [*{1, 2, 3}][0] == 2, "order of a set"),  # noqa: RUF015
-        (lambda node: [one for _ in "x" for one in {1: 0, 2: 0}.keys() - {3}], "order of a set"),
+        (lambda node: [*{9, 10, 11}][0] == 10, "order of a set"),  # noqa: RUF015
+        (lambda node: [one for _ in "x" for one in {1: 0, 9: 0}.keys() - {3}], "order of a set"),
         (lambda node: (lambda: "".join(node.names))(), "order of a set"),
         (lambda node: [*map(list, [node.names])], "order of a set"),
         (lambda node: Ring().first, "order of a set"),
@@ -310,7 +310,7 @@ def test_harmless_uses_of_sets_and_contexts_are_accepted():
     def step(node):
         names, both = pickle.loads(pickle.dumps(copy.deepcopy(node).names)), node.names
         assert type(both) is set and max(both, names, key=len) is dict.fromkeys("x", both)["x"]
-        return sorted(names), {one * 2 for one in names}, hash(3) % 2, lambda: min(names)
+        return sorted(names), {one * 2 for one in names}, hash(3) % 2, list({2, 1}), lambda: min(names)
 
     code, result = step.__code__, comitia.verify(system_of(step, invariants=[lambda nodes: True]))
     assert result and result.distinct == 4 and not result.warnings and step.__code__ is code
