@@ -132,10 +132,10 @@ class Forecast:
         return pace > 0 and seconds + queued / pace > self._timeout
 
 
-def run_tlc(model: Model, workers: int, timeout: float) -> Run:
+def run_tlc(model: Model, workers: int, timeout: float, *flags: str, may_give_up: bool = True) -> Run:
     """Run TLC. $CLASSPATH may name further jars and folders of modules."""
     tlc = installation()
-    options = ["-workers", str(workers), "-config", os.path.relpath(model.config, model.module.parent)]
+    options = [*flags, "-workers", str(workers), "-config", os.path.relpath(model.config, model.module.parent)]
     options += ["-deadlock"] * (not model.check_deadlock) + ["-noGenerateSpecTE"] * (not tlc.is_old)
     with tempfile.TemporaryDirectory(prefix="comitia-benchmark-") as scratch:
         command = tlc.command_in(Path(scratch), *options, "-metadir", f"{scratch}/meta", model.module.stem)
@@ -143,18 +143,19 @@ def run_tlc(model: Model, workers: int, timeout: float) -> Run:
         command[command.index("-cp") + 1] = os.pathsep.join(map(os.path.abspath, paths))
         if b"PROPERT" not in model.config.read_bytes():
             command.insert(1, FREQUENT_PROGRESS)
-        code, output, seconds = timed(command, model.module.parent, timeout, Forecast(timeout).is_hopeless)
+        gives_up = Forecast(timeout).is_hopeless if may_give_up else None
+        code, output, seconds = timed(command, model.module.parent, timeout, gives_up)
     if code is None:
         return Run(TIMEOUT, seconds)
     found = parse_output(output, code, seconds)
     return _run(EXIT_CODES.get(found.verdict, code), seconds, found.generated or 0, found.distinct or 0, found.message)
 
 
-def run_comitia(program: Path, model: Model, timeout: float) -> Run:
+def run_comitia(program: Path, model: Model, timeout: float, *flags: str) -> Run:
     """Run `comitia check` with an empty cache, and without the environment variables that tune it."""
     unset = [word for name in os.environ if name.startswith("COMITIA_") for word in ("-u", name)]
     with tempfile.TemporaryDirectory(prefix="comitia-benchmark-") as cache:
-        command = ["env", *unset, f"{CACHE_VARIABLE}={cache}", str(program.absolute()), *model.arguments]
+        command = ["env", *unset, f"{CACHE_VARIABLE}={cache}", str(program.absolute()), *model.arguments, *flags]
         code, output, seconds = timed(command, model.module.parent, timeout)
     if code is None:
         return Run(TIMEOUT, seconds)
