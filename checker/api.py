@@ -24,7 +24,17 @@ from ..model.structs import Struct, replace
 from ..model.values import show
 from ..model.values.order import ORDER_LOCK, isolated
 from .engine.combinations import conflict
-from .engine.interface import BREADTH_FIRST, SEARCHES, SYMBOLIC, Interrupted, Limits, Observer, Options, Simulation
+from .engine.interface import (
+    BREADTH_FIRST,
+    HUNT,
+    SEARCHES,
+    SYMBOLIC,
+    Interrupted,
+    Limits,
+    Observer,
+    Options,
+    Simulation,
+)
 from .engine.interrupts import keeping_interrupts
 from .engine.notices import is_delivered
 from .engine.workers import AUTO, processors
@@ -133,7 +143,7 @@ def check(
         raise ValueError(f"search must be one of {', '.join(SEARCHES)}, not {search!r}")
     chosen = {"search": search != BREADTH_FIRST and search, "workers": workers not in (1, AUTO)}
     _require_compatible(engine=engine, max_states=max_states, max_depth=max_depth, cinit=cinit, **chosen)
-    request = replace(request, options=Options(search=search))
+    request = replace(request, options=Options(search=search, is_assisted=True))
     return _run_plain(_target(target, config, constants, invariants, properties, library, cinit), request)
 
 
@@ -451,7 +461,8 @@ def _run_engine(problem: Problem, target: Target, request: Request, observer: Ob
         return replace(result, warnings=(*problem.warnings, *result.warnings))
     from .targets.loading import catalog_simulation
 
-    simulation = request.simulation or catalog_simulation(target, request.seed)
+    is_hunt = request.options.search == HUNT
+    simulation = None if is_hunt else request.simulation or catalog_simulation(target, request.seed)
     engine = make_engine(request.engine, request.workers)
     unverified: Iterable[str] = ()
     with ExitStack() as stack:

@@ -78,7 +78,7 @@ SIMULATING: tuple[Callable[..., Any], ...] = (
         "--seed",
         type=click.IntRange(min=0),
         metavar="N",
-        help="Seed of --simulate, and of operators like RandomSubset.",
+        help="Seed of --simulate, of a hunt, and of operators like RandomSubset.",
     ),
 )
 
@@ -120,7 +120,11 @@ OPTIONS: tuple[Callable[..., Any], ...] = (
         help=f"The engine that searches. `{SYMBOLIC}` uses a solver, and needs --max-depth.",
     ),
     workers_option,
-    click.option("--search", type=click.Choice(SEARCHES), help=f"Order of the search.  [default: {BREADTH_FIRST}]"),
+    click.option(
+        "--search",
+        type=click.Choice(SEARCHES),
+        help=f"Order of the search. `hunt` takes guided random walks.  [default: {BREADTH_FIRST}]",
+    ),
     click.option(
         "--fingerprint",
         type=click.Choice(FINGERPRINTS),
@@ -255,6 +259,7 @@ def parse_check_options(given: dict[str, Any]) -> CheckOptions:
         memory_bytes=given["memory"],
         spill=parse_spill(given),
         search=given["search"] or BREADTH_FIRST,
+        is_assisted=True,
     )
     limits = Limits(given["max_states"], given["max_depth"])
     engine = "compiled" if given["distributed"] else given["engine"]

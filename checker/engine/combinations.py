@@ -16,6 +16,10 @@ EXCLUDES = {
     "simulate": f"{_SEARCHING} max_depth",
     "engine=interpreted": "memory spill distributed",
     "search=depth-first": "max_depth checkpoint resume spill queue_megabytes distributed",
+    "search=hunt": (
+        "engine=interpreted checkpoint resume spill queue_megabytes distributed fingerprint continue counterexamples "
+        "dump coverage why"
+    ),
     "emit_cpp": "html expect junit",
 }
 ONE_COUNTEREXAMPLE = ("engine=compiled", "checkpoint", "resume", "memory", "spill", "distributed")

@@ -69,7 +69,7 @@ def damaged_checkpoint(path: Path) -> InputError:
     return InputError(f"the checkpoint {path} is damaged", expected="the file as it was written")
 
 
-SEARCHES = BREADTH_FIRST, DEPTH_FIRST = "breadth-first", "depth-first"
+SEARCHES = BREADTH_FIRST, DEPTH_FIRST, HUNT = "breadth-first", "depth-first", "hunt"
 ENDLESS = 1 << 62
 """The number of behaviours of a simulation that runs until it is stopped."""
 UNLIMITED_DEPTH = (1 << 31) - 1
@@ -96,6 +96,7 @@ class Options(Struct, eq=True):
     all_warnings: give every vacuity warning, even if they fill more than a screen.
     search: the order in which states are expanded; one of SEARCHES.
     keeps_effects: with `keep_going`, evaluate predicates with effects exactly as TLC does. Only the interpreter can.
+    is_assisted: let a long search look for deep violations with random walks, and suggest SYMMETRY.
     """
 
     keep_going: bool = False
@@ -113,6 +114,7 @@ class Options(Struct, eq=True):
     all_warnings: bool = False
     search: str = BREADTH_FIRST
     keeps_effects: bool = False
+    is_assisted: bool = False
 
 
 class Simulation(Struct, eq=True):
@@ -150,6 +152,13 @@ class InitialObserver(Protocol):
     """An Observer that is also told the number of initial states, if the interpreter computes them."""
 
     def initial_states(self, generated: int, distinct: int) -> None: ...
+
+
+@runtime_checkable
+class HuntObserver(Protocol):
+    """An Observer that is also shown a violation or error that random walks find while the search goes on."""
+
+    def found(self, result: CheckResult) -> None: ...
 
 
 @runtime_checkable

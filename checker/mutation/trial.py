@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import os
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Iterator, Mapping
 from functools import partial
 from importlib import import_module
 from pathlib import Path
@@ -16,8 +16,9 @@ from ...model.structs import replace
 from ..compiled.driver.budget import budget_of
 from ..compiled.driver.process import SearchFailed
 from ..compiled.driver.replay import EngineLimit, NotReplayable
+from ..compiled.optimise.effects import Dependence, dependence_of_search
 from ..engine.forks import Finished, run_each, run_one
-from ..engine.interface import Limits, Options, Simulation
+from ..engine.interface import HUNT, Limits, Options, Simulation
 from ..engine.notices import warn
 from ..report.summary import Summary, summary_of
 from ..results.check_result import CheckResult, Verdict
@@ -37,6 +38,8 @@ GROWTH, LEAST_STATES = 3, 10_000
 """By default, a mutant may have GROWTH times the distinct states of the original, and at least LEAST_STATES."""
 MOST_STATES = 10**12
 """No search reaches this budget. A larger one could overflow the limit on CPU time."""
+HUNT_RATIO = 5
+"""The hunt in an undecided mutant generates this many states for each distinct state of its budget."""
 SLOWDOWN, LEAST_SECONDS = 4, 5
 """A search is stopped once it takes SLOWDOWN times the CPU time that its states should take, plus LEAST_SECONDS."""
 LEAST_BYTES, STATE_BYTES = 2 << 30, 2_000
@@ -142,7 +145,7 @@ class Trial:
         checks = {number: partial(self._check, number, budget) for number in searched}
         checks |= {number: partial(self._check_separately, number, budget, scratch) for number in self._schema.separate}
         limit = (LEAST_SECONDS + SLOWDOWN * seconds) * max(1, budget / max(distinct, LEAST_STATES))
-        for number, (found, _) in run_each(checks, workers, limit):
+        for number, found in self._with_hunts(checks, budget, limit, scratch):
             if found is None:
                 yield number, Outcome.UNDECIDED, _failure(found)
             elif found.verdict is Verdict.ASSERT:  # no kill: the mutant may have changed what is asserted
@@ -157,6 +160,43 @@ class Trial:
                 yield number, Outcome.DIFFERS, ""
             else:
                 yield number, *_survival(flags[number])
+
+    def _with_hunts(
+        self, checks: Mapping[int, Callable[[], Summary | None]], budget: int, cpu_seconds: float, scratch: Path
+    ) -> Iterator[tuple[int, Summary | None]]:
+        """Run the checks. Then hunt in the mutants that have exceeded their budgets, and count only kills."""
+        unfinished: dict[int, Summary | None] = {}
+        for number, (found, _) in run_each(checks, self._resources.workers, cpu_seconds):
+            if self._simulation is None and found is not None and found.verdict is Verdict.INCOMPLETE:
+                unfinished[number] = found
+            else:
+                yield number, found
+        if unfinished and self._prepare_hunts():
+            hunts = {number: partial(self._hunt, number, HUNT_RATIO * budget, scratch) for number in (0, *unfinished)}
+            hunted = run_each(hunts, self._resources.workers, cpu_seconds)
+            kills = {number: found for number, (found, _) in hunted if found and found.killer and not found.error}
+            if 0 in kills:
+                self.warnings.append(f"a hunt finds that it fails without a mutation: {_failure(kills[0])}")
+            else:
+                unfinished |= kills
+        yield from unfinished.items()
+
+    def _prepare_hunts(self) -> bool:
+        """Compile the model if that has not happened yet. Return False if it cannot be hunted."""
+        if self._resources.engine == "interpreted" or dependence_of_search(self._run.program) is not Dependence.STATE:
+            return False
+        try:
+            self._built = self._built or Compilation(self._run, Plan(packs=False)).compile()
+        except SpecError as error:
+            self.warnings.append(f"undecided mutants get no hunt, since {error.message}")
+        return self._built is not None
+
+    def _hunt(self, number: int, max_states: int, scratch: Path) -> Summary | None:
+        """Hunt in one mutant. Call this only in a forked process."""
+        self._run.options = replace(self._run.options, search=HUNT)
+        if number in self._schema.separate:
+            return self._check_separately(number, max_states, scratch)
+        return self._check(number, max_states)
 
     def _probe(self, cpu_seconds: float) -> dict[int, Flag]:
         def check() -> Summary | None:

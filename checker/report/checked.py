@@ -34,7 +34,9 @@ def checked_by(result: CheckResult, problem: Problem, target: Target) -> Checked
         invariants=names(problem.invariants, properties),
         properties=tuple(name for name in properties if name not in skipped),
         possible=tuple(name for name, was_true in result.possible if was_true),
-        postconditions=() if is_symbolic else tuple(one.name for one in problem.postconditions),
+        postconditions=()
+        if is_symbolic
+        else tuple(one.name for one in problem.postconditions if one.name not in skipped),
         deadlock=problem.check_deadlock and not skips_deadlock,
         constraints=names([*problem.constraints, *problem.action_constraints], names(problem.possible)),
         reductions=() if is_symbolic or is_simulation else names([problem.symmetry, problem.view]),

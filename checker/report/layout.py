@@ -10,6 +10,7 @@ from pathlib import PurePath
 from typing import TextIO
 
 from ...model.source import Span
+from ..results.check_result import Usage
 from .styled import Text
 
 DEFAULT_WIDTH = 120
@@ -54,3 +55,9 @@ def wrapped(line: Text, width: int) -> Iterator[Text]:
         while plain[start : start + 1] == " ":
             start += 1
     yield line.part(start, len(plain), margin)
+
+
+def usage_text(usage: Usage) -> str:
+    """Format the use of resources as `peak memory 950 MB, disk 2,400 MB`."""
+    disk = f", disk {usage.disk_bytes / 1e6:,.0f} MB" if usage.disk_bytes else ""
+    return f"peak memory {usage.memory_bytes / 1e6:,.0f} MB{disk}"

@@ -8,7 +8,8 @@ from __future__ import annotations
 import time
 from typing import TextIO
 
-from ..results.check_result import Stats, Usage
+from ..results.check_result import CheckResult, Stats
+from .layout import usage_text
 
 ERASE_LINE = "\r\x1b[2K"
 LOG_SECONDS = 30.0
@@ -63,6 +64,13 @@ class ProgressLine(StatusLine):
         if self._update(progress_text(stats, rate, now - self._start)):
             self._generated = stats.generated
 
+    def found(self, result: CheckResult) -> None:
+        from .terminal import print_early_result
+
+        self.clear()
+        print_early_result(self._stream, result)
+        self._stream.flush()
+
     def compiling(self, files: int) -> None:
         seconds = time.monotonic() - self._start
         self._update(f"compiling C++, {f'{files} files' if files > 1 else '1 file'} left, {seconds:.0f} s")
@@ -89,9 +97,3 @@ def progress_text(stats: Stats, rate: float, elapsed_seconds: float) -> str:
         f"{stats.generated:,} generated, {stats.distinct:,} distinct, {stats.queue:,} on queue, "
         f"depth {stats.depth}, {rate:,.0f} states/s, {minutes}:{seconds:02}"
     ) + ("" if stats.usage is None else f"; {usage_text(stats.usage)}")
-
-
-def usage_text(usage: Usage) -> str:
-    """Format the use of resources as `peak memory 950 MB, disk 2,400 MB`."""
-    disk = f", disk {usage.disk_bytes / 1e6:,.0f} MB" if usage.disk_bytes else ""
-    return f"peak memory {usage.memory_bytes / 1e6:,.0f} MB{disk}"

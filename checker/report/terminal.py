@@ -14,8 +14,7 @@ from ...model.values.text import brief
 from ..results.check_result import CheckResult, Counterexample, Fingerprints, Stats, Step, Verdict
 from ..results.difference import Change, state_changes
 from .checked import checked_lines
-from .layout import DEFAULT_WIDTH, short_place, width_of, wrapped
-from .progress import usage_text
+from .layout import DEFAULT_WIDTH, short_place, usage_text, width_of, wrapped
 from .styled import PLAIN, Printer, Style, Text
 
 if TYPE_CHECKING:
@@ -100,6 +99,17 @@ def print_result(
 
         for line in why_lines(result.why):
             printer.print(line)
+
+
+def print_early_result(stream: TextIO, result: CheckResult) -> None:
+    """Print a violation or error that random walks have found during a search."""
+    printer, width = Printer(stream), width_of(stream)
+    printer.print(Text(f"a random walk: {headline(result)}", style=VIOLATION_STYLE))
+    print_counterexample(printer, result.counterexample, False, width)
+    print_explanation(printer, result.explanation, width)
+    if result.error is not None:
+        printer.print(str(result.error))
+    printer.print("the search goes on to a shortest counterexample; Ctrl-C stops it and reports this one")
 
 
 def headline(result: CheckResult) -> str:

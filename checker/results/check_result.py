@@ -109,7 +109,7 @@ class Stats(Struct, eq=True, frozen=False):
     fingerprints: Fingerprints | None = None
     """Statistics of the fingerprint table. None if the engine compares whole states, as the interpreter does."""
     hint: str | None = None
-    """In a progress report of a long search: why the search may never end."""
+    """In a progress report of a long search: why the search may never end, or how to make it smaller."""
     queries: int | None = None
     """The number of solver queries of the symbolic engine, which counts no states. None for the other engines."""
     usage: Usage | None = None

@@ -11,7 +11,7 @@ from typing import TYPE_CHECKING
 from ...model.diagnostics import SpecError
 from ...model.semantics import ir
 from ..compiled.optimise.folding import Folding
-from ..engine.interface import AUTO, COMPILED, INTERPRETED, Limits, Simulation
+from ..engine.interface import AUTO, COMPILED, HUNT, INTERPRETED, Limits, Simulation
 from ..results.check_result import CheckResult
 from .constants import Offloading
 from .handover import CompilerHandover
@@ -31,6 +31,8 @@ class Attempts(EngineSearch):
         self, run: Run, plan: Plan, workers: int = 1, patience_seconds: float = 0.0, built: Built | None = None
     ) -> None:
         super().__init__(run)
+        if run.options.search == HUNT and plan.engine != COMPILED:
+            plan = Plan()
         self.name = _engine_name(plan)
         self._first, self._workers, self._patience_seconds, self._built = plan, workers, patience_seconds, built
         self._offloading = Offloading(run.program)
@@ -73,7 +75,7 @@ class Attempts(EngineSearch):
 
     def _interpreted(self, plan: Plan, task: Limits | Simulation, *, was_long: bool) -> CheckResult:
         run = self._run
-        if plan.engine != AUTO or run.samples_temporal or run.options.counterexamples > 1:
+        if plan.engine != AUTO or run.needs_interpreter or run.options.counterexamples > 1:
             return InterpretedSearch(run).explore(task)
         handover = CompilerHandover(run, plan, self._patience_seconds)
         try:
@@ -105,6 +107,8 @@ class Attempts(EngineSearch):
         search = CompiledSearch(self._run, plan, compilation.checkpoints, self._workers, least_distinct)
         if isinstance(task, Simulation):
             return search.simulate(built.unit, built.executable, task)
+        if self._run.options.search == HUNT:
+            return search.hunt(built.unit, built.executable, task)
         return search.check(built.unit, built.executable, task)
 
 

@@ -138,8 +138,6 @@ class Compilation:
         optimisations = run.program.optimisations
         if self.checkpoints is not None and not self.checkpoints.allows_canonical_states:
             optimisations = optimisations.without("canonical_states")
-        # A simulation checks no temporal properties, so pass none to the C++ generator. Given fairness conditions, the
-        # generator would split actions into several, which would change the simulation's random choice of an action.
         return Unit(
             run.program,
             group,
@@ -147,8 +145,8 @@ class Compilation:
             self._obligations(),
             optimisations=optimisations,
             # Labelling steps by fairness condition can give one action several numbers, but a checkpoint needs exactly
-            # one number for each action.
-            labels_fairness=run.checkpointing is None,
+            # one number for each action. So do the random choices of a simulation, which also lacks most steps.
+            labels_fairness=run.checkpointing is None and not run.program.registers.is_simulation,
             layouts=packed,
             dependence=dependence,
             creates_strings=self.plan.creates_strings,
@@ -156,7 +154,8 @@ class Compilation:
         )
 
     def _obligations(self) -> Sequence[Obligation]:
-        return () if self._run.program.registers.is_simulation else self._run.obligations()
+        run = self._run
+        return () if run.program.registers.is_simulation and not run.samples_temporal else run.obligations()
 
     def _evaluate_constants_in_order(self) -> None:
         """Evaluate the model's constants in the same order as the interpreter, so that random ones get the same values.

@@ -3,17 +3,19 @@
 from __future__ import annotations
 
 import time
-from collections.abc import Sequence
-from contextlib import ExitStack, nullcontext
+from collections.abc import Callable, Sequence
+from contextlib import ExitStack, closing, nullcontext
 from functools import cache, partial
 from pathlib import Path
 from typing import TYPE_CHECKING
 
+from ...model.diagnostics import InputError
 from ...model.structs import Struct, replace
 from ..compiled.driver import process
 from ..compiled.driver.answer import OUTGROWN, Answer, Known, contradiction
 from ..compiled.driver.budget import budget_of, resident_bytes
 from ..compiled.driver.callbacks import NO_VALUE, HostCallbacks
+from ..compiled.driver.hunt import Hunt, HuntSettings
 from ..compiled.driver.replay import Unrepeatable, replay
 from ..compiled.external.ranks import JOINED, Resources
 from ..compiled.interface import Interface
@@ -38,8 +40,9 @@ from ..results.check_result import (
 )
 from .plan import Plan
 from .run import Run
+from .side_hunt import SideHunt
 from .spilling import Spilling, require_distributable
-from .temporal import TemporalCheck
+from .temporal import FIRST_BATCH, TemporalCheck, next_batch
 
 if TYPE_CHECKING:
     from ..compiled.driver.behaviours import RecordedSearch
@@ -97,13 +100,15 @@ class CompiledSearch:
         registers.begin_attempt()
         saving = None if checkpoints is None else checkpoints.saving(unit, run.program.coverage, packs=self._plan.packs)
         spilling = Spilling(run, unit, saving, self._plan)
-        with spilling.explaining(), ExitStack() as stack:
+        walks = SideHunt(run, unit, executable, self._worker_count(unit), limits, self._replay)
+        with spilling.explaining(), closing(walks), ExitStack() as stack:
             child, answer = None, None
             polled = nullcontext() if run.checkpointing is None else run.checkpointing.interruption.polled()
             with registers.searching(callbacks), polled:
                 if not spilling.starts_on_disk:
                     child = self._start_process(unit, executable, limits, callbacks, saving, spilling.memory())
-                    answer = self._in_memory(stack.enter_context(child), search, unit, temporal, spilling)
+                    answer = self._in_memory(stack.enter_context(child), search, unit, temporal, spilling, walks)
+                    walks.close()
                 if answer is None or answer.verdict == OUTGROWN:
                     outgrown = (child, answer) if child and answer else None
                     STOP_REQUESTS.interrupt_at(run.problem.deadline)  # a search on disk does not read the clock
@@ -115,18 +120,23 @@ class CompiledSearch:
             not_saved = [*(child.not_saved if child else ()), *spilling.not_saved]
             search.stats = self._stats(unit, answer, time.monotonic() - search.started)
             search.is_complete = answer.verdict == "pass"
-            violations = self._replay(search, answer, unit, callbacks) or temporal.early_violations()
+            violations = self._replay(search, answer, callbacks) or temporal.early_violations()
             registers.run = Finished(search.stats, answer.initial)
             self._report_checkpoint_failures(not_saved, is_last=answer.verdict == "incomplete")
             self._add_hits(unit, answer.hits)
             if temporal.is_needed_at_end(violations):
                 assert child is not None
                 is_pure = unit.dependence is Dependence.STATE
-                queries = partial(self._behaviours_in_child, spilling) if is_pure else self._behaviours_copied
+                queries = (
+                    partial(self._behaviours_in_child, spilling.spare_bytes) if is_pure else self._behaviours_copied
+                )
                 violations += temporal.check_at_end(queries(search, unit, child))
                 self._add_hits(unit, child.hits())
                 search.stats.usage = Usage(child.peak_bytes() + resident_bytes(), answer.disk_bytes)
             graph = self._copy_graph(search, unit, child) if child and run.needs_all_states else None
+            stack.close()
+            if answer.verdict == "incomplete" and not violations:
+                walks.catch_up(search.stats)
         if checkpoints is not None:
             run.warnings.extend(checkpoints.warnings)
         verdict = violations[0].verdict if violations else VERDICTS[answer.verdict]
@@ -141,6 +151,7 @@ class CompiledSearch:
         unit: Interface,
         temporal: TemporalCheck,
         spilling: Spilling,
+        walks: SideHunt,
     ) -> Answer:
         """Wait for the answer of a search in memory. Raise Outgrown if the search must start again on disk."""
 
@@ -149,9 +160,11 @@ class CompiledSearch:
             usage = Usage(child.usage.memory_bytes + resident_bytes(), child.usage.disk_bytes)
             hint = process.checkpoint_hint(child.not_saved)
             self._report(search, Stats(generated, distinct, depth, queue, seconds, usage=usage, hint=hint))
+            walks.poll(search.stats)
 
         def check_early(count: int) -> int:
-            return temporal.check_early(self._behaviours_in_child(spilling, search, unit, child).behaviours_for, count)
+            queries = self._behaviours_in_child(spilling.spare_bytes, search, unit, child)
+            return temporal.check_early(queries.behaviours_for, count)
 
         try:
             answer = child.answer(progress, check_early)
@@ -235,7 +248,11 @@ class CompiledSearch:
     # --- the recorded state graph (its modules load numpy, so they are imported late) ---------------------------------
 
     def _behaviours_in_child(
-        self, spilling: Spilling, search: SearchRecord, unit: Interface, child: process.SearchProcess
+        self,
+        spare_bytes: Callable[[process.SearchProcess], int],
+        search: SearchRecord,
+        unit: Interface,
+        child: process.SearchProcess,
     ) -> GraphQueries:
         """Have the C++ process look for the behaviours that violate a temporal property.
 
@@ -255,7 +272,7 @@ class CompiledSearch:
                 self._labels(unit),
                 fairness,
                 search.stats.generated,
-                spilling.spare_bytes(child),
+                spare_bytes(child),
             )
 
         def behaviours_for(branch: Branch) -> Behaviours | None:
@@ -315,16 +332,27 @@ class CompiledSearch:
         def progress(generated: int, started: int, longest: int, _queue: int) -> None:
             self._report(search, _added(total, generated, started, longest, time.monotonic() - search.started))
 
+        # The graph of a batch is small. A record without counts makes a counterexample come from all of it.
+        sampled = SearchRecord(run.program)
+        temporal, batch = TemporalCheck(run, sampled), FIRST_BATCH
+
+        def check_batch(child: process.SearchProcess, count: int) -> int:
+            nonlocal batch
+            queries = self._behaviours_in_child(lambda _: 0, sampled, unit, child)
+            with registers.muted():
+                batch = temporal.check_early(queries.behaviours_for, count) and next_batch(batch)
+            return batch
+
         run.reset_hits()
         while True:
+            sampling = process.Sampling(batch * run.samples_temporal, run.problem.view is not None, check_batch)
             search.stats = total
             lengths = registers.schedule.lengths
             with registers.searching(callbacks):
                 share = (_started(total), simulation, run.problem.check_deadlock)
                 if spread is None:
-                    answer = process.simulate(
-                        executable, workers, *share, progress, callbacks.answer, seconds_left=registers.seconds_left
-                    )
+                    hooks = (progress, callbacks.answer, sampling)
+                    answer = process.simulate(executable, workers, *share, *hooks, seconds_left=registers.seconds_left)
                 else:
                     answer = spread.round(*share)
                     progress(answer.generated, answer.behaviours, answer.depth, 0)
@@ -334,15 +362,42 @@ class CompiledSearch:
                 unit.add_hits(run.program.coverage.hits, answer.hits)
             registers.schedule.lengths = lengths
             registers.schedule.add_lengths(answer.lengths)
-            if answer.verdict != "incomplete" or _started(total) >= simulation.behaviours or registers.must_exit():
+            is_done = _started(total) >= simulation.behaviours or not batch
+            if answer.verdict != "incomplete" or is_done or registers.must_exit():
                 break
         if answer.verdict == "nothing":
             raise nothing_to_simulate(run.problem)
-        violations = self._replay(search, answer, unit, callbacks)
+        sampled.stats, run.traversal = total, sampled
+        violations = self._replay(sampled, answer, callbacks) or temporal.early_violations()
         registers.run = Finished(total, 0)
         return run.result(Verdict.INCOMPLETE, total, violations)
 
-    # --- shared by both -----------------------------------------------------------------------------------------------
+    # --- hunting ------------------------------------------------------------------------------------------------------
+
+    def hunt(self, unit: Interface, executable: Path, limits: Limits) -> CheckResult:
+        """Take guided random walks until one finds a violation, or a limit is reached."""
+        run, problem = self._run, self._run.problem
+        search = run.traversal = SearchRecord(run.program, stats=Stats(behaviours=0))
+        memory, workers = budget_of(run.options.memory_bytes, None).free_bytes(), self._worker_count(unit)
+        settings = HuntSettings(executable, workers, limits, problem.check_deadlock, problem.seed or 0, memory)
+        callbacks = HostCallbacks(run.program, unit, ())
+
+        def progress(generated: int, walks: int, longest: int, _queue: int) -> None:
+            seconds = time.monotonic() - search.started
+            self._report(search, Stats(generated, depth=longest, seconds=seconds, behaviours=walks))
+
+        run.program.registers.begin_attempt()
+        with run.program.registers.searching(callbacks), closing(Hunt(settings, callbacks.answer)) as hunt:
+            answer = hunt.answer(progress=progress)
+        assert answer is not None
+        progress(answer.generated, answer.behaviours, answer.depth, 0)
+        if answer.verdict == "nothing":
+            message = "there is nothing to hunt: no initial state that satisfies the constraints was found"
+            raise InputError(message, problem.init and problem.init.span)
+        self._replay(search, answer)
+        return run.partial_result()
+
+    # --- shared by all ------------------------------------------------------------------------------------------------
 
     def _report(self, search: SearchRecord, stats: Stats) -> None:
         search.stats = stats
@@ -357,7 +412,7 @@ class CompiledSearch:
         return [self._run.program.labels.index(label) for label in unit.labels]
 
     def _replay(
-        self, search: SearchRecord, answer: Answer, unit: Interface, callbacks: HostCallbacks
+        self, search: SearchRecord, answer: Answer, callbacks: HostCallbacks | None = None
     ) -> tuple[Violation, ...]:
         """Confirm in the interpreter the violations that the C++ process found, and return them.
 
@@ -368,8 +423,10 @@ class CompiledSearch:
         run = self._run
         try:
             search.identity, search.predicates = run.make_identity(), compile_predicates(run.program)
-            failure = callbacks.failure if answer.what == NO_VALUE else None
-            replay(search, answer, Unrepeatable(callbacks.labels, failure) if unit.is_ordered else None)
+            unrepeatable = None
+            if callbacks is not None and callbacks.is_ordered:
+                unrepeatable = Unrepeatable(callbacks.labels, callbacks.failure if answer.what == NO_VALUE else None)
+            replay(search, answer, unrepeatable)
         except EVALUATION_FAILURES as failure:
             raise run.locate(failure) from failure
         return search.violations()

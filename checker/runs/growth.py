@@ -1,25 +1,27 @@
-"""Decides when a search has run so long that it is worth looking for a variable that grows without bound."""
+"""Decides when a search has run so long that it is worth looking for unbounded growth, or for a symmetry."""
 
 from __future__ import annotations
 
 from functools import cached_property
 
 from ...model.structs import replace
-from ..engine.interface import CompilerObserver, InitialObserver, Observer
+from ..engine.interface import CompilerObserver, HuntObserver, InitialObserver, Observer
 from ..interpreted.program import Program
-from ..results.check_result import Stats
+from ..results.check_result import CheckResult, Stats
 
 LONG_SECONDS = 10.0
 """A running search is examined after this time."""
 MANY_STATES = 10_000
 """A search that was stopped early is examined if it had found this many states."""
+SYMMETRY_STATES = 500_000
+"""SYMMETRY is suggested for so many states, even before LONG_SECONDS."""
 
 
 class GrowthWatch:
-    """Passes the progress of a search on to `observer`, and adds the warning about growth once the search is long."""
+    """Passes the progress of a search on to `observer`, and adds a hint once the search is long."""
 
-    def __init__(self, program: Program, observer: Observer | None) -> None:
-        self._program, self._observer = program, observer
+    def __init__(self, program: Program, observer: Observer | None, *, suggests_symmetry: bool = False) -> None:
+        self._program, self._observer, self._suggests_symmetry = program, observer, suggests_symmetry
 
     @cached_property
     def _warning(self) -> str | None:
@@ -32,8 +34,21 @@ class GrowthWatch:
 
     def progress(self, stats: Stats) -> None:
         if self._observer is not None:
-            hint = stats.hint or (self._warning if self._is_long(stats) else None)
+            hint = stats.hint or self._symmetry_hint(stats) or (self._warning if self._is_long(stats) else None)
             self._observer.progress(replace(stats, hint=hint) if hint else stats)
+
+    def _symmetry_hint(self, stats: Stats) -> str | None:
+        """Return the hint, if any, the first time that it is due."""
+        if not self._suggests_symmetry or not (self._is_long(stats) or stats.distinct >= SYMMETRY_STATES):
+            return None
+        from .symmetry_hint import symmetry_hint
+
+        self._suggests_symmetry = False
+        return symmetry_hint(Program(self._program.problem, registers=self._program.registers))
+
+    def found(self, result: CheckResult) -> None:
+        if isinstance(self._observer, HuntObserver):
+            self._observer.found(result)
 
     def compiling(self, files: int) -> None:
         if isinstance(self._observer, CompilerObserver):

@@ -18,6 +18,7 @@ from ...model.diagnostics import (
     MemoryExhausted,
     SpecError,
     UnsupportedError,
+    UnsupportedModelError,
     did_you_mean,
 )
 from ...model.problem import Possible, Problem
@@ -26,7 +27,7 @@ from ...model.structs import replace
 from ..analysis.apalache import stand_in_warnings
 from ..analysis.repeatable import changing_uses, unrepeatable_uses
 from ..codegen.coverage import Coverage
-from ..engine.interface import Interrupted, Limits, Observer, Options, Simulation
+from ..engine.interface import HUNT, Interrupted, Limits, Observer, Options, SearchFailed, Simulation
 from ..engine.notices import listening
 from ..interpreted.failures import false_assumption
 from ..interpreted.library import Registers
@@ -46,6 +47,8 @@ from .results import action_report, dropped_effects, with_display_states, with_p
 
 if TYPE_CHECKING:
     from ..interpreted.simulation import RandomBehaviours
+
+NOT_SHORTEST = "random walks found this counterexample, so it may not be the shortest"
 
 
 class EngineSearch:
@@ -99,18 +102,20 @@ class Engine:
 
 
 def _conclude(run: Run, work: Callable[[], CheckResult]) -> CheckResult:
+    def completed(result: CheckResult) -> CheckResult:
+        return with_display_states(run.program, run.with_hunted(result))
+
     with run.active(), run.program.registers.journal.restartable(), listening(run.notices.append):
         try:
-            result = work()
-            return with_display_states(run.program, result)
+            return completed(work())
         except SpecError as error:
             if isinstance(error, UnsupportedError):  # a library operator that refuses does not know its place
                 error.located(run.program.locate(error.__traceback__))
-            return with_display_states(run.program, run.error_result(error))
+            return completed(run.error_result(error))
         except KeyboardInterrupt as interrupt:
-            raise Interrupted(with_display_states(run.program, run.partial_result())) from interrupt
+            raise Interrupted(completed(run.partial_result())) from interrupt
         except MemoryError as error:
-            return run.out_of_memory_result(error)
+            return run.with_hunted(run.out_of_memory_result(error))
 
 
 class Run(OpenModel):
@@ -129,7 +134,9 @@ class Run(OpenModel):
             problem, lambda _: Program(problem, coverage=self._make_coverage(), registers=Registers(problem.seed or 0))
         )
         self.program.registers.constants = {}
-        self._growth = GrowthWatch(self.program, observer)
+        self._growth = GrowthWatch(
+            self.program, observer, suggests_symmetry=options.is_assisted and not problem.bundled
+        )
         self.observer = None if observer is None else self._growth
         self.traversal: SearchRecord | RandomBehaviours | None = None
         """The running search or simulation, whose counts and position are reported on an error or an interrupt."""
@@ -138,7 +145,11 @@ class Run(OpenModel):
         """The warnings that were delivered at once. Unlike `warnings`, they outlast a restart."""
         self._unchecked: list[str] = []
         self.samples_temporal = False
-        """True if this is a simulation that checks the temporal properties, which only the interpreter can do."""
+        """True if this is a simulation that checks the temporal properties."""
+        self.needs_interpreter = False
+        """True if only the interpreter can check them."""
+        self.hunted: CheckResult | None = None
+        """The violation or error that random walks have found beside the search."""
         self._obligations: list[Obligation] | None = None
         self._group: Group | None = None
         self._ignores_symmetry = False
@@ -166,11 +177,31 @@ class Run(OpenModel):
         violated = self.check_assumptions()
         if violated is not None:
             return violated
+        if self.options.search == HUNT:
+            self._prepare_hunt()
         self.warn_about_configuration()
         if self.problem.init is None or self.problem.next is None:
             result = CheckResult(Verdict.PASS, Stats(), self.search.name, warnings=(*self.warnings, *self.notices))
             return with_postconditions(self.program, result)
         return self.search.explore(limits)
+
+    def _prepare_hunt(self) -> None:
+        """Record what a hunt does not check. Raise SpecError if it cannot check the model at all."""
+        from ..analysis.reachable import searched
+        from ..compiled.optimise.effects import Dependence, callback_uses
+
+        problem = self.problem
+        if problem.init is None or problem.next is None:
+            raise InputError("there is nothing to hunt: the configuration names no initial predicate and no action")
+        for use in callback_uses(self.program, searched(problem)):
+            if use.dependence is Dependence.ORDER:
+                message = f"a hunt cannot repeat the effect of `{use.key[1]}`"
+                raise UnsupportedModelError(message, use.span, hint="`--simulate` supports it")
+        self._obligations = []
+        self.skip((one.name for one in problem.temporal_properties), "a hunt looks for no loops; `--simulate` does")
+        others = [f"{one.name} is not checked by a hunt" for one in (*problem.possible, *problem.postconditions)]
+        self._unchecked += others
+        self.warnings += others
 
     def simulate(self, simulation: Simulation) -> CheckResult:
         """Check the assumptions, then random behaviours. Raise SpecError for an error in the specification."""
@@ -183,7 +214,7 @@ class Run(OpenModel):
             return violated
         if self.problem.init is None or self.problem.next is None:
             raise InputError("there is nothing to simulate: the configuration names no initial predicate and no action")
-        self._choose_sampled_properties(is_compiled)
+        self._choose_sampled_properties(simulation, is_compiled)
         simulation = self._scheduled(simulation)
         result = self.search.explore(simulation)
         if simulation.shows_behaviour and result.verdict is Verdict.INCOMPLETE:
@@ -213,18 +244,33 @@ class Run(OpenModel):
         schedule.split, schedule.generates = split, simulation.generates
         return replace(simulation, actions=len(split.actions))
 
-    def _choose_sampled_properties(self, is_compiled: bool) -> None:
+    def _choose_sampled_properties(self, simulation: Simulation, is_compiled: bool) -> None:
         """Decide which temporal properties a simulation checks, and record the others as unchecked."""
         names = [item.name for item in self.problem.temporal_properties]
-        if is_compiled:
-            self.skip(names, "the compiled engine cannot check it in a simulation; use the default engine")
-            return
         try:
             self.obligations()
         except SpecError as error:
             self.skip(names, error.message)
             return
         self.samples_temporal = self.skip_unrepeatable()
+        obstacle = self._sampling_obstacle(simulation) if self.samples_temporal else None
+        if obstacle and is_compiled:
+            self.samples_temporal = self.skip_where(lambda *_: f"{obstacle}; use the default engine")
+        self.needs_interpreter = self.samples_temporal and obstacle is not None
+
+    def _sampling_obstacle(self, simulation: Simulation) -> str | None:
+        """Return why a compiled simulation cannot check the temporal properties, or None if it can."""
+        from ..compiled.external.ranks import JOINED
+        from ..compiled.optimise.effects import Dependence, dependence_of_search
+
+        if JOINED.get() is not None:
+            return "a distributed simulation cannot check it"
+        if simulation.draws_instances:
+            return "the compiled engine cannot check it if actions are drawn as in TLC"
+        has_impure_view = self.problem.view is not None and self.program.analysis.facts(self.problem.view.expr).impure
+        if has_impure_view or dependence_of_search(self.program) is not Dependence.STATE:
+            return "the compiled engine cannot check it in a simulation with effects"
+        return None
 
     def skip(self, names: Iterable[str], reason: str) -> None:
         """Record that temporal properties are not checked, so that the run cannot pass."""
@@ -465,6 +511,23 @@ class Run(OpenModel):
 
             result = with_edge_arguments(self.program, result, self.make_identity())
         return result
+
+    def with_hunted(self, result: CheckResult) -> CheckResult:
+        """Complete the result of a hunt, or give an unfinished search the violation that walks have found beside it."""
+        found, reduction = self.hunted, self.problem.view or self.problem.symmetry
+        if self.options.search == HUNT:
+            warnings = (*result.warnings, *([NOT_SHORTEST] if result.counterexample else []))
+            return replace(result, warnings=warnings, seed=self.problem.seed or 0)
+        has_failed = isinstance(result.error, SearchFailed | MemoryExhausted)
+        if found is None or not (has_failed or result.verdict in (Verdict.PASS, Verdict.INCOMPLETE)):
+            return result
+        if result.verdict is Verdict.PASS and reduction is not None:
+            warning = f"the VIEW or SYMMETRY hides a real violation ({found.violated or found.verdict})"
+            return replace(result, warnings=(*result.warnings, f"{warning}: `--search hunt` shows it"))
+        warnings = (*result.warnings, *([str(result.error)] if has_failed else []), NOT_SHORTEST)
+        return replace(
+            found, stats=result.stats, warnings=warnings, unchecked=result.unchecked, graph=result.graph, why=result.why
+        )
 
     def partial_result(self) -> CheckResult:
         """Build the result of an interrupted run, with the violations found so far."""

@@ -21,10 +21,7 @@ from ..interpreted.search import SearchRecord
 from ..interpreted.simulation import RandomBehaviours, Visit
 from ..results.check_result import Violation
 from .run import Run
-from .temporal import TemporalCheck
-
-FIRST_BATCH, GROWTH, LARGEST_BATCH = 100, 4, 25_000
-"""The number of states visited between two checks starts small, for an early result, and grows up to a limit."""
+from .temporal import FIRST_BATCH, TemporalCheck, next_batch
 
 
 class SampledSteps:
@@ -66,7 +63,7 @@ class SampledSteps:
             return None
         search, recording = self._graph()
         self._initial, self._steps = {}, {}
-        self._visited, self._batch = 0, min(self._batch * GROWTH, LARGEST_BATCH)
+        self._visited, self._batch = 0, next_batch(self._batch)
         behaviours = cache(lambda: recorded_behaviours(self._run.program, search, recording))
         temporal = TemporalCheck(self._run, search)
         with self._run.program.registers.muted():

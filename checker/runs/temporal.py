@@ -16,6 +16,13 @@ from ..liveness.plan import atoms, untried_premises
 from ..results.check_result import Violation
 from .run import Run
 
+FIRST_BATCH, GROWTH, LARGEST_BATCH = 100, 4, 25_000
+"""The number of states that a simulation visits between two checks starts small, for an early result."""
+
+
+def next_batch(size: int) -> int:
+    return min(size * GROWTH, LARGEST_BATCH)
+
 
 class TemporalCheck:
     """Checks the temporal properties of a run on the states of one search.

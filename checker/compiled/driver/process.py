@@ -226,9 +226,8 @@ class SearchProcess:
 
         Whenever the search pauses, the callback `pausing` is called, and may query the state graph.
         """
-        assert self._process.stdout is not None
         last: dict[str, Any] = {}
-        for line in self._process.stdout:
+        for line in self._lines():
             last = _object(line)
             self.has_printed = True
             if "usage" in last:
@@ -258,6 +257,10 @@ class SearchProcess:
             return answer_of(last)
         except ValueError as reason:
             raise SearchFailed(f"the compiled search ended without a verdict: {reason}", hint=HINT) from reason
+
+    def _lines(self) -> Iterator[bytes]:
+        assert self._process.stdout is not None
+        return self._process.stdout
 
     def _answer(self, request: Mapping[str, Any]) -> None:
         assert self.answering is not None
@@ -346,6 +349,15 @@ class SearchProcess:
         return SearchFailed(f"the compiled search ended without a verdict: {_reason(status, last)}", hint=_hint(status))
 
 
+class Sampling(Struct):
+    """Makes a simulation pause for a check of temporal properties, first when it has visited `pause_at` states."""
+
+    pause_at: int = 0
+    has_view: bool = False
+    check: Callable[[SearchProcess, int], int] = lambda _child, _states: 0
+    """Works like `Pausing`, and also receives the child."""
+
+
 class SimulationProcess(SearchProcess):
     """A running compiled simulation."""
 
@@ -357,6 +369,7 @@ class SimulationProcess(SearchProcess):
         simulation: Simulation,
         check_deadlock: bool,
         answering: Answering | None = None,
+        sampling: Sampling = Sampling(),  # noqa: B008
         *,
         seconds_left: float = inf,
     ) -> None:
@@ -372,6 +385,8 @@ class SimulationProcess(SearchProcess):
             "needs_inside": simulation.needs_inside,
             "actions": simulation.actions,
             "generates": simulation.generates,
+            "pause_at": sampling.pause_at,
+            "has_view": sampling.has_view,
             "seed": simulation.seed & WORD,
             "check_deadlock": check_deadlock,
             "milliseconds_left": ceil(min(WORD, seconds_left * MILLISECONDS_PER_SECOND)),
@@ -426,6 +441,7 @@ def simulate(
     check_deadlock: bool,
     progress: Progress,
     answering: Answering | None = None,
+    sampling: Sampling = Sampling(),  # noqa: B008
     *,
     seconds_left: float = inf,
 ) -> Answer:
@@ -434,9 +450,9 @@ def simulate(
     Raise SearchFailed if the child process gives no answer.
     """
     with SimulationProcess(
-        executable, workers, first, simulation, check_deadlock, answering, seconds_left=seconds_left
+        executable, workers, first, simulation, check_deadlock, answering, sampling, seconds_left=seconds_left
     ) as process:
-        return process.answer(progress)
+        return process.answer(progress, lambda states: sampling.check(process, states))
 
 
 def run(

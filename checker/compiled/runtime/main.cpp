@@ -9,6 +9,7 @@
 #include <string>
 #include <vector>
 
+#include "hunt/hunt.hpp"
 #include "liveness/queries.hpp"
 #include "search/answer.hpp"
 #include "search/budget.hpp"
@@ -221,11 +222,12 @@ static void print_progress() {
     if (std::fflush(stdout) != 0) _exit(1);  // the parent Python process has exited
 }
 
-bool should_continue() {
-    if (options.pause_at == 0 || distinct < options.pause_at) return true;
+bool should_continue() { return options.pause_at == 0 || distinct < options.pause_at || pause_for_queries(distinct); }
+
+bool pause_for_queries(u64 states) {
     std::lock_guard<std::mutex> held(output_lock);
     update_host();
-    std::printf("{\"pause\":%llu}\n", (unsigned long long)distinct);
+    std::printf("{\"pause\":%llu}\n", (unsigned long long)states);
     std::fflush(stdout);
     options.pause_at = serve_graph(options.workers);
     clear_query_caches();
@@ -340,6 +342,7 @@ int main(int, char** command) {
     start_names(SPECIFICATION.names, SPECIFICATION.name_count, SPECIFICATION.types);
     all_hits = no_hits();
     if (mode == "simulate") return simulation_main();
+    if (mode == "hunt") return hunt_main();
     identity = chosen_identity();
     generated_by = found_by = std::vector<u64>(SPECIFICATION.labels);
     return mode == "slices" ? slices_main() : search_main();

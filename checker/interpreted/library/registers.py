@@ -237,6 +237,16 @@ class Registers:
         finally:
             self.is_muted, self.is_exiting, self.values, self.properties = saved
 
+    @contextmanager
+    def aside(self) -> Iterator[None]:
+        """Within a `with` block, evaluate in the middle of a search, without output and without disturbing it."""
+        saved = self.run, self.is_searching
+        try:
+            with self.muted(), self.journal.silenced():
+                yield
+        finally:
+            self.run, self.is_searching = saved
+
     def take_composed(self) -> int:
         r"""Return the number of intermediate states that `A \cdot B` has generated, and reset that count to 0."""
         composed, self.composed = self.composed, 0

@@ -8,7 +8,7 @@ from pathlib import Path
 
 from comitia.checker.compiled.toolchain.build import RUNTIME, RUNTIME_UNITS
 
-LAYERS = ("values", "search", "liveness", "runtime")
+LAYERS = ("values", "search", "liveness", "hunt", "runtime")
 """The runtime's folders, lowest first. A file may include only files of its own layer or a lower one."""
 SOURCES = sorted(path.resolve() for path in RUNTIME.rglob("*.[hc]pp") if path.parent.name != "zig")
 

@@ -84,7 +84,9 @@ def test_every_kind_of_search(sanitizer: str, tmp_path: Path) -> None:
         check(file, "--fingerprint 128 --resume saved", 12)
         check(file, "--continue", 12)
     check(file, "--simulate --seed 1 --num 20000", 12)
+    check(file, "--search hunt", 12)
     check(write_model(tmp_path, CONFIG + "PROPERTY Ends", MODULE))
+    check(file, "--simulate --seed 1", 3)
     check(write_model(tmp_path, CONFIG + "SYMMETRY Symmetry INVARIANT Defined", MODULE), code=76)
 
 

@@ -91,3 +91,43 @@ def test_a_constraint_that_excludes_all_initial_states_is_an_error(tmp_path: Pat
     result: CheckResult = CompiledEngine().simulate(posed, Simulation(5, 5, 1))
     assert result.verdict is Verdict.ERROR
     assert "no initial state" in str(result.error)
+
+
+RING = r"""---- MODULE Counter ----
+EXTENDS Naturals
+VARIABLES x, laps
+vars == <<x, laps>>
+Init == x \in 0..2 /\ laps = 0
+Up == x < 24 /\ x' = x + 1 /\ UNCHANGED laps
+Down == x \in 1..23 /\ x' \in {x - 1, x} /\ UNCHANGED laps
+Wrap == x = 24 /\ x' = 20 /\ laps' = laps + 1
+Spec == Init /\ [][Up \/ Down \/ Wrap]_vars /\ WF_vars(Up) /\ SF_vars(Wrap)
+Leaves == []<>(x > 0)
+Returns == x = 22 ~> x < 5
+Rests == <>[][laps' = laps]_vars
+Partial == []<>[n \in 0..20 |-> TRUE][x]
+Place == x
+====
+"""
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(
+    ("config", "verdict"),
+    [
+        ("Leaves", Verdict.INCOMPLETE),
+        ("Leaves Returns", Verdict.PROPERTY),
+        ("Rests VIEW Place", Verdict.PROPERTY),
+        ("Partial", Verdict.ERROR),
+    ],
+)
+def test_both_engines_check_temporal_properties_alike(tmp_path: Path, config: str, verdict: Verdict) -> None:
+    def run(engine: Engine) -> tuple[object, ...]:
+        result = engine.simulate(
+            problem(tmp_path, f"SPECIFICATION Spec PROPERTY {config}", RING), Simulation(300, 50, 1)
+        )
+        assert (result.verdict, result.engine, result.unchecked) == (verdict, engine.name, ())
+        loop = result.counterexample and result.counterexample.loop
+        return result.stats.generated, result.stats.behaviours, behaviour(result), loop, str(result.error)
+
+    assert run(CompiledEngine(2)) == run(InterpretedEngine())

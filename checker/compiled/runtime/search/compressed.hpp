@@ -22,6 +22,11 @@ public:
         for (u32 word = 0; word < SPECIFICATION.words; word++) state[word] = at(number, word);
     }
 
+    void clear() {
+        for (Column* block : blocks) std::free(block);
+        *this = {};
+    }
+
     // Make room for `more` states. Any number of workers may then call `fill` to store them.
     void grow(u64 more) {
         first_new = count;

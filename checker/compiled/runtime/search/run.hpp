@@ -69,6 +69,7 @@ struct Result {
 // Called between levels. Pause if an early liveness check is due, answer the Python process's graph queries, and return
 // true if the search should continue.
 bool should_continue();
+bool pause_for_queries(u64 states);  // Do the same at once, for a graph of so many states.
 
 // Add the successors of a state to the batch that awaits checking, and return how many states were generated.
 u32 expand(u64 position, const V* queued);

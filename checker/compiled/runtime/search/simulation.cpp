@@ -25,34 +25,18 @@
 #include "host_callbacks.hpp"
 #include "output.hpp"
 #include "run.hpp"
+#include "sampled_steps.hpp"
 #include "single_state.hpp"
+#include "split_mix.hpp"
 
-static u64 behaviours_of_round() { return is_ordered() ? 1 : 256; }
 constexpr u64 MAX_BYTES = u64(1) << 30;  // the limit on permanent memory per worker
-
-// The SplitMix64 random number generator (Steele, Lea & Flood), identical to the interpreter's.
-struct SplitMix64 {
-    u64 state;
-
-    SplitMix64(u64 seed, u64 behaviour) : state(seed) {
-        state = next() + behaviour;
-        state = next();
-    }
-    u64 below(u64 bound) { return u64((unsigned __int128)next() * bound >> 64); }
-    u64 next() {
-        state += 0x9e3779b97f4a7c15u;
-        u64 mixed = state;
-        mixed = (mixed ^ (mixed >> 30)) * 0xbf58476d1ce4e5b9u;
-        mixed = (mixed ^ (mixed >> 27)) * 0x94d049bb133111ebu;
-        return mixed ^ (mixed >> 31);
-    }
-};
 
 struct Visit {
     // The state's index among its parent's successors; if evaluation order matters, the action label instead.
     u64 ordinal;
     std::vector<V> state;
     u32 action;  // the selected action, if actions are tried one at a time
+    u32 label;
 };
 
 struct Behaviour {
@@ -61,7 +45,7 @@ struct Behaviour {
     Found found;
     int index;
     Fault fault;
-    std::vector<Visit> path;  // the behaviour's states, kept only if it ends in a violation or error
+    std::vector<Visit> path;  // the behaviour's states, kept for a violation, an error or temporal properties
     std::string output;
     u32 last_action = 0;  // the action that was being tried at a violation or error
     u64 last_level = 0;  // the number of states, at most the depth limit; 0 if the behaviour was cut short
@@ -77,7 +61,7 @@ static std::vector<Visit> initial_states;
 static std::vector<Behaviour> behaviours;  // the batch of behaviours that the workers are simulating
 static u64 round_start, next_in_round, stop_in_round;
 static u64 kept_bytes;
-static Barrier barrier_of_rounds;
+static SampledSteps sampled_steps;
 
 // --- one state -------------------------------------------------------------------------------------------------------
 
@@ -87,7 +71,7 @@ static const V* found_state(u64 ordinal) { return successors.states + ordinal * 
 
 static Visit visit_of(u64 ordinal) {
     return Visit{is_ordered() ? successors.labels[ordinal] : ordinal, copy_of(found_state(ordinal)),
-                 current_action};
+                 current_action, successors.labels[ordinal]};
 }
 
 struct Verdict {
@@ -304,7 +288,7 @@ static void take_steps(Choosing& step) {
         path.push_back(visit_of(step.ordinal));
     }
     if (!is_exiting()) step.behaviour.last_level = std::min<u64>(path.size(), most_steps);
-    path.clear();
+    if (!is_recorded) path.clear();
 }
 
 static Behaviour simulate(u64 number) {
@@ -340,7 +324,12 @@ static Behaviour find_initial_states() {
 
 // --- rounds ----------------------------------------------------------------------------------------------------------
 
-static void simulate_next() {
+static u64 behaviours_of_round() {
+    constexpr u64 MOST = 256, MOST_KEPT_STEPS = 1 << 20;
+    return is_ordered() ? 1 : is_recorded ? std::clamp<u64>(MOST_KEPT_STEPS / (most_steps | 1), 1, MOST) : MOST;
+}
+
+static void simulate_next(u32) {
     u64 index;
     while ((index = __atomic_fetch_add(&next_in_round, 1, __ATOMIC_RELAXED)) < behaviours.size()) {
         if (index > __atomic_load_n(&stop_in_round, __ATOMIC_RELAXED)) break;
@@ -356,22 +345,12 @@ static void simulate_next() {
     merge_hits();
 }
 
-static void* simulation_helper(void*) {
-    for (;;) {
-        barrier_of_rounds.wait(options.workers);
-        simulate_next();
-        barrier_of_rounds.wait(options.workers);
-    }
-}
-
 static void simulate_round() {
     u64 left = first_behaviour + behaviour_count - round_start;
     behaviours.assign(std::min(behaviours_of_round(), left), nothing_yet());
     next_in_round = kept_bytes = 0;
     stop_in_round = ~u64(0);
-    if (options.workers > 1) barrier_of_rounds.wait(options.workers);
-    simulate_next();
-    if (options.workers > 1) barrier_of_rounds.wait(options.workers);
+    run_on(options.workers, simulate_next);
 }
 
 struct Total {
@@ -403,6 +382,30 @@ static void take(const Behaviour& behaviour) {
     statistics.lengths[2] += behaviour.last_level * behaviour.last_level;
 }
 
+// Let the parent process check the temporal properties on the sampled steps. Return false if one is violated.
+static bool check_sampled_steps() {
+    if (sampled_steps.visited == 0) return true;
+    std::exchange(sampled_steps, {}).become_graph();
+    const bool goes_on = pause_for_queries(state_count);
+    run_on(options.workers, [](u32) { take_output(); });
+    return goes_on;
+}
+
+// Add a behaviour to the sampled steps. Return false if the simulation must end.
+static bool sample(Behaviour& behaviour) {
+    sampled_steps.begin_behaviour();
+    for (u64 i = 0; i < behaviour.path.size(); i++) {
+        try {
+            sampled_steps.add(behaviour.path[i].state.data(), behaviour.path[i].label);
+        } catch (const Fault& fault) {  // in the VIEW
+            behaviour.path.resize(i + 1);
+            end_with(behaviour, {Found::EXAMINATION_FAULT, 0}, fault, 0, false);
+            return false;
+        }
+    }
+    return sampled_steps.visited < options.pause_at || check_sampled_steps();
+}
+
 // Simulate until all behaviours are done, one has a violation or error, or the memory limit is reached.
 static Behaviour simulate_all() {
     Behaviour initial = find_initial_states();
@@ -415,13 +418,14 @@ static Behaviour simulate_all() {
         for (Behaviour& behaviour : behaviours) {
             statistics.begun++;
             take(behaviour);
-            if (behaviour.found != Found::NONE) return std::move(behaviour);
+            if (behaviour.found != Found::NONE || (is_recorded && !sample(behaviour))) return std::move(behaviour);
         }
         print_simulation_progress();
         // At the memory limit, stop so that a new process can continue the simulation. Keep going if evaluation has
         // side effects, because a new process would evaluate Init again and repeat them.
         if (kept_bytes > MAX_BYTES * options.workers && !is_ordered()) break;
     }
+    check_sampled_steps();
     return nothing_yet();
 }
 
@@ -510,9 +514,12 @@ int simulation_main() {
     needs_inside = number_argument("needs_inside");
     action_count = number_argument("actions");
     stops_at_first = number_argument("generates") && action_count > 0;
+    options.pause_at = number_argument("pause_at");
+    is_recorded = keeps_all_steps = options.pause_at != 0;
+    keeps_images = is_recorded && number_argument("has_view");
     const RunAccess access{simulation_statistics, write_behaviour_of_simulation, write_history};
     start_host_callbacks(access, number_argument("milliseconds_left"));
-    for (u64 i = 1; i < options.workers; i++) start_thread(simulation_helper, nullptr);
+    start_helpers(options.workers);
     pthread_join(start_thread(first_simulator, nullptr), nullptr);
     update_host();
     std::fwrite(simulation_answer.bytes, 1, simulation_answer.size, stdout);

@@ -1,0 +1,123 @@
+"""Runs guided random walks (`runtime/hunt/`) in child processes, one after another."""
+
+from __future__ import annotations
+
+import os
+import selectors
+import time
+from collections.abc import Iterator, Mapping
+from math import inf
+from pathlib import Path
+from typing import Any
+
+from ....model.structs import Struct, replace
+from ...engine.interface import Limits
+from .answer import Answer
+from .process import WORD, Answering, OverBudget, Progress, SearchProcess, start_child
+
+READ_BYTES = 1 << 16
+LONGEST_WAIT_SECONDS = 1.0
+
+
+class HuntSettings(Struct):
+    """The parameters of a hunt. `limits.max_states` counts generated states."""
+
+    executable: Path
+    workers: int
+    limits: Limits
+    check_deadlock: bool
+    seed: int
+    memory_bytes: int
+    permille: int = 0
+    """The share of the time for which a single worker runs at first; 0 means all of it."""
+
+
+class _Pending(Exception):
+    """Raised if the child has no answer by the deadline."""
+
+
+class _HuntProcess(SearchProcess):
+    def __init__(self, settings: HuntSettings, number: int, most_states: int, answering: Answering) -> None:
+        self.records_graph, self.saving, self.has_printed, self.answering = False, None, False, answering
+        self.deadline, self._unread = inf, bytearray()
+        arguments = {
+            "mode": "hunt",
+            "workers": settings.workers,
+            "max_states": most_states,
+            "max_depth": settings.limits.max_depth or 0,
+            "check_deadlock": settings.check_deadlock,
+            "seed": settings.seed & WORD,
+            "process": number,
+            "memory_bytes": settings.memory_bytes,
+            "permille": settings.permille,
+        }
+        self._process = start_child(settings.executable, arguments, has_input=True)
+
+    def _lines(self) -> Iterator[bytes]:
+        """Yield lines until the deadline. A line that has begun is completed, and the last one ends the output."""
+        assert self._process.stdout is not None
+        with selectors.DefaultSelector() as selector:
+            file = selector.register(self._process.stdout, selectors.EVENT_READ).fd
+            while True:
+                if self._unread or selector.select(min(self.deadline - time.monotonic(), LONGEST_WAIT_SECONDS)):
+                    if not (data := os.read(file, READ_BYTES)):
+                        return
+                    self._unread += data
+                while end := self._unread.find(b"\n") + 1:
+                    line, self._unread = bytes(self._unread[:end]), self._unread[end:]
+                    yield line
+                    if line.startswith(b'{"verdict"'):
+                        return
+                if not self._unread and time.monotonic() >= self.deadline:
+                    raise _Pending
+
+    def _answer(self, request: Mapping[str, Any]) -> None:
+        if "output" not in request:
+            super()._answer(request)
+
+
+class Hunt:
+    """One hunt. A child is replaced when it has finished its walks or used up its memory."""
+
+    def __init__(self, settings: HuntSettings, answering: Answering) -> None:
+        self._settings, self._answering = settings, answering
+        self._child: _HuntProcess | None = None
+        self._children = 0
+        self._before = self._total = Answer("incomplete", 0, 0)
+
+    def close(self) -> None:
+        if self._child is not None:
+            self._child.close()
+        self._child = None
+
+    def answer(self, seconds: float = inf, progress: Progress = lambda *_: None) -> Answer | None:
+        """Return the answer, or None if the walks go on after `seconds`. Raise SearchFailed if a child fails."""
+        deadline, limit = time.monotonic() + seconds, self._settings.limits.max_states or WORD
+
+        def count(generated: int, walks: int, longest: int, _queue: int) -> None:
+            total = self._total = self._added(Answer("incomplete", generated, longest, behaviours=walks))
+            progress(total.generated, total.behaviours, total.depth, 0)
+
+        while self._child is not None or (self._total.verdict == "incomplete" and self._spent() < limit):
+            if self._child is None:
+                self._before = self._total
+                self._child = _HuntProcess(self._settings, self._children, limit - self._spent(), self._answering)
+                self._children += 1
+            self._child.deadline = deadline
+            try:
+                self._total = self._added(self._child.answer(count))
+            except _Pending:
+                return None
+            except OverBudget:
+                if self._total.behaviours == self._before.behaviours:
+                    raise
+            self.close()
+        return self._total
+
+    def _spent(self) -> int:
+        return max(self._total.generated, self._total.behaviours)
+
+    def _added(self, answer: Answer) -> Answer:
+        before = self._before
+        generated, behaviours = before.generated + answer.generated, before.behaviours + answer.behaviours
+        return replace(answer, generated=generated, behaviours=behaviours, depth=max(before.depth, answer.depth))

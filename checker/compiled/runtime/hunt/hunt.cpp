@@ -1,0 +1,317 @@
+// Directs the walks of a hunt.
+//
+// A walk gives each possible step a random delay, and takes the step with the least. Each walk draws its own way of
+// doing so (see `Scheduler`). Some walks start in an initial state, and most in a state of the archive (novelty.hpp).
+//
+// Workers run a round of walks at a time, and worker 0 then merges them in order. A phase is a series of rounds with
+// the same projections. The phases grow longer. After the last one the process ends, which frees the archive and the
+// interned values, and the parent starts another.
+#include "hunt.hpp"
+
+#include <signal.h>
+#include <sys/time.h>
+#include <time.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <atomic>
+#include <cerrno>
+#include <cstdio>
+
+#include "../search/budget.hpp"
+#include "../search/host_callbacks.hpp"
+#include "../search/run.hpp"
+#include "../values/locks.hpp"
+#include "novelty.hpp"
+
+namespace hunting {
+
+constexpr u64 MOST_INITIAL = 1 << 20, MOST_LEVELS = 10'000;
+constexpr u64 MOST_IN_WALK = 1 << 16;  // generated states: they can grow without bound
+constexpr u64 FIRST_PHASE_STEPS = 1 << 9, LAST_PHASE_STEPS = 1 << 18;
+constexpr u64 SMALLEST_ROUND = 8, LARGEST_ROUND = 512;
+constexpr u64 STEPS_FROM_START = 64, STEPS_FROM_NODE = 16, FRESH_ONE_IN = 64, LONGER_ONE_IN = 4;
+constexpr u32 KINDS = 1 << 12;
+
+struct Walk {
+    SplitMix64 random;
+    u32 start;
+    Trail trail = {};
+    std::vector<u32> kinds = {};  // those that were enabled, once for each state
+    std::vector<Sighting> seen = {};
+};
+
+static Trail starts;
+static Archive archive;
+static std::vector<Walk> walks;
+static std::vector<u64> changes;  // for each variable, the number of steps that changed it
+static u32 times_enabled[KINDS];
+static std::atomic<u64> next_walk, generated, walk_count, longest;
+
+// --- one walk --------------------------------------------------------------------------------------------------------
+
+// A successor. Its kind is a hash of the action and the variables that change. Its event is a hash of the change
+// itself, which usually stays the same while other processes take steps.
+struct Choice {
+    u32 ordinal, kind;
+    u64 event;
+    double delay;
+};
+
+// The hash of a collection is a sum over its parts, so a difference depends only on the parts that change.
+static u64 additive_hash(V value) { return is_explicit(value) ? sum_of(object_of(value)) : u64(value); }
+
+// The preferences of one walk.
+struct Scheduler {
+    static constexpr u64 EVENTS = 1 << 10;
+    SplitMix64& random;
+    const u64 salt = random.next();
+    // Half of the kinds are up to 512 times slower, so some walks have hardly any crashes or timeouts (swarm testing).
+    const u64 slowdowns = random.below(2) == 0 ? 1 : 10;
+    // A kind that is seldom enabled is likely to be taken.
+    const bool prefers_rare = random.below(4) != 0;
+    // An event keeps its delay until it happens, so a message can stay late for long (partial order sampling).
+    const bool keeps_delays = random.below(2) == 0;
+    // An event is four times slower each time that it happens, which ends loops but also hinders counting.
+    const bool avoids_repeats = random.below(4) != 0;
+    // The successors that are not taken are checked too.
+    const bool checks_all = random.below(8) == 0;
+    u8 repeats[EVENTS] = {};
+    std::vector<Choice> choices = {};
+
+    void list_choices(const V* before) {
+        choices.clear();
+        for (u32 i = 0; i < successors.size; i++) {
+            const V* after = successor_at(i);
+            u64 changed = 0, event = successors.labels[i];
+            for (u32 variable = 0, word = 0; word < SPECIFICATION.words; word++) {
+                if (is_alike(before[word], after[word])) continue;
+                while (word >= SPECIFICATION.starts[variable + 1]) variable++;
+                changed |= u64(1) << variable % 64;
+                event += place_term(word, additive_hash(after[word]) - additive_hash(before[word]));
+            }
+            if (changed != 0) choices.push_back({i, u32(place_term(successors.labels[i], changed) % KINDS), event, 0});
+        }
+    }
+
+    double delay_of(const Choice& choice) {
+        const u64 of_kind = mix(salt + choice.kind), times = repeats[choice.event % EVENTS];
+        const u64 penalty = avoids_repeats ? std::min<u64>(2 * times, 30) : 0;
+        const u64 doublings = (of_kind % 2 ? 0 : of_kind / 2 % slowdowns) + penalty;
+        const u32 drawn = u32(keeps_delays ? place_term(times, salt + choice.event) : random.next());
+        const u32 commonness = prefers_rare ? times_enabled[choice.kind] + 1 : 1;
+        return drawn / (0x1p32 - drawn) * double(u64(1) << doublings) * commonness;
+    }
+
+    // Take the step with the least delay that satisfies the constraints. Return false if the walk ends.
+    bool take_step(Walk& walk) {
+        static __thread u32 counts[KINDS];
+        Trail& trail = walk.trail;
+        list_choices(trail.last());
+        for (const Choice& choice : choices)
+            if (counts[choice.kind]++ == 0) walk.kinds.push_back(choice.kind);
+        for (Choice& choice : choices) choice.delay = delay_of(choice) * counts[choice.kind];
+        for (const Choice& choice : choices) counts[choice.kind] = 0;
+        for (u64 i = 0; checks_all && i < choices.size() && !trail.has_failed(); i++) trail.admits(choices[i].ordinal);
+        auto is_later = [](const Choice& a, const Choice& b) {
+            return a.delay != b.delay ? a.delay > b.delay : a.ordinal > b.ordinal;
+        };
+        std::make_heap(choices.begin(), choices.end(), is_later);
+        for (; !choices.empty() && !trail.has_failed(); choices.pop_back()) {
+            std::pop_heap(choices.begin(), choices.end(), is_later);
+            const Choice& choice = choices.back();
+            if (!trail.admits(choice.ordinal)) continue;
+            trail.add(choice.ordinal, successor_at(choice.ordinal));
+            repeats[choice.event % EVENTS]++;
+            return true;
+        }
+        return false;
+    }
+};
+
+static void take_walk(Walk& walk) {
+    u64 level = archive.level(walk.start), steps = walk.start == NO_STATE ? STEPS_FROM_START : STEPS_FROM_NODE;
+    while (steps < MOST_LEVELS && walk.random.below(LONGER_ONE_IN) == 0) steps *= 2;
+    const u64 end = std::min(level + steps, options.max_depth != 0 ? options.max_depth : MOST_LEVELS);
+    if (walk.start == NO_STATE) {
+        const u64 chosen = walk.random.below(starts.size());
+        walk.trail.add(starts.ordinals[chosen], starts.state(chosen));
+    } else {
+        archive.copy(walk.start, walk.trail);
+    }
+    Scheduler scheduler{walk.random};
+    for (; level < end && walk.trail.generated < MOST_IN_WALK; level++)
+        if (!walk.trail.expand(level) || !scheduler.take_step(walk)) break;
+    walk.seen = archive.sightings(walk.trail);
+}
+
+// --- rounds and phases -----------------------------------------------------------------------------------------------
+
+// A walk counts as at least one state, so that the limit is reached even if no step is possible.
+static bool is_spent() { return options.max_states != 0 && std::max<u64>(generated, walk_count) >= options.max_states; }
+
+static void take_round(SplitMix64& random, u64 count) {
+    walks.clear();
+    while (walks.size() < count) {
+        const u32 start = random.below(FRESH_ONE_IN) == 0 ? NO_STATE : archive.choose(random);
+        walks.push_back({SplitMix64(random.next(), 0), start});
+    }
+    next_walk = 0;
+    run_on(options.workers, [](u32) {
+        for (u64 i; (i = next_walk++) < walks.size();) {
+            take_walk(walks[i]);
+            if (walks[i].trail.has_failed()) next_walk = walks.size();
+        }
+    });
+}
+
+static void merge(const Walk& walk) {
+    generated += walk.trail.generated;
+    walk_count++;
+    longest = std::max<u64>(longest, archive.level(walk.start) + walk.trail.size() - 1);
+    archive.add(walk.start, walk.trail, walk.seen);
+    for (u32 kind : walk.kinds) times_enabled[kind]++;
+    for (u64 i = 1; i < walk.trail.size(); i++)
+        for (u32 variable = 0; variable < changes.size(); variable++)
+            changes[variable] += walk.trail.changes(i, variable);
+}
+
+static Trail take_phase(SplitMix64& random, u64 most_steps) {
+    archive.renew(random, changes);
+    for (u64 steps = 0; steps < most_steps;) {
+        take_round(random, std::clamp<u64>(walk_count / 64, SMALLEST_ROUND, LARGEST_ROUND));
+        for (Walk& walk : walks) {
+            merge(walk);
+            steps += walk.trail.size();
+            if (!walk.trail.has_failed() && !is_spent()) continue;
+            archive.prepend_ancestors(walk.start, walk.trail);
+            return walk.trail;
+        }
+    }
+    return {};
+}
+
+static Trail find_starts() {
+    Trail trail;
+    const Fault met = enumerate_checking(nullptr, [] { return successors.size < MOST_INITIAL; });
+    generated = successors.size;
+    longest = successors.size > 0;
+    for (u32 i = 0; i < successors.size && !trail.has_failed(); i++)
+        if (trail.admits(i)) starts.add(i, successor_at(i));
+    return trail.has_failed() || met.what == nullptr ? trail : Trail{{}, {}, Found::ENUMERATION_FAULT, 0, met};
+}
+
+static Trail hunt() {
+    Trail trail = find_starts();
+    if (starts.size() == 0) return trail;
+    find_anonymous_values(starts.state(0));
+    changes.resize(SPECIFICATION.variables);
+    const u64 process = number_argument("process"), last_steps = LAST_PHASE_STEPS << process % 3;
+    SplitMix64 random(number_argument("seed"), process);
+    for (u64 steps = FIRST_PHASE_STEPS; steps <= last_steps; steps += steps / 4) {
+        if (trail.has_failed() || is_spent()) break;
+        trail = take_phase(random, steps);
+    }
+    return trail;
+}
+
+// --- sharing the time with a search ----------------------------------------------------------------------------------
+
+// A signal handler takes the rests, so that not even a long evaluation can exceed the share.
+static double first_share, started_at;
+
+static double seconds_now() {
+    timespec now;
+    clock_gettime(CLOCK_MONOTONIC, &now);
+    return double(now.tv_sec) + double(now.tv_nsec) / 1e9;
+}
+
+static void rest(int) {
+    constexpr double HALVING_SECONDS = 600, MOST_REDUCTION = 8;
+    static double woken_at;
+    const int saved = errno;
+    const double now = seconds_now() - started_at;
+    const double share = first_share / std::min(1 + now / HALVING_SECONDS, MOST_REDUCTION);
+    const double seconds = std::clamp((now - woken_at) * (1 / share - 1), 0.0, 10.0);
+    const timespec pause{time_t(seconds), long((seconds - double(time_t(seconds))) * 1e9)};
+    nanosleep(&pause, nullptr);
+    woken_at = now + seconds;
+    errno = saved;
+}
+
+static void mask_rests(int how) {
+    sigset_t signals;
+    sigemptyset(&signals);
+    sigaddset(&signals, SIGPROF);
+    pthread_sigmask(how, &signals, nullptr);
+}
+
+// Let the calling thread work for only a part of the time, which falls as time passes.
+static void start_rests(u64 permille) {
+    constexpr suseconds_t WORK_MICROSECONDS = 15'000;
+    first_share = double(permille) / 1000;
+    started_at = seconds_now();
+    struct sigaction action {};
+    action.sa_handler = rest;
+    action.sa_flags = SA_RESTART;
+    sigaction(SIGPROF, &action, nullptr);
+    const itimerval timer{{0, WORK_MICROSECONDS}, {0, WORK_MICROSECONDS}};
+    setitimer(ITIMER_PROF, &timer, nullptr);
+    mask_rests(SIG_UNBLOCK);
+}
+
+// --- the process -----------------------------------------------------------------------------------------------------
+
+[[noreturn]] static void finish(const Trail& trail) {
+    Text text;
+    text.add("{\"verdict\":");
+    text.add(trail.has_failed() ? "\"violation\"" : starts.size() == 0 ? "\"nothing\"" : "\"incomplete\"");
+    add_number_field(text, "generated", generated);
+    add_number_field(text, "behaviours", walk_count);
+    add_number_field(text, "depth", longest);
+    if (trail.has_failed()) {
+        add_string_field(text, "found", name_of_finding(trail.found));
+        add_number_field(text, "index", u64(trail.index));
+        add_string_field(text, "fault", name_of_fault(trail.fault.kind));
+        add_string_field(text, "what", trail.fault.what);
+        text.add(",\"path\":[");
+        for (u64 i = 0; i < trail.size(); i++) write_step(text, trail.ordinals[i], trail.state(i));
+        text.add("]");
+    }
+    text.add("}\n");
+    update_host();
+    flockfile(stdout);  // no progress may follow
+    std::fwrite(text.bytes, 1, text.size, stdout);
+    std::fflush(stdout);
+    _exit(0);
+}
+
+static void* direct(void*) {
+    if (u64 permille = number_argument("permille")) start_rests(permille);
+    run_or_exit([] {
+        start_constants();
+        const Trail trail = hunt();
+        mask_rests(SIG_BLOCK);
+        finish(trail.has_failed() ? shortened(trail) : trail);
+    });
+    return nullptr;
+}
+
+}  // namespace hunting
+
+int hunt_main() {
+    using namespace hunting;
+    mask_rests(SIG_BLOCK);
+    options.max_states = number_argument("max_states");
+    options.max_depth = number_argument("max_depth");
+    start_budget(number_argument("memory_bytes"), 0);
+    start_host_callbacks({[] { return Statistics{}; }, [](Text&) {}}, ~u64(0));
+    start_helpers(options.workers);
+    start_thread(direct, nullptr);
+    do {
+        usleep(250'000);
+        std::printf("{\"progress\":[%llu,%llu,%llu,0]}\n", (unsigned long long)generated,
+                    (unsigned long long)walk_count, (unsigned long long)longest);
+    } while (std::fflush(stdout) == 0);
+    _exit(1);  // the parent Python process has exited
+}

@@ -1,0 +1,168 @@
+// Computes the features of states, and keeps the cells of their projections. No choice depends on an address.
+#include "novelty.hpp"
+
+#include <algorithm>
+
+// --- features --------------------------------------------------------------------------------------------------------
+
+// ANONYMOUS ignores which process has which value. SIZES also reduces each collection to its size.
+enum Resolution : u32 { ANONYMOUS, SIZES, RESOLUTIONS };
+
+static std::vector<u8> is_anonymous;  // by the place of a model value
+
+void find_anonymous_values(const V* state) {
+    is_anonymous.resize(known_names());
+    for (u32 i = 0; i < SPECIFICATION.symmetric_count; i++) is_anonymous[SPECIFICATION.symmetric[i].place] = true;
+    for (u32 variable = 0; variable < SPECIFICATION.variables; variable++) {
+        const V value = value_of_component(variable, state + SPECIFICATION.starts[variable]);
+        if (!is_kind(value, FUNCTION)) continue;
+        for (u32 i = 0; i < object_of(value)->size; i++) {
+            const V key = object_of(value)->domain->keys[i];
+            if (tag_of(key) == MODEL && place_of(key) < known_names()) is_anonymous[place_of(key)] = true;
+        }
+    }
+}
+
+static u64 anonymous_hash(V value) {
+    if (tag_of(value) == MODEL && place_of(value) < known_names() && is_anonymous[place_of(value)]) return MODEL;
+    if (!is_explicit(value)) return hash_of(value);
+    constexpr u64 CACHED = 1 << 14;
+    static __thread Code* cache;
+    if (cache == nullptr) cache = static_cast<Code*>(zeroed(CACHED * sizeof(Code)));
+    Code& entry = cache[mix(u64(value)) % CACHED];
+    if (entry.word == u64(value)) return entry.code;
+    const Object* object = object_of(value);
+    u64 sum = object->kind;
+    for (u32 i = 0; i < object->size; i++) {
+        u64 key = object->kind == FUNCTION ? anonymous_hash(object->domain->keys[i]) : object->kind == SET ? 0 : i;
+        sum += pair_term(key_mix(key), anonymous_hash(object->items()[i]));
+    }
+    entry = Code{u64(value), sum};
+    return sum;
+}
+
+static u64 size_hash(V value) {
+    if (is_kind(value, SET) || is_kind(value, SEQUENCE)) return object_of(value)->size;
+    if (!is_kind(value, FUNCTION)) return anonymous_hash(value);
+    u64 sum = 0;
+    for (u32 i = 0; i < object_of(value)->size; i++) sum += element_term(size_hash(object_of(value)->items()[i]));
+    return sum;
+}
+
+static void find_features(V value, u64* features) {
+    features[ANONYMOUS] = features[SIZES] = 0;
+    const bool is_indexed = is_kind(value, SEQUENCE);  // perhaps by the numbers of processes
+    const V* items = is_indexed ? object_of(value)->items() : &value;
+    for (u32 i = 0; i < (is_indexed ? object_of(value)->size : 1); i++) {
+        features[ANONYMOUS] += element_term(anonymous_hash(items[i]));
+        features[SIZES] += element_term(size_hash(items[i]));
+    }
+}
+
+// --- the archive -----------------------------------------------------------------------------------------------------
+
+constexpr u32 MOST_CELLS = 1 << 16;  // in one projection
+constexpr u32 PROJECTIONS = 20, RENEWED_PAIRS = 2, UNBIASED_ONE_IN = 4, SIZES_ONE_IN = 6;
+constexpr u32 GAP_RATIO = 10;  // on average, a tenth of the variables is skipped before each feature
+constexpr u32 TOURNAMENT = 32, ANCESTOR_ONE_IN = 4;
+
+void Archive::renew(SplitMix64& random, const std::vector<u64>& changes) {
+    auto is_coarser = [](const Projection& a, const Projection& b) { return a.cells.size() < b.cells.size(); };
+    for (u32 i = 0; i < RENEWED_PAIRS && !projections.empty(); i++) {
+        projections.erase(std::max_element(projections.begin(), projections.end(), is_coarser));
+        projections.erase(projections.begin());
+    }
+    std::vector<u64> order;  // the variables, with the slowest first, and those that never changed last
+    for (u32 i = 0; i < changes.size(); i++) order.push_back(std::min<u64>(changes[i] - 1, NO_STATE) << 32 | i);
+    std::sort(order.begin(), order.end());
+    while (projections.size() < PROJECTIONS && !order.empty()) {
+        std::vector<u32> features;
+        const bool is_unbiased = random.below(UNBIASED_ONE_IN) == 0;
+        const u64 count = is_unbiased ? 1 + random.below(2) : 2 + random.below(3);
+        for (u64 rank = is_unbiased ? random.below(order.size()) : 0; features.size() < count; rank++) {
+            while (random.below(order.size() + GAP_RATIO) >= GAP_RATIO) rank++;
+            const Resolution resolution = random.below(SIZES_ONE_IN) == 0 ? SIZES : ANONYMOUS;
+            features.push_back(u32(order[rank % order.size()]) * RESOLUTIONS + resolution);
+        }
+        projections.push_back({features});
+    }
+}
+
+std::vector<Sighting> Archive::sightings(const Trail& walk) const {
+    std::vector<Sighting> seen;
+    std::vector<u64> features(SPECIFICATION.variables * RESOLUTIONS), keys(projections.size());
+    for (u32 step = 0; step < walk.size(); step++) {
+        reset(arena);
+        for (u32 variable = 0; variable < SPECIFICATION.variables; variable++)
+            if (step == 0 || walk.changes(step, variable))
+                find_features(value_of_component(variable, walk.state(step) + SPECIFICATION.starts[variable]),
+                              &features[variable * RESOLUTIONS]);
+        for (u32 i = 0; i < projections.size(); i++) {
+            u64 key = 0;
+            for (u32 feature : projections[i].features) key = mix(key + features[feature]);
+            if (step > 0 && key != keys[i]) seen.push_back({step, i, key, features[projections[i].features[0]]});
+            keys[i] = key;
+        }
+    }
+    return seen;
+}
+
+void Archive::add(u32 start, const Trail& walk, const std::vector<Sighting>& seen) {
+    u32 node = start, stored = start != NO_STATE;
+    for (const Sighting& one : seen) {
+        Projection& projection = projections[one.projection];
+        u32 number;
+        if (projection.cells.size() < MOST_CELLS)
+            number = projection.keys.number(one.key);
+        else if (!projection.keys.find(one.key, number))
+            continue;
+        if (number == projection.cells.size()) {
+            projection.cells.push_back({NO_STATE, 0, 0});
+            const u32 group = projection.group_keys.number(one.group);
+            projection.groups.resize(projection.group_keys.count);
+            projection.groups[group].push_back(number);
+        }
+        Cell& cell = projection.cells[number];
+        cell.visits++;
+        if (cell.node != NO_STATE && level(cell.node) <= level(start) + one.step) continue;
+        for (; stored <= one.step; stored++) {
+            nodes.push_back({node, level(start) + stored});
+            kept.add(walk.ordinals[stored], walk.state(stored));
+            node = u32(nodes.size() - 1);
+        }
+        cell.node = node;
+    }
+}
+
+u32 Archive::choose(SplitMix64& random) {
+    if (projections.empty()) return NO_STATE;
+    Projection& projection = projections[random.below(projections.size())];
+    if (projection.cells.empty()) return NO_STATE;
+    auto draw = [&] {
+        const std::vector<u32>& group = projection.groups[random.below(projection.groups.size())];
+        return &projection.cells[group[random.below(group.size())]];
+    };
+    // A shallow state has used up less of the model's bounds, and an unbounded counter is new at any depth.
+    auto cost = [&](const Cell* cell) {
+        const double steps = level(cell->node);
+        return steps * steps * (cell->choices + 1) * cell->visits;
+    };
+    Cell* best = draw();
+    for (u32 i = 1; i < TOURNAMENT; i++)
+        if (Cell* other = draw(); cost(other) < cost(best)) best = other;
+    best->choices++;
+    u32 node = best->node;
+    if (random.below(ANCESTOR_ONE_IN) == 0)
+        for (u64 back = random.below(1 + random.below(level(node))); back > 0; back--) node = nodes[node].parent;
+    return node;
+}
+
+void Archive::prepend_ancestors(u32 node, Trail& walk) const {
+    std::vector<u32> ancestors;
+    while (node != NO_STATE && (node = nodes[node].parent) != NO_STATE) ancestors.push_back(node);
+    Trail whole;
+    for (u64 i = ancestors.size(); i-- > 0;) copy(ancestors[i], whole);
+    for (u64 i = 0; i < walk.size(); i++) whole.add(walk.ordinals[i], walk.state(i));
+    walk.words.swap(whole.words);
+    walk.ordinals.swap(whole.ordinals);
+}

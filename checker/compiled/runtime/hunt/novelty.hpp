@@ -1,0 +1,52 @@
+// Remembers the states that showed something new, so that walks can start from them.
+//
+// A feature is a hash of one variable, at some resolution. A projection combines a few features, and each of its values
+// is a cell. A cell keeps the shallowest state that had the value. Walks start from the cells that were seldom entered.
+#pragma once
+
+#include "../search/split_mix.hpp"
+#include "../values/numbering.hpp"
+#include "stepping.hpp"
+
+// A step that changes the value of a projection.
+struct Sighting {
+    u32 step, projection;
+    u64 key, group;
+};
+
+// Let the features ignore the identity of the model values that index the variables of this state, such as servers.
+void find_anonymous_values(const V* state);
+
+class Archive {
+public:
+    // Replace some projections. The new ones prefer the variables with few `changes`, which tend to mark progress.
+    void renew(SplitMix64& random, const std::vector<u64>& changes);
+
+    // Choose a node from which to walk, or return NO_STATE.
+    u32 choose(SplitMix64& random);
+    // Keep what is new in a walk from the node `start`, which is NO_STATE for an initial state.
+    void add(u32 start, const Trail& walk, const std::vector<Sighting>& seen);
+
+    std::vector<Sighting> sightings(const Trail& walk) const;
+    u32 level(u32 node) const { return node == NO_STATE ? 1 : nodes[node].level; }
+    void copy(u32 node, Trail& to) const { to.add(kept.ordinals[node], kept.state(node)); }
+    void prepend_ancestors(u32 node, Trail& walk) const;
+
+private:
+    struct Node {
+        u32 parent, level;
+    };
+    struct Cell {
+        u32 node, visits, choices;
+    };
+    struct Projection {
+        std::vector<u32> features;
+        Numbering keys{1}, group_keys{1};
+        std::vector<Cell> cells = {};
+        std::vector<std::vector<u32>> groups = {};  // the cells, by the value of the first feature
+    };
+
+    std::vector<Projection> projections;
+    std::vector<Node> nodes;
+    Trail kept;  // the state of each node
+};

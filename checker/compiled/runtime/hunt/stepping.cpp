@@ -1,0 +1,64 @@
+// Generates and checks the steps of a walk, in the order of a breadth-first search.
+#include "stepping.hpp"
+
+#include "../search/output.hpp"
+#include "../search/run.hpp"
+#include "../search/single_state.hpp"
+
+bool Trail::changes(u64 i, u32 variable) const {
+    for (u32 word = SPECIFICATION.starts[variable]; word < SPECIFICATION.starts[variable + 1]; word++)
+        if (!same(state(i - 1)[word], state(i)[word])) return true;
+    return false;
+}
+
+void Trail::add(u32 ordinal, const V* added) {
+    ordinals.push_back(ordinal);
+    words.insert(words.end(), added, added + SPECIFICATION.words);
+}
+
+bool Trail::expand(u64 level) {
+    if (holds_output) take_output();
+    release_deferred();
+    level_of_state = level;
+    defers_interning = true;
+    try {
+        enumerate(last());
+        if (successors.size + composed == 0 && options.check_deadlock) found = Found::DEADLOCK;
+    } catch (const Fault& met) {
+        found = Found::ENUMERATION_FAULT;
+        fault = met;
+    }
+    defers_interning = false;
+    generated += successors.size;
+    return !has_failed();
+}
+
+bool Trail::admits(u32 ordinal) {
+    V* next = successor_at(ordinal);
+    const V* before = last();
+    u64 unchanged = 0;
+    for (u32 i = 0; i < SPECIFICATION.words; i++) {
+        next[i] = intern(next[i]);
+        if (before != nullptr && i < 63) unchanged |= u64(same(before[i], next[i])) << i;
+    }
+    reset(arena);
+    bool is_inside = false;
+    try {
+        CheckingScope checking;
+        is_inside = meets_constraints(before, next);
+        for (PredicateKind kind : {INVARIANTS, before == nullptr ? INITIAL : STEPS}) {
+            unchanged_words = kind == INVARIANTS ? unchanged : 0;
+            const int broken = first_false(kind, before, next, skipped_predicates(kind, 0));
+            if (broken < 0) continue;
+            found = violation_of(kind);
+            index = broken;
+            break;
+        }
+    } catch (const Fault& met) {
+        found = Found::EXAMINATION_FAULT;
+        fault = met;
+    }
+    unchanged_words = 0;
+    if (has_failed()) add(ordinal, next);
+    return is_inside && !has_failed();
+}

@@ -1,0 +1,5 @@
+// The unity build of the guided random walks. It is compiled once and cached.
+#include "hunt/stepping.cpp"
+#include "hunt/novelty.cpp"
+#include "hunt/shortening.cpp"
+#include "hunt/hunt.cpp"

@@ -1,0 +1,111 @@
+"""Gives guided random walks a small share of the time of a long compiled search.
+
+The walks run in a process of their own, so they cannot change the counts, coverage or checkpoints of the search. A
+violation that they find is shown at once, and `Run.with_hunted` reports it if the search does not finish.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from pathlib import Path
+
+from ...model.diagnostics import SpecError
+from ...model.structs import replace
+from ..compiled.driver.answer import Answer
+from ..compiled.driver.budget import budget_of
+from ..compiled.driver.callbacks import HostCallbacks
+from ..compiled.driver.hunt import Hunt, HuntSettings
+from ..compiled.driver.replay import EngineLimit
+from ..compiled.interface import Interface
+from ..compiled.optimise.effects import Dependence
+from ..engine.interface import BREADTH_FIRST, Limits, SearchFailed
+from ..interpreted.search import SearchRecord
+from ..results.check_result import CheckResult, Stats, Violation
+from .results import with_display_states
+from .run import Run
+
+LEAST_GENERATED, LEAST_SECONDS = 500_000, 1.0
+"""The walks start when the search has passed both."""
+PERMILLE_PER_WORKER = 30
+STATES_RATIO = 4
+"""With `--max-states N`, the walks generate N / STATES_RATIO states, so that the result does not depend on timing."""
+CATCH_UP_SECONDS, CATCH_UP_SHARE = 10.0, 0.1
+"""The most time for these states after the search: these seconds, plus this share of the search's time."""
+MEMORY_RATIO, LEAST_BYTES, MOST_BYTES = 8, 64 << 20, 512 << 20
+"""The walks get 1 / MEMORY_RATIO of the memory, within these bounds, until the search uses half of it."""
+CALLBACK_SECONDS = 0.005
+"""The time after each report of progress in which Python evaluates operators for the walks."""
+
+Replay = Callable[[SearchRecord, Answer], tuple[Violation, ...]]
+
+
+class SideHunt:
+    """The walks beside one attempt at a search."""
+
+    def __init__(
+        self, run: Run, unit: Interface, executable: Path, workers: int, limits: Limits, replay: Replay
+    ) -> None:
+        options, problem = run.options, run.problem
+        self._run, self._unit, self._replay, self._limits = run, unit, replay, limits
+        self._memory_bytes = budget_of(options.memory_bytes, None).memory_bytes
+        memory = min(self._memory_bytes // MEMORY_RATIO, MOST_BYTES)
+        own = Limits(limits.max_states and max(1, limits.max_states // STATES_RATIO), limits.max_depth)
+        self._settings = HuntSettings(executable, workers, own, problem.check_deadlock, problem.seed or 0, memory)
+        self._hunt: Hunt | None = None
+        self._is_wanted = (
+            options.is_assisted
+            and options.search == BREADTH_FIRST
+            and not (options.keep_going or options.coverage or unit.is_ordered or run.hunted)
+            and unit.dependence is Dependence.STATE  # a walk reaches a state at another level than the search
+            and memory >= LEAST_BYTES
+        )
+
+    def close(self) -> None:
+        if self._hunt is not None:
+            self._hunt.close()
+        self._hunt = None
+
+    def poll(self, stats: Stats) -> None:
+        """Start the walks once the search is long, and show what they have found."""
+        if stats.usage is not None and 2 * stats.usage.memory_bytes > self._memory_bytes:
+            self.close()
+        elif self._is_wanted and stats.generated >= LEAST_GENERATED and stats.seconds >= LEAST_SECONDS:
+            run, permille = self._run, PERMILLE_PER_WORKER * self._settings.workers
+            self._wait(replace(self._settings, workers=1, permille=permille), CALLBACK_SECONDS * bool(self._unit.sites))
+            if run.hunted is not None and run.observer is not None:
+                with run.program.registers.aside():
+                    run.observer.found(with_display_states(run.program, run.hunted))
+
+    def catch_up(self, stats: Stats) -> None:
+        """Take all the walks that are due to a search that has stopped at its limit on states."""
+        self.close()
+        is_at_limit = self._limits.max_states is not None and stats.distinct >= self._limits.max_states
+        if self._is_wanted and is_at_limit and stats.generated >= LEAST_GENERATED and not self._run.is_interrupted:
+            self._wait(self._settings, CATCH_UP_SECONDS + CATCH_UP_SHARE * stats.seconds)
+
+    def _wait(self, settings: HuntSettings, seconds: float) -> None:
+        self._hunt = self._hunt or Hunt(settings, HostCallbacks(self._run.program, self._unit, ()).answer)
+        try:
+            if (answer := self._hunt.answer(seconds)) is None:
+                return
+            self._run.hunted = None if answer.found is None else self._confirmed(answer)
+        except (SearchFailed, EngineLimit):
+            pass  # only the walks end: the search deals with a limit of the engine if it gets there
+        self._is_wanted = False
+        self.close()
+
+    def _confirmed(self, answer: Answer) -> CheckResult:
+        """Replay a violation or error in the interpreter."""
+        run, searching = self._run, self._run.traversal
+        stats = Stats(answer.generated, depth=answer.depth, behaviours=answer.behaviours)
+        try:
+            record = run.traversal = SearchRecord(run.program, stats=stats)
+            with run.program.registers.aside():
+                (one,) = self._replay(record, answer)
+            return CheckResult(one.verdict, stats, run.search.name, one.violated, one.counterexample, violations=(one,))
+        except EngineLimit:
+            raise
+        except SpecError as error:
+            return run.error_result(error)
+        finally:
+            run.traversal = searching

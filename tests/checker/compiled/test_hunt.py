@@ -1,0 +1,206 @@
+"""Guided random walks: alone, beside a breadth-first search, and in mutants."""
+
+from __future__ import annotations
+
+import io
+import json
+from math import inf
+
+import comitia
+import pytest
+from click.testing import CliRunner
+from comitia.checker.commands.cli import main
+from comitia.checker.compiled.driver import hunt, process
+from comitia.checker.engine.interface import HUNT, Interrupted, Limits, Options
+from comitia.checker.report.progress import ProgressLine
+from comitia.checker.results.check_result import Verdict
+from comitia.checker.runs import side_hunt
+from comitia.checker.runs.compiled import CompiledEngine
+from comitia.checker.runs.run import NOT_SHORTEST
+from comitia.checker.targets.catalog import specs_folder
+
+from ..interpreted.models import behaviour, problem, write_model
+
+pytestmark = [pytest.mark.usefixtures("compiler"), pytest.mark.slow]
+
+MODULE = r"""---- MODULE Counter ----
+EXTENDS Naturals, Sequences, TLC, Json
+VARIABLES stage, noise
+Init == stage = 0 /\ noise = [k \in 1..4 |-> 0]
+Write == \E k \in 1..4, v \in 0..2 : noise' = [noise EXCEPT ![k] = v] /\ UNCHANGED stage
+Advance == stage < 30 /\ stage' = stage + 1 /\ UNCHANGED noise
+Reset == stage' = 0 /\ UNCHANGED noise
+Next == Write \/ Advance \/ Reset
+Stuck == stage < 30 /\ Next
+Asserting == Assert(stage < 30, "late") /\ Next
+Drawing == Next /\ RandomElement({stage, 50}) < 60
+Early == stage < 30 \/ ~PrintT("late")
+Named == ToString(stage) \o "th" # "30th"
+Hashed == stage < 30 \/ Len(ToJson(noise)) = 0
+Partial == [n \in 0..29 |-> TRUE][stage]
+Begun == stage > 0
+Low == stage < 29
+Shallow == TLCGet("level") < 40
+Steps == [][stage' < 30]_stage
+Ends == <>(stage = 50)
+Never == FALSE
+Noise == noise
+====
+"""
+PLAIN = "INIT Init NEXT Next "
+BUGGY = PLAIN + "INVARIANT Early"
+ASSISTED = Options(is_assisted=True)
+
+
+def hunted(posed, workers=1, limits=Limits(2_000_000)):  # noqa: B008
+    return CompiledEngine(workers).check(posed, limits, None, Options(search=HUNT))
+
+
+def facts(result):
+    stats = result.stats
+    counts = (stats.generated, stats.distinct, stats.depth, stats.behaviours, stats.actions)
+    return result.verdict, result.violated, counts, behaviour(result), result.warnings
+
+
+@pytest.mark.parametrize(
+    ("config", "verdict", "length"),
+    [
+        (BUGGY, Verdict.INVARIANT, 31),
+        (PLAIN + "INVARIANT Begun", Verdict.INVARIANT, 1),
+        (PLAIN + "INVARIANT Named", Verdict.INVARIANT, 31),
+        pytest.param(PLAIN + "INVARIANT Hashed", Verdict.INVARIANT, 31, marks=pytest.mark.full),
+        pytest.param(PLAIN + "INVARIANT Shallow", Verdict.INVARIANT, 40, marks=pytest.mark.full),
+        (PLAIN + "INVARIANT Partial", Verdict.ERROR, 31),
+        (PLAIN + "PROPERTY Steps", Verdict.ACTION, 31),
+        ("INIT Init NEXT Stuck", Verdict.DEADLOCK, 31),
+        ("INIT Init NEXT Asserting", Verdict.ASSERT, 31),
+    ],
+)
+def test_a_hunt_finds_and_shortens_each_kind_of_failure_on_any_workers(tmp_path, config, verdict, length):
+    result = hunted(problem(tmp_path, config, MODULE))
+    assert (result.verdict, len(result.counterexample.steps), result.warnings) == (verdict, length, (NOT_SHORTEST,))
+    assert facts(result) == facts(hunted(problem(tmp_path, config, MODULE), workers=3))
+
+
+def test_finding_nothing_is_no_pass_and_names_what_was_not_checked(tmp_path):
+    posed = problem(tmp_path, BUGGY + " CONSTRAINT Low PROPERTY Ends POSTCONDITION Never _POSSIBLE Begun", MODULE)
+    result = hunted(posed, limits=Limits(100_000))
+    assert (result.verdict, result.exit_code) == (Verdict.INCOMPLETE, 3)
+    assert [text.split()[0] for text in result.unchecked] == ["Ends", "Begun", "Never"]
+
+
+@pytest.mark.parametrize("depth", [1, 30])
+def test_a_hunt_keeps_to_the_depth(tmp_path, depth):
+    result = hunted(problem(tmp_path, BUGGY, MODULE), limits=Limits(20_000, depth))
+    assert (result.verdict, result.stats.depth) == (Verdict.INCOMPLETE, depth)
+
+
+def test_a_child_that_has_ended_is_replaced(tmp_path, monkeypatch):
+    genuine, numbers = hunt.start_child, []
+
+    def start(executable, arguments, **more):
+        numbers.append(arguments["process"])
+        return genuine(executable, arguments | ({"max_states": 1} if len(numbers) < 3 else {}), **more)
+
+    monkeypatch.setattr(hunt, "start_child", start)
+    assert hunted(problem(tmp_path, BUGGY, MODULE)).violated == "Early"
+    assert numbers == [0, 1, 2]
+
+
+def test_the_command_reports_its_seed_and_refuses_what_it_cannot_do(tmp_path):
+    def run(config, *more):
+        return CliRunner().invoke(
+            main, ["check", str(write_model(tmp_path, config, MODULE)), "--search", "hunt", *more]
+        )
+
+    reports = [json.loads(run(BUGGY, "--seed", seed, "--json", "-").stdout) for seed in "12"]
+    assert [(one["verdict"], one["seed"]) for one in reports] == [("invariant", 1), ("invariant", 2)]
+    assert reports[0]["generated"] != reports[1]["generated"]
+    assert "cannot be used with --search hunt" in run(BUGGY, "--engine", "interpreted").stderr
+    assert "a hunt cannot repeat the effect of `RandomElement`" in run("INIT Init NEXT Drawing").stderr
+
+
+@pytest.mark.full
+def test_a_hunt_finds_figure_8_of_raft_from_the_initial_state():
+    constants = {"DroppedGuards": '{"CommitOwnTerm"}', "MaxTerm": 4, "Heartbeats": '"none"'}
+    result = comitia.check(specs_folder() / "raft/MCRaft.tla", constants=constants, search=HUNT, max_states=30_000_000)
+    assert result.violated == "LeaderCompleteness"
+
+
+# --- beside a search --------------------------------------------------------------------------------------------------
+
+
+@pytest.fixture
+def walks_first(monkeypatch):
+    """Let the walks end before the answer of the search is read."""
+    wait, read = hunt.Hunt.answer, process.SearchProcess.answer
+
+    def answer(child, progress, *more):
+        if type(child) is process.SearchProcess:
+            progress(side_hunt.LEAST_GENERATED, 0, 0, 0)
+        return read(child, progress, *more)
+
+    monkeypatch.setattr(side_hunt, "LEAST_SECONDS", 0)
+    monkeypatch.setattr(side_hunt, "PERMILLE_PER_WORKER", 500)
+    monkeypatch.setattr(hunt.Hunt, "answer", lambda one, _seconds: wait(one))
+    monkeypatch.setattr(process.SearchProcess, "answer", answer)
+
+
+@pytest.mark.parametrize(
+    ("config", "shown"),
+    [
+        (BUGGY, "a random walk: invariant Early is violated"),
+        ("INIT Init NEXT Asserting", "a random walk: an assertion failed"),
+        (PLAIN + "INVARIANT Shallow", ""),
+    ],
+)
+def test_a_finished_search_has_the_same_result_and_output(tmp_path, walks_first, capfd, config, shown):
+    expected = facts(CompiledEngine().check(problem(tmp_path, config, MODULE))), capfd.readouterr()
+    result = CompiledEngine().check(
+        problem(tmp_path, config, MODULE), Limits(), ProgressLine(out := io.StringIO()), ASSISTED
+    )
+    assert (facts(result), capfd.readouterr()) == expected
+    assert "".join(line for line in out.getvalue().splitlines() if "random walk" in line) == shown
+
+
+@pytest.mark.parametrize("ending", [KeyboardInterrupt(), process.DiskFailed("the disk is full")], ids=["stop", "disk"])
+def test_an_unfinished_search_reports_the_violation(tmp_path, walks_first, ending):
+    class Ending(ProgressLine):
+        def found(self, result):
+            raise ending
+
+    try:
+        result = CompiledEngine().check(problem(tmp_path, BUGGY, MODULE), Limits(), Ending(io.StringIO()), ASSISTED)
+    except Interrupted as interrupt:
+        result = interrupt.result
+    assert (result.exit_code, result.violated, result.warnings[-1]) == (12, "Early", NOT_SHORTEST)
+    assert str(ending) in result.warnings[0]
+
+
+def test_a_search_that_reaches_its_limit_completes_its_walks(tmp_path, monkeypatch):
+    monkeypatch.setattr(side_hunt, "LEAST_GENERATED", 0)
+    monkeypatch.setattr(side_hunt, "CATCH_UP_SECONDS", inf)
+    posed = problem(tmp_path, BUGGY, MODULE.replace("![k] = v", "![k] = @ + v").replace(r" \/ Reset", ""))
+    plain, assisted = (CompiledEngine().check(posed, Limits(20_000), None, one) for one in (Options(), ASSISTED))
+    assert (plain.verdict, assisted.verdict) == (Verdict.INCOMPLETE, Verdict.INVARIANT)
+    assert plain.stats.generated == assisted.stats.generated
+
+
+def test_a_view_that_hides_the_violation_gets_a_warning(tmp_path, walks_first):
+    result = CompiledEngine().check(problem(tmp_path, BUGGY + " VIEW Noise", MODULE), options=ASSISTED)
+    assert result.verdict is Verdict.PASS
+    assert "hides a real violation (Early)" in result.warnings[-1]
+
+
+def test_a_hunt_kills_a_mutant_that_exceeds_its_budget(tmp_path):
+    module = r"""---- MODULE Counter ----
+EXTENDS Naturals
+VARIABLES x, y
+Init == x = 0 /\ y = 0
+Next == x < 3 /\ x' = x + 1 /\ y' \in {2 * y, 2 * y + 1}
+Small == x < 40
+====
+"""
+    path = write_model(tmp_path, PLAIN + "INVARIANT Small CHECK_DEADLOCK FALSE", module)
+    results = [comitia.mutate(path, only=["Next:drop:1"], budget=500, engine=one) for one in ("interpreted", "auto")]
+    assert [one.mutants[0].outcome for one in results] == ["undecided", "killed"]

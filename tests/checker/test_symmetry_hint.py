@@ -1,0 +1,65 @@
+"""A long check suggests SYMMETRY only where it is sound."""
+
+from __future__ import annotations
+
+import io
+
+import pytest
+from comitia.checker.engine.interface import Options
+from comitia.checker.report.progress import ProgressLine
+from comitia.checker.results.check_result import Stats
+from comitia.checker.runs.growth import SYMMETRY_STATES
+from comitia.checker.runs.run import Run
+
+from .interpreted.models import problem
+
+MODULE = r"""---- MODULE Counter ----
+EXTENDS Naturals, TLC, FiniteSetsExt, SequencesExt
+CONSTANTS a, b, c, Node, Data, Chief
+VARIABLE x
+Three == {a, b, c}
+Quorum == {{a, b}, {a, c}, {b, c}}
+Lopsided == {{a, b}, {a, c}}
+Init == x = [n \in Node |-> 0]
+Next == \E n \in Node, d \in Data : x' = [x EXCEPT ![n] = 1]
+Ends == <>(x = x)
+Perms == Permutations(Data)
+Inv == FORMULA
+====
+"""
+CONFIG = "INIT Init NEXT Next INVARIANT Inv CONSTANTS a = a b = b c = c Node <- Three Data = {d, e} Chief = {d} "
+
+
+def hints(folder, formula="TRUE", more="", distinct=SYMMETRY_STATES, is_assisted=True):
+    posed, out = problem(folder, CONFIG + more, MODULE.replace("FORMULA", formula)), io.StringIO()
+    run = Run(posed, ProgressLine(out), Options(is_assisted=is_assisted))
+    with run.active():
+        for _ in range(3):
+            run.observer.progress(Stats(distinct=distinct))
+    return [name for name in ("Node", "Data") for _ in range(out.getvalue().count(f"Permutations({name})"))]
+
+
+@pytest.mark.parametrize(
+    ("formula", "expected"),
+    [
+        (r"\E q \in Quorum : \A n \in q : x[n] \in Nat", ["Node", "Data"]),
+        (r"LET S == {x[n] : n \in Node} IN Max(S) = CHOOSE m \in S : \A k \in S : m >= k", ["Node", "Data"]),
+        (r"\E q \in Lopsided : \A n \in q : x[n] = 0", ["Data"]),
+        ("x[a] = 0", ["Data"]),
+        ("x # Chief", ["Node"]),
+        (r"x[CHOOSE n \in Node : TRUE] = 0", []),
+        (r"x[CHOOSE n \in Node : \A k \in Node : x[n] >= x[k]] = 0", []),
+        ("x[SetToSeq(Node)[1]] = 0", []),
+        ("FoldSet(LAMBDA n, last : x[n], 0, Node) = 0", []),
+        ('ToString(x) # ""', []),
+    ],
+)
+def test_the_hint_names_the_sets_that_no_formula_tells_apart(tmp_path, formula, expected):
+    assert hints(tmp_path, formula) == expected
+
+
+@pytest.mark.parametrize(
+    "change", [{"more": "PROPERTY Ends"}, {"more": "SYMMETRY Perms"}, {"distinct": 100}, {"is_assisted": False}]
+)
+def test_other_checks_get_no_hint(tmp_path, change):
+    assert hints(tmp_path, **change) == []
