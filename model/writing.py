@@ -3,6 +3,8 @@
 Devices, pipes and symbolic links are never replaced: the output goes to them, or to the link's target. If the path is
 this process's standard output or error, writing continues at the stream's current position, so `/dev/stdout` receives
 all output in order wherever it is redirected.
+
+An output never destroys a user's work: unless the file that it replaces is an unchanged earlier output, a copy is kept.
 """
 
 from __future__ import annotations
@@ -17,8 +19,14 @@ from pathlib import Path
 from typing import BinaryIO
 
 DRAFT_PREFIX = ".comitia-"
-SOURCE_SUFFIXES = (".tla", ".cfg", ".checkpoint", ".toml", ".py", ".md", ".yml", ".yaml", ".launch", ".pem", ".key")
+SOURCE_SUFFIXES = (".tla", ".cfg", ".checkpoint", ".toml", ".py", ".launch", ".pem", ".key")
 STANDARD_STREAMS = (1, 2)
+MILLISECOND_NS = 1_000_000
+OUTPUT_MARK_NS = 104_729
+"""The fraction of a millisecond in the modification time of an output. An edit sets a new time, and so removes it.
+
+A file system with coarser times loses it too, which only costs a needless copy.
+"""
 
 _protected: set[str] = set()
 
@@ -40,20 +48,21 @@ def is_source(path: Path) -> bool:
     return any(name.lower().endswith(SOURCE_SUFFIXES) for name in (path.name, os.path.realpath(path)))
 
 
-def write_text(path: Path, texts: Iterable[str], *, is_durable: bool = False) -> None:
+def write_text(path: Path, texts: Iterable[str], *, is_durable: bool = False, keeps_edits: bool = True) -> None:
     """Write the texts in order as UTF-8, using `open_output`.
 
     A lone surrogate has no UTF-8 encoding, so it is written as an escape (`\\ud800`), which JSON decodes correctly.
     """
-    with open_output(path, is_durable=is_durable) as file:
+    with open_output(path, is_durable=is_durable, keeps_edits=keeps_edits) as file:
         file.writelines(text.encode("utf-8", "backslashreplace") for text in texts)
 
 
 @contextmanager
-def open_output(path: Path, *, is_durable: bool = False) -> Iterator[BinaryIO]:
+def open_output(path: Path, *, is_durable: bool = False, keeps_edits: bool = False) -> Iterator[BinaryIO]:
     """Open `path` for writing. A regular file is replaced when the block ends, and left unchanged if the block fails.
 
-    With `is_durable`, the new content is synced to disk before the replacement. Raises OSError.
+    With `is_durable`, the new content is synced to disk before the replacement. With `keeps_edits`, a file that is
+    no unchanged output is first copied. Raises OSError.
     """
     status = _status(path)
     descriptor = None if status is None else _open_descriptor(path, status)
@@ -65,7 +74,7 @@ def open_output(path: Path, *, is_durable: bool = False) -> Iterator[BinaryIO]:
         with path.open("wb") as file:
             yield file
     else:
-        with _draft(Path(os.path.realpath(path)), status, is_durable=is_durable) as file:
+        with _draft(Path(os.path.realpath(path)), status, is_durable=is_durable, keeps_edits=keeps_edits) as file:
             yield file
 
 
@@ -119,7 +128,7 @@ def _flush_standard_streams() -> None:
 
 
 @contextmanager
-def _draft(path: Path, status: os.stat_result | None, *, is_durable: bool) -> Iterator[BinaryIO]:
+def _draft(path: Path, status: os.stat_result | None, *, is_durable: bool, keeps_edits: bool) -> Iterator[BinaryIO]:
     """Open a temporary file next to the regular file `path`, and replace `path` with it when the block ends."""
     import tempfile
 
@@ -137,10 +146,41 @@ def _draft(path: Path, status: os.stat_result | None, *, is_durable: bool) -> It
                 file.flush()
                 os.fsync(file.fileno())
         os.chmod(draft, 0o666 & ~_umask() if status is None else stat.S_IMODE(status.st_mode))
+        if keeps_edits:
+            _keep_edits(path, Path(draft))
         _put_in_place(draft, path, status)
+        if keeps_edits:
+            _mark_as_output(path)
     finally:
         with suppress(FileNotFoundError):
             os.unlink(draft)
+
+
+def _mark_as_output(path: Path) -> None:
+    with suppress(OSError):  # only the owner may set the time
+        status = path.stat()
+        os.utime(path, ns=(status.st_atime_ns, status.st_mtime_ns // MILLISECOND_NS * MILLISECOND_NS + OUTPUT_MARK_NS))
+
+
+def _keep_edits(path: Path, draft: Path) -> None:
+    """Copy `path` if replacing it by `draft` would lose a user's work.
+
+    The copy is hidden, so that patterns such as `runs/*` skip it. It is named by its hash, so that it is made once.
+    """
+    status = _status(path)
+    if status is None or not status.st_size or status.st_mtime_ns % MILLISECOND_NS == OUTPUT_MARK_NS:
+        return
+    import shutil
+    from hashlib import file_digest
+
+    with path.open("rb") as old, draft.open("rb") as new:
+        if (digest := file_digest(old, "sha256").hexdigest()) == file_digest(new, "sha256").hexdigest():
+            return
+        copy = draft.with_name(f".{path.name[:50]}.{digest[:12]}.bak")
+        old.seek(0)
+        with _draft(copy, status, is_durable=True, keeps_edits=False) as file:
+            shutil.copyfileobj(old, file)
+    print(f"warning: {path.name} may hold your work, so its former content is kept as {copy}", file=sys.stderr)
 
 
 def _put_in_place(draft: str, path: Path, status: os.stat_result | None) -> None:

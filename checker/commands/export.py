@@ -41,7 +41,6 @@ from .output import write_files
 from .proof_libraries import PROOF_LIBRARIES, stand_in
 from .target_options import constant_option, target_options
 
-LEDGER = ".comitia-export"
 BLANK_LINES = re.compile(r"\A(?:[ \t]*\n)+")
 IDENTIFIER = re.compile(IDENTIFIER_PATTERN)
 WORD = re.compile(r'"(?:[^"\\\n]|\\.)*"|[0-9_]*[A-Za-z][A-Za-z0-9_]*')
@@ -354,14 +353,14 @@ def _names(config: ModelConfig) -> Iterator[str]:
 
 
 def write(export: Export, folder: Path, module: Path) -> None:
-    """Write the files into `folder`. Raise InputError if it holds the original module, or an edited copy."""
+    """Write the files into `folder`. Raise InputError if it holds the original module."""
     if folder.resolve() == module.resolve().parent:
         raise InputError(
             f"{folder} holds the module itself",
             expected="another folder: copies of the modules are written into it",
             hint="the folder is created if it does not exist",
         )
-    write_files(folder, export.texts, LEDGER)
+    write_files(folder, export.texts)
 
 
 def files_for_tlc(target: Target, folder: Path) -> tuple[Path, Path]:

@@ -26,7 +26,7 @@ from ..report.summary import NOTHING_VIOLATED, Summary
 from ..targets.catalog import CatalogModel, Suite, bundled_protocols, find_suite, find_target
 from ..targets.seeded_bugs import dropped_guards, seeded_bugs, twin
 from .conventions import json_option
-from .output import STANDARD_OUTPUT, require_no_input, require_report, write_json, write_output
+from .output import STANDARD_OUTPUT, require_output, require_report, write_json, write_output
 from .target_options import settings_options, target_options
 from .variant_checks import Checks, run_checks
 from .variants import combinations, parse_request, request_options, settings_of, table_line
@@ -192,7 +192,7 @@ def kills(
 
 def _report(columns: tuple[str, ...], found: Iterator[Row], kind: str, file: Path | None, json_file: str | None) -> int:
     """Print the table, update it in `file`, and return the exit code."""
-    require_no_input(file, is_edit=True)
+    require_output(file, is_edit=True)
     require_report(json_file, [], None, has_any_name=True)
     if file is not None:
         # Try inserting an empty table. If the Markdown file lacks the comments that mark the table's place, the command
@@ -201,7 +201,7 @@ def _report(columns: tuple[str, ...], found: Iterator[Row], kind: str, file: Pat
     rows = list(found)
     lines = table_lines(columns, rows)
     if file is not None:
-        write_output(file, [with_table(_text_of(file), kind, lines, file)])  # with the edits made meanwhile
+        write_output(file, [with_table(_text_of(file), kind, lines, file)], is_edit=True)  # with edits made meanwhile
     if sys.stdout.isatty():
         table = [columns, *([cell.replace("`", "") for cell in row.cells] for row in rows)]
         widths = [max(map(len, column)) for column in zip(*table, strict=True)]

@@ -2,11 +2,13 @@
 
 from __future__ import annotations
 
+import os
 import shlex
 from pathlib import Path
 
 import click
 
+from ...model.diagnostics import InputError
 from .. import suite
 from ..targets.catalog import bundled_protocols, specs_folder
 from .output import write_files
@@ -39,7 +41,11 @@ def new(ctx: click.Context, folder: Path, protocol: str | None) -> None:
         texts = {path.name: path.read_text(encoding="utf-8") for path in paths}
         workflow = workflow.replace(PYTEST_STEP, "")
     texts[WORKFLOW] = workflow
-    write_files(folder, texts)
+    existing = (name for name in texts if os.path.lexists(folder / name))
+    if edited := [name for name in existing if (folder / name).read_bytes() != texts[name].encode()]:
+        message = f"will not overwrite {', '.join(edited)} in {folder}, which may hold your edits"
+        raise InputError(message, hint="name another folder, or delete these files; nothing was written")
+    write_files(folder, texts, is_edit=True)
     ctx.meta["report"] = {"files": [str(folder / name) for name in texts]}
     command = f"comitia test {shlex.quote(str(folder))}{' --quick' * (protocol is not None)}"
     click.echo(f"Wrote {len(texts)} files to {folder}. Next: {command}")

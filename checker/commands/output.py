@@ -22,24 +22,11 @@ RECORDING_SUFFIXES = (".ndjson", ".jsonl", ".edn", ".gz", ".itf.json", ".log", "
 """The suffixes of traces, histories, logs and mappings."""
 REPORT_START = rb'\s*(?:<\?xml|<!doctype html>|\{\s*"(?:exit_code|format)"\s*:|\Z)'
 """Matches the start of a JSON, JUnit, HTML or coverage report, or an empty file."""
-RUN_SUFFIXES = (".ndjson", ".jsonl", ".edn")
-"""The suffixes of recorded runs. An output replaces such a file only if it holds an earlier output."""
-OUTPUT_START = REPORT_START + rb'|\{\n|\{"scenario": 1, "step"|\{"index": 0, "initial"'
-"""Also matches indented JSON, scenarios and a state graph."""
 HAS_PRINTED = ContextVar("has_printed", default=False)
 """True once `write_output` has written to standard output."""
 
 
-def require_output(destination: str | Path | None, inputs: Iterable[str | Path] = ()) -> None:
-    """Check that an output file can be written, and that it would replace no input and no recorded run."""
-    require_no_input(destination, inputs)
-    if str(destination).endswith(RUN_SUFFIXES):
-        _require_start(str(destination), OUTPUT_START)
-
-
-def require_no_input(
-    destination: str | Path | None, inputs: Iterable[str | Path] = (), *, is_edit: bool = False
-) -> None:
+def require_output(destination: str | Path | None, inputs: Iterable[str | Path] = (), *, is_edit: bool = False) -> None:
     """Check that an output file can be written, and that writing it would not overwrite an input.
 
     The inputs are all source files and checkpoints, and the files in `inputs`. With `is_edit`, the command changes only
@@ -62,19 +49,15 @@ def require_report(
     A file that is named like a recording is therefore replaced only if it holds an earlier report. With
     `has_any_name`, recordings have no fixed suffix, so this applies to every file.
     """
-    require_no_input(destination, [*recordings, *filter(None, [mapping])])
+    require_output(destination, [*recordings, *filter(None, [mapping])])
     if destination is None or destination == STANDARD_OUTPUT:
+        return
+    if not os.path.isfile(destination) or _is_redirected(destination):
         return
     suffixes = {Path(one).suffix for one in recordings if os.path.isfile(one)}
     if has_any_name or destination.endswith(RECORDING_SUFFIXES) or Path(destination).suffix in suffixes:
-        _require_start(destination, REPORT_START)
-
-
-def _require_start(destination: str, pattern: bytes) -> None:
-    """Refuse an existing file unless it starts like an earlier output."""
-    if os.path.isfile(destination) and not _is_redirected(destination):
         with naming_errors(destination), open(destination, "rb") as file:
-            if not re.match(pattern, file.read(1024)):
+            if not re.match(REPORT_START, file.read(1024)):
                 raise InputError(
                     f"will not overwrite {destination}, which looks like an input file",
                     hint="the option takes the name of the report; put one after it, or delete this file",
@@ -113,43 +96,29 @@ def require_output_folder(folder: Path) -> None:
         require_writable_folder(folder)
 
 
-def write_output(destination: str | Path, texts: Iterable[str]) -> None:
-    """Write the texts in order to a file, or to standard output if `destination` is `-`."""
+def write_output(destination: str | Path, texts: Iterable[str], *, is_edit: bool = False) -> None:
+    """Write the texts in order to a file, or to standard output if `destination` is `-`.
+
+    With `is_edit`, the file is the user's own: it is neither copied nor marked as an output.
+    """
     if destination == STANDARD_OUTPUT:
         HAS_PRINTED.set(True)
-        sys.stdout.writelines(texts)
+        sys.stdout.writelines(text.encode(errors="backslashreplace").decode() for text in texts)
         sys.stdout.flush()
         return
     if is_protected(Path(destination)):
         raise InputError(f"will not overwrite {destination}, which the specification reads")
     with naming_errors(destination):
-        write_text(Path(destination), texts)
+        write_text(Path(destination), texts, keeps_edits=not is_edit)
 
 
-def write_files(folder: Path, texts: Mapping[str, str], ledger: str | None = None) -> None:
-    """Write files into a folder. Raise InputError, and write none, if that would change a file of the user's.
-
-    The file named `ledger` lists the hashes of the files written so far. One that still has its hash may be replaced.
-    """
-    from hashlib import sha256
-
-    def line_of(name: str, data: bytes) -> bytes:
-        return f"{sha256(data).hexdigest()}  {name}\n".encode()
-
+def write_files(folder: Path, texts: Mapping[str, str], *, is_edit: bool = False) -> None:
+    """Write files into a folder, and create the folders that they need."""
     with naming_errors(folder):
-        lines = {line_of(name, text.encode("utf-8", "backslashreplace")) for name, text in texts.items()}
-        if ledger is not None and (folder / ledger).exists():
-            lines.update((folder / ledger).read_bytes().splitlines(keepends=True))
-        existing = (name for name in texts if os.path.lexists(folder / name))
-        if edited := [name for name in existing if line_of(name, (folder / name).read_bytes()) not in lines]:
-            message = f"will not overwrite {', '.join(edited)} in {folder}, which may hold your edits"
-            raise InputError(message, hint="name another folder, or delete these files; nothing was written")
         for name in texts:
             (folder / name).parent.mkdir(parents=True, exist_ok=True)
-    if ledger is not None:
-        write_output(folder / ledger, (line.decode(errors="replace") for line in sorted(lines)))
     for name, text in texts.items():
-        write_output(folder / name, [text])
+        write_output(folder / name, [text], is_edit=is_edit)
 
 
 def write_json(destination: str, report: dict[str, object]) -> None:

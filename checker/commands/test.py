@@ -19,6 +19,7 @@ from ..suite.cases import Collection
 from ..suite.recording import record
 from ..suite.running import COUNTS, RunOptions, Tested, error_outcome, run_cases
 from ..targets.catalog import MODELS
+from .check_options import Amount
 from .ci_options import ci_options, write_ci_reports
 from .conventions import as_spec_error, json_option
 from .output import STANDARD_OUTPUT, naming_errors, require_distinct, require_report, write_json
@@ -35,6 +36,9 @@ UNFINISHED = "not finished"
 @click.option("--record", "records", is_flag=True, help=f"Write counts and warnings into {MODELS}; never verdicts.")
 @click.option("--strict", is_flag=True, help="Treat unexpected warnings as errors.")
 @click.option("--engine", type=click.Choice(ENGINES), default=AUTO, show_default=True, help="The engine for models.")
+@click.option(
+    "--stop-after", type=Amount(min=0, min_open=True), metavar="SECONDS", help="Fail each test that takes longer."
+)
 @workers_option_with("Number of tests that run at the same time.", AUTO)
 @json_option
 @ci_options
@@ -47,6 +51,7 @@ def test(
     records: bool,
     strict: bool,
     engine: str,
+    stop_after: float | None,
     workers: int,
     json_file: str | None,
     junit_file: str | None,
@@ -66,7 +71,7 @@ def test(
     try:
         for text in folders or ["."]:
             run.collection.add(text)
-        run.run(run.collection.select(only, is_quick=quick), RunOptions(engine, workers, strict, records))
+        run.run(run.collection.select(only, is_quick=quick), RunOptions(engine, workers, strict, records, stop_after))
     except BrokenPipeError:
         raise
     except Exception as cause:
@@ -148,4 +153,4 @@ class _Run:
 
     def _print(self, text: str) -> None:
         if not self.is_quiet:
-            click.echo(text)
+            click.echo(text.encode(errors="backslashreplace").decode())

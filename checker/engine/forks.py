@@ -18,6 +18,9 @@ from typing import Any, Generic, NamedTuple, NoReturn, TypeVar
 
 T = TypeVar("T")
 Check = Callable[[], T | None]
+MAX_WAIT_SECONDS = 3600  # `poll` overflows with a very long timeout
+GRACE_SECONDS = 10
+"""The time that a stopped check has for ending its own children."""
 
 
 class Finished(NamedTuple, Generic[T]):
@@ -27,12 +30,16 @@ class Finished(NamedTuple, Generic[T]):
     cpu_seconds: float
 
 
+class Stopped(Finished[T]):
+    """The end of a check that has exceeded its wall time."""
+
+
 def run_one(check: Check[T], cpu_seconds: float | None = None) -> Finished[T]:
     return dict(run_each({0: check}, 1, cpu_seconds))[0]
 
 
 def run_each(
-    checks: Mapping[int, Check[T]], workers: int, cpu_seconds: float | None
+    checks: Mapping[int, Check[T]], workers: int, cpu_seconds: float | None, wall_seconds: float | None = None
 ) -> Iterator[tuple[int, Finished[T]]]:
     """Run at most `workers` checks at a time, and yield each one's key and result when it ends."""
     waiting = list(checks.items())[::-1]
@@ -46,7 +53,15 @@ def run_each(
                     _serve(check, writer.send, cpu_seconds, parent)
                 running[reader] = key, process, time.monotonic()
                 writer.close()
-            ready: Any = wait(list(running))[0]
+            oldest, (key, process, start) = next(iter(running.items()))
+            left = None if wall_seconds is None else start + wall_seconds - time.monotonic()
+            if left is not None and left <= 0 and not oldest.poll():
+                del running[oldest]
+                yield key, Stopped(None, _stop(oldest, process, start))
+                continue
+            ready: Any = next(iter(wait(list(running), left and min(left, MAX_WAIT_SECONDS))), None)
+            if ready is None:
+                continue
             try:
                 answer = ready.recv()
             except EOFError:
@@ -59,10 +74,16 @@ def run_each(
             yield key, Finished(answer, seconds)
     finally:
         for reader, (_, process, start) in running.items():
-            with suppress(ProcessLookupError):
-                os.kill(process, signal.SIGTERM)
-            _reap(process, start)
-            reader.close()
+            _stop(reader, process, start)
+
+
+def _stop(reader: Any, process: int, start: float) -> float:
+    """End a process, even if it ignores the request or is inside a solver. Return its CPU time."""
+    with reader, suppress(ProcessLookupError):
+        os.kill(process, signal.SIGTERM)
+        reader.poll(GRACE_SECONDS)
+        os.kill(process, signal.SIGKILL)
+    return _reap(process, start)
 
 
 def _reap(process: int, start: float) -> float:

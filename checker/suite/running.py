@@ -18,13 +18,14 @@ from ...model.files import is_file
 from ...model.problem import Problem
 from ...model.structs import replace
 from ..api import Request, run_check
-from ..engine.forks import run_each
+from ..engine.forks import Stopped, run_each
 from ..engine.interface import Limits
 from ..report.terminal import print_result
 from ..results.check_result import CheckResult, Verdict
 from ..results.outcome import Outcome
 from ..targets.catalog import MODELS, CatalogModel, CatalogProof, CatalogSearch, CatalogTrace
 from ..targets.expected_warnings import count_topics, topic_of, topics_table
+from ..targets.loading import locate_in_suite
 from .cases import Case
 
 COUNTS = ("generated", "distinct", "depth")
@@ -36,6 +37,7 @@ class RunOptions:
     workers: int
     is_strict: bool
     records: bool
+    stop_after: float | None = None
 
 
 @dataclass(frozen=True)
@@ -58,9 +60,11 @@ def run_cases(cases: Mapping[int, Case], options: RunOptions) -> Iterator[tuple[
     """Yield each test's key and result as soon as it ends."""
     threads = max(1, options.workers // len(cases))
     checks = {key: partial(_test, case, options, threads) for key, case in cases.items()}
-    for key, (result, _) in run_each(checks, options.workers, None):
-        text = "its process ended without a result; it may have run out of memory"
-        yield key, result or (Outcome(cases[key].label, "error", "error", text, cases[key].place), {})
+    for key, end in run_each(checks, options.workers, None, options.stop_after):
+        verdict, text, seconds = "error", "its process ended without a result; it may have run out of memory", 0.0
+        if isinstance(end, Stopped):
+            verdict, text, seconds = "stopped", "stopped by --stop-after, without a result", options.stop_after or 0.0
+        yield key, end.result or (Outcome(cases[key].label, "error", verdict, text, cases[key].place, seconds), {})
 
 
 def error_outcome(name: str, error: SpecError, place: tuple[str, int]) -> Outcome:
@@ -77,6 +81,8 @@ def _test(case: Case, options: RunOptions, threads: int) -> Tested:
             os.dup2(null.fileno(), 1)  # what a test prints must not mix with the report
             found = _run(case, options, threads)
     except SpecError as error:
+        if isinstance(case.entry, CatalogModel | CatalogProof):
+            locate_in_suite(error, case.entry)
         return error_outcome(case.label, error, case.place), {}
     except (OSError, MemoryError) as error:
         return error_outcome(case.label, InputError(str(error) or "out of memory"), case.place), {}

@@ -13,7 +13,7 @@ from ...model.semantics.resolved import ResolvedModule
 from ...model.source import Source
 from ..engine.interface import Simulation
 from ..engine.notices import warn
-from .catalog import NO_SETTINGS, Target, specs_folder
+from .catalog import NO_SETTINGS, CatalogModel, CatalogProof, Suite, Target, specs_folder
 
 DEFAULT = "<default configuration>"
 
@@ -22,8 +22,13 @@ def load_problem(target: Target) -> Problem:
     """Read the module and the configuration of a target. Raise SpecError if either is invalid."""
     with gc_paused():
         module = load_root_module(target)
-        text = configuration(target, module)
-        problem = build_problem(module, read_config(text)) if is_plain(target) else _adjusted(target, module, text)
+        try:
+            text = configuration(target, module)
+            problem = build_problem(module, read_config(text)) if is_plain(target) else _adjusted(target, module, text)
+        except SpecError as error:
+            if entry := target.model or target.proof:
+                locate_in_suite(error, entry)
+            raise
         problem.sources = [*module.sources, text, *problem.sources]
     problem.is_retranslated = target.settings.retranslates
     problem.data_folder = target.data_folder
@@ -35,6 +40,22 @@ def load_problem(target: Target) -> Problem:
     if not target.check_deadlock:
         problem.check_deadlock = False
     return problem
+
+
+def locate_in_suite(error: SpecError, entry: CatalogModel | CatalogProof) -> None:
+    """Move an error from an option, such as `--constant`, to the field of `models.toml` that has given its value."""
+    if error.span is None or not error.span.source.name.startswith("--"):
+        return
+    text = error.span.source.text
+    constant = dict(zip(entry.settings.constants, entry.constants, strict=True)).get(text)
+    keys = [key for key in ("violated", "invariant", "temporal_property") if getattr(entry, key, None) == text]
+    keys += [key for key in ("implies", "assume") if text in getattr(entry, key, ())]
+    if constant or keys:
+        suite = Suite(entry.protocol, entry.root)
+        address = suite.address(entry)
+        if constant and address and constant not in suite.file.document[address[0]][address[1]].get("constants", ()):
+            address = None  # a default
+        error.span = suite.file.place(address, "constants" if constant else keys[0])
 
 
 def catalog_simulation(target: Target, seed: int | None) -> Simulation | None:
@@ -121,6 +142,7 @@ def _adjusted(target: Target, module: ResolvedModule, text: Source) -> Problem:
         default_notice,
         lost_quotes,
         option_name,
+        require_quotes,
         with_true_places,
     )
 
@@ -128,6 +150,9 @@ def _adjusted(target: Target, module: ResolvedModule, text: Source) -> Problem:
     original = read_source(target.config) if has_file else default_configuration(DEFAULT, module)
     config = with_true_places(text, original, settings, module)
     entry = target.model or target.proof
+    if entry is not None:
+        listed = [text for text in entry.settings.constants if text in settings.constants]
+        require_quotes(constant_options(listed, module), config, read_config(original), module)
     if typed := [text for text in settings.constants if entry is None or text not in entry.settings.constants]:
         for warning in lost_quotes(constant_options(typed, module), read_config(original), module):
             config.warnings.append(warning)

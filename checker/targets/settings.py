@@ -181,17 +181,36 @@ def lost_quotes(options: Sequence[ModelConfig], written: ModelConfig, module: Re
             if '"' in before.get(name, ""):
                 reason = f"the configuration has strings for {name}"
             else:
-                sources = (*module.sources, written.source)
-                new = [one for one in new if any(f'"{one}"' in source.text for source in sources)]
-                bodies = (one.body for one in module.definitions.values()) if new else ()
-                strings = {*written.identifiers, *(string for body in bodies for string in strings_in(body))}
-                new, reason = [one for one in new if one in strings], "the model has a string of that name"
+                new = [one for one in new if _has_string(one, module, written)]
+                reason = "the model has a string of that name"
             if new:
                 quoted = re.sub(rf'(?<!")\b({"|".join(map(re.escape, new))})\b(?!")', r'"\1"', text)
                 yield (
                     f"`{new[0]}` is a new model value, which equals no string, but {reason}; "
                     f"for a string, write --constant '{name}={quoted}'"
                 )
+
+
+def require_quotes(
+    options: Sequence[ModelConfig], config: ModelConfig, written: ModelConfig, module: ResolvedModule
+) -> None:
+    """Refuse an entry's new model value that is spelled like a string: `Mode = "fast"` has only TOML's quotes."""
+    known = {*written.model_values, *module.constants}
+    for option in options:
+        for value in option.model_values:
+            if value not in {*known, *option.value_texts()} and _has_string(value, module, config):
+                raise ConfigError(
+                    f'`{value}` is a new model value, which does not equal the string "{value}" of the model',
+                    option.source.place(0),
+                    hint=f"""a string needs quotes inside those of TOML, as in '"{value}"'; or rename the value""",
+                )
+
+
+def _has_string(name: str, module: ResolvedModule, config: ModelConfig) -> bool:
+    if any(f'"{name}"' in text for text in config.value_texts().values()):
+        return True
+    is_quoted = any(f'"{name}"' in source.text for source in module.sources)
+    return is_quoted and any(name in strings_in(one.body) for one in module.definitions.values())
 
 
 def option_name(option: str, name: str) -> ConfigName:

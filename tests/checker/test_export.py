@@ -28,9 +28,7 @@ def test_the_exported_files(path: Path, tmp_path: Path, monkeypatch: pytest.Monk
     result = CliRunner().invoke(main, case.command, catch_exceptions=False)
     assert result.exit_code == 0, result.stderr
     written = result.stdout.split()
-    assert sorted([*written, f"{OUTPUT}.comitia-export"]) == sorted(
-        str(file.relative_to(tmp_path)) for file in (tmp_path / OUTPUT).iterdir()
-    )
+    assert sorted(written) == sorted(str(file.relative_to(tmp_path)) for file in (tmp_path / OUTPUT).iterdir())
     # The golden file omits modules that are copied unchanged.
     new = {name: (tmp_path / name).read_text(encoding="utf-8") for name in written}
     shown = {name: text for name, text in new.items() if text != case.files.get(name.removeprefix(OUTPUT))}

@@ -274,12 +274,14 @@ def test_the_code_of_a_new_project_passes(arguments: tuple[str, ...]) -> None:
     assert done.returncode == 0, done.stdout + done.stderr
 
 
-def test_an_export_replaces_only_its_own_files() -> None:
+def test_an_export_keeps_a_copy_of_an_edited_file() -> None:
     for size in "12":
         assert run("export", "mine/C.tla", "--constant", f"N={size}", "--out", "out").exit_code == 0
     edit("out/C.tla", "NotTwo", "Mine")
-    assert "will not overwrite C.tla" in run("export", "mine/C.tla", "--constant", "N=3", "--out", "out").stderr
-    assert "Mine" in Path("out/C.tla").read_text() and "N=2" in Path("out/MCC.cfg").read_text()
+    result = run("export", "mine/C.tla", "--constant", "N=3", "--out", "out")
+    (copy,) = Path("out").glob(".*")
+    assert result.exit_code == 0 and copy.name in result.stderr
+    assert "Mine" in copy.read_text() and "N=3" in Path("out/MCC.cfg").read_text()
 
 
 @pytest.mark.parametrize(
@@ -352,12 +354,54 @@ def test_a_folder_without_tests_does_not_hide_an_entry() -> None:
     assert [case.label for case in collection.cases] == ["model mine/empty"]
 
 
-@pytest.mark.parametrize("words", ["check --json", "check --dump", "check --junit", "types --json", "scenarios --out"])
-def test_an_output_replaces_an_earlier_one_but_no_recorded_run(words: str) -> None:
-    name, option = words.split()
-    assert "will not overwrite" in run(name, "mine/C.tla", option, "mine/good.ndjson").stderr
-    assert Path("mine/good.ndjson").read_text().startswith(HEADER)
-    assert [run(name, "mine/C.tla", option, "new.ndjson").exit_code for _ in range(2)] == [0, 0]
+@pytest.mark.parametrize(
+    "line",
+    [
+        "check mine/C.tla --json r.yaml",
+        "check mine/C.tla --dump r.ndjson",
+        "check mine/C.tla --junit r.log",
+        "types mine/C.tla --json r.json",
+        "scenarios mine/C.tla --out r.ndjson",
+        "simulate paxos --out r.ndjson",
+    ],
+)
+def test_an_output_keeps_a_copy_of_all_but_an_earlier_output(line: str) -> None:
+    path = Path(line.split()[-1])
+    path.write_text(HEADER)
+    assert [run(*line.split()).exit_code for _ in range(2)] == [0, 0]
+    assert [copy.read_text() for copy in Path().glob(".*.bak")] == [HEADER] != [path.read_text()]
+
+
+@pytest.mark.parametrize(
+    ("text", "line", "message"),
+    [
+        (MODEL + "constants.M = 1", 4, "no constant `M`"),
+        ("constants.M = 1\n" + MODEL + "constants.N = 1", 1, "no constant `M`"),
+        (MODEL + "constants.N = '{1,'", 4, "ends too early"),
+        (MODEL + "constants.DroppedGuards = '{Limit}'", 4, 'does not equal the string "Limit"'),
+        (MODEL + "invariant = 'Smal'", 4, "no definition `Smal`"),
+        (MODEL + "verdict = 'invariant'\nviolated = 'x <'", 5, "ends too early"),
+    ],
+)
+def test_a_bad_value_is_located_in_the_suite(text: str, line: int, message: str) -> None:
+    for result in (run_suite(text), run("check", "mine/m")):
+        assert result.exit_code and f"mine/models.toml:{line}:1: " in result.output and message in result.output
+    assert "--constant:1:1" in run("check", "mine/C.tla", "--constant", "M=1").output
+
+
+def test_a_stopped_test_fails_and_records_nothing(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr("comitia.checker.engine.forks.GRACE_SECONDS", 0.1)
+    Path("mine/deaf.py").write_text("import signal; signal.signal(signal.SIGTERM, signal.SIG_IGN); signal.pause()")
+    text = f"{MODEL}constants.N = 1000000000\n{SEARCH}system = 'deaf.py:s'"
+    result = run_suite(text, "--stop-after", "0.3", "--record", "--workers", "1", "--json", "-")
+    assert result.exit_code == 1 and Path("mine/models.toml").read_text() == text
+    assert [one["verdict"] for one in json.loads(result.stdout)["tests"]] == ["stopped", "stopped"]
+    assert run_suite(MODEL, "--stop-after", "1e12").exit_code == 0
+
+
+def test_an_error_that_utf8_cannot_encode_ends_only_its_test() -> None:
+    Path("mine/odd.py").write_text("raise ValueError(chr(0xD800))")
+    assert "1 failed, 1 passed" in run_suite(f"{MODEL}{SEARCH}system = 'odd.py:s'").stdout
 
 
 def test_a_report_of_a_suite_replaces_no_other_file() -> None:

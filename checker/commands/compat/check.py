@@ -37,7 +37,7 @@ from ..output import (
     naming_errors,
     protect_named_files,
     require_distinct,
-    require_no_input,
+    require_output,
     require_output_folder,
     write_output,
 )
@@ -208,7 +208,7 @@ class Check:
             with naming_errors(path):
                 path.parent.mkdir(parents=True, exist_ok=True)
             if path not in earlier:
-                require_no_input(path, filter(None, [self._spec, target.config, flags.loaded_trace]))
+                require_output(path, filter(None, [self._spec, target.config, flags.loaded_trace]))
         if flags.exploration_folder is not None:
             require_output_folder(flags.exploration_folder)
         simulation = self._simulation()
