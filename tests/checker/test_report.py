@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import io
 import json
-import os
 from pathlib import Path
 
 import click
@@ -225,7 +224,7 @@ def test_json_is_written_atomically(tmp_path: Path) -> None:
     assert file.read_text() == "old"
     write_json(str(file), {"verdict": "pass"})
     assert json.loads(file.read_text()) == {"verdict": "pass"}
-    assert os.listdir(tmp_path) == ["out.json"]
+    assert [one.read_text() for one in tmp_path.iterdir() if one != file] == ["old"]
 
 
 def test_an_unwritable_json_file_is_an_input_error(tmp_path: Path) -> None:

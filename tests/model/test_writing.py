@@ -24,7 +24,8 @@ def test_a_regular_file_is_replaced_atomically(tmp_path: Path) -> None:
     write_text(file, ["new, ", "\u6f22 \ud800"], is_durable=True)
     assert file.read_bytes() == "new, \u6f22 \\ud800".encode()
     assert stat.S_IMODE(file.stat().st_mode) == 0o640
-    assert os.listdir(tmp_path) == ["out.txt"]
+    (copy,) = set(tmp_path.iterdir()) - {file}
+    assert copy.read_text() == "old" and stat.S_IMODE(copy.stat().st_mode) == 0o640
 
 
 def test_a_link_is_written_through(tmp_path: Path) -> None:
