@@ -22,6 +22,8 @@ from typing import Generic, Protocol, TypeAlias, TypeVar
 
 from .common.encoding import DIGEST_BYTES, encode
 
+__all__ = ["Authentication", "Keyring", "Scheme", "Signed", "SymmetricKeyring"]
+
 # "we truncate MACs to 10 bytes" (section 5.3.2); 16 bytes cost nothing today.
 TAG_BYTES = 16
 

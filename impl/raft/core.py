@@ -921,7 +921,7 @@ class RaftCore:
         self._act("SendSnapshot", j=peer, n=snapshot.index)
 
     def _with_members(self, snapshot: MachineSnapshot) -> MachineSnapshot:
-        """Repair a snapshot that an earlier release took without a membership. The first change shows the voters."""
+        """Repair a snapshot that 0.3.0 or earlier took without a membership. The first change shows the voters."""
         if snapshot.membership.voters:
             return snapshot
         first_change = self.log.memberships_after(snapshot.index)[1]

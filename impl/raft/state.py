@@ -81,7 +81,7 @@ class DurableState(_SharedEntries):
 
 
 def admission_in(stored: DurableState | Persist) -> Position | None:
-    """Return `admitted_at`, which an object lacks if it was pickled with an earlier release."""
+    """Return `admitted_at`, which an object lacks if it was pickled before 0.4.0."""
     return getattr(stored, "admitted_at", None)
 
 

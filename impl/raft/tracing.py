@@ -102,7 +102,7 @@ _EXTENDED_FIELDS: dict[type, dict[str, str]] = {
     SnapshotResponse: {"mterm": "term"},
 }
 LEGACY_VARIABLES = (*_VARIABLES, "lastIndex", "snapshot", "preVotes", "stable")
-"""The variables that earlier releases observed, by which RaftExtended.trace.toml recognises their traces."""
+"""The variables that were observed before 0.4.0, by which RaftExtended.trace.toml recognises their traces."""
 _EXTENDED_VARIABLES = (*LEGACY_VARIABLES, "baseMembers", "admitted")
 
 

@@ -83,10 +83,10 @@ class Roster:
         self.sightings: dict[str, Sighting] = {}
         self.is_copy = False
         self.is_native = is_new
-        """True for a member that began with this release, and has met no member of an earlier one."""
+        """True for a member that began with 0.4.0 or later, and has met no older member."""
         upgraded = None if notebook is None else notebook.read_note(UPGRADED)
         self.is_current = upgraded == _UPGRADED_TO % 4
-        # No earlier release can be a member of a cluster that has an initial state.
+        # Release 0.2.0 cannot be a member of a cluster that has an initial state.
         self.is_upgraded = bool(origin.state) or upgraded is not None
         self._notebook = notebook
         self._lineage: Lineage | None = None

@@ -49,7 +49,7 @@ def _complete_raft(
     commands = {event["args"]["v"].encode("latin-1") for event in events if event["action"] == "ClientRequest"}
     header = make_extended_header(sorted(nodes), sorted(commands), Membership(voters))
     if not all("wire" in head for head in heads):
-        # An earlier release began this trace, and did not record how its members joined.
+        # A release before 0.4.0 began this trace, and did not record how its members joined.
         header = replace(header, observed=LEGACY_VARIABLES)
         for event in events:
             event["obs"] = {path: seen for path, seen in event["obs"].items() if path.startswith(LEGACY_VARIABLES)}
