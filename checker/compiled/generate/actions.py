@@ -57,7 +57,7 @@ class CppWalk(Walk):
 
     def enter_disjunct(self, node: ir.Expr) -> None:
         super().enter_disjunct(node)
-        self.emitter.unit.numbers.scope += f"/{self._title()}"
+        self.emitter.unit.numbers.enter(self._title())
         schema = self.emitter.program.problem.schema
         if schema is not None and self.is_step and node in schema.relevant:
             skips = (int(number > 0 and number not in schema.relevant[node]) for number in range(schema.count + 1))

@@ -38,6 +38,12 @@ class Numbering:
             self.sizes[kind] = number + 1
         return number
 
+    def enter(self, title: str) -> None:
+        """Go into a new part of the current scope, until the enclosing `within` ends."""
+        path = f"{self.scope}/{title}"
+        self._requests["scope", path] += 1
+        self.scope = f"{path}#{self._requests['scope', path]}"
+
     @contextmanager
     def within(self, scope: str) -> Iterator[None]:
         outer, self.scope = self.scope, scope

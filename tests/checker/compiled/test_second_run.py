@@ -97,18 +97,20 @@ exec $real "$$@"
 
 
 class Project:
-    """A model that is edited and checked again. `work` and `compiled` describe the latest check."""
+    """A model that is edited and checked again. `work`, `compiled` and `sources` describe the latest check."""
 
     def __init__(self, folder: Path, patch: pytest.MonkeyPatch, compiler: build.Compiler) -> None:
         self.folder, self.patch = folder, patch
         self.chosen = {name: values[0] for name, values in CHOICES.items()} | {"real": shlex.join(compiler.command)}
         self.work: Counter[str] = Counter()
         self.compiled: set[str] = set()
+        self.sources = ""
         runtime, source_of = build.runtime_objects(compiler), IncrementalBuild._source_of
 
         def noting(plan: IncrementalBuild, functions: list[translation.Definition]) -> str:
             self.compiled |= {one.name.partition("_")[0] for one in functions}
-            return source_of(plan, functions)
+            self.sources += (source := source_of(plan, functions))
+            return source
 
         patch.setattr(IncrementalBuild, "_source_of", noting)
         patch.setattr(build, "_compiled_runtime", lambda _: runtime)
@@ -128,7 +130,7 @@ class Project:
 
     def check(self, engine: Engine | None = None, cache: str = "cache", **edits: str) -> CheckResult:
         self.chosen |= edits
-        self.work, self.compiled = Counter(), set()
+        self.work, self.compiled, self.sources = Counter(), set(), ""
         for name, text in {**FILES, "compiler": COMPILER}.items():
             (self.folder / name).write_text(Template(text).substitute(self.chosen))
         self.patch.setenv(CACHE_VARIABLE, str(self.folder / cache))
@@ -184,6 +186,13 @@ def test_only_changed_functions_and_their_callers_are_compiled(project: Project)
     before = project.check(zero="3")
     assert project.compiled == {"Sum", "Finish", "next"}
     assert project.check(compiler="3").stats.distinct < before.stats.distinct
+
+
+def test_an_edit_of_an_unnamed_disjunct_leaves_the_next_one_alone(project: Project) -> None:
+    project.check(actions=r"(Start(w) /\ TRUE) \/ (Finish(w) /\ TRUE)")
+    before = project.sources
+    project.check(guard=CHOICES["guard"][1])
+    assert "Sum_" in before and project.sources and "Sum_" not in project.sources
 
 
 @pytest.mark.parametrize("length", CHOICES["length"][2:4], ids=["file", "environment"])
