@@ -48,6 +48,12 @@ def is_source(path: Path) -> bool:
     return any(name.lower().endswith(SOURCE_SUFFIXES) for name in (path.name, os.path.realpath(path)))
 
 
+def is_stream(path: Path) -> bool:
+    """Test whether a second output to `path` would follow the first, instead of replacing it."""
+    status = _status(path)
+    return status is not None and (not stat.S_ISREG(status.st_mode) or _open_descriptor(path, status) is not None)
+
+
 def write_text(path: Path, texts: Iterable[str], *, is_durable: bool = False, keeps_edits: bool = True) -> None:
     """Write the texts in order as UTF-8, using `open_output`.
 
@@ -146,10 +152,9 @@ def _draft(path: Path, status: os.stat_result | None, *, is_durable: bool, keeps
                 file.flush()
                 os.fsync(file.fileno())
         os.chmod(draft, 0o666 & ~_umask() if status is None else stat.S_IMODE(status.st_mode))
-        if keeps_edits:
-            _keep_edits(path, Path(draft))
+        is_output = keeps_edits and _take_over(path, Path(draft))
         _put_in_place(draft, path, status)
-        if keeps_edits:
+        if is_output:
             _mark_as_output(path)
     finally:
         with suppress(FileNotFoundError):
@@ -162,25 +167,26 @@ def _mark_as_output(path: Path) -> None:
         os.utime(path, ns=(status.st_atime_ns, status.st_mtime_ns // MILLISECOND_NS * MILLISECOND_NS + OUTPUT_MARK_NS))
 
 
-def _keep_edits(path: Path, draft: Path) -> None:
-    """Copy `path` if replacing it by `draft` would lose a user's work.
+def _take_over(path: Path, draft: Path) -> bool:
+    """Copy `path` if it may hold a user's work. Return False instead if `draft` equals it: it stays the user's file.
 
     The copy is hidden, so that patterns such as `runs/*` skip it. It is named by its hash, so that it is made once.
     """
     status = _status(path)
     if status is None or not status.st_size or status.st_mtime_ns % MILLISECOND_NS == OUTPUT_MARK_NS:
-        return
+        return True
     import shutil
     from hashlib import file_digest
 
     with path.open("rb") as old, draft.open("rb") as new:
         if (digest := file_digest(old, "sha256").hexdigest()) == file_digest(new, "sha256").hexdigest():
-            return
+            return False
         copy = draft.with_name(f".{path.name[:50]}.{digest[:12]}.bak")
         old.seek(0)
         with _draft(copy, status, is_durable=True, keeps_edits=False) as file:
             shutil.copyfileobj(old, file)
     print(f"warning: {path.name} may hold your work, so its former content is kept as {copy}", file=sys.stderr)
+    return True
 
 
 def _put_in_place(draft: str, path: Path, status: os.stat_result | None) -> None:

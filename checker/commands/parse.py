@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import os
+import re
 from pathlib import Path
 
 import click
@@ -23,6 +25,7 @@ def parse(ctx: click.Context, files: tuple[Path, ...], library: tuple[Path, ...]
     """Report the errors and likely mistakes in each of FILES, without a configuration or a search."""
     code, results = 0, list[dict[str, object]]()
     ctx.meta["report"] = {"files": results}
+    printed: set[str] = set()
     for file in files:
         try:
             module = load_module(file, library)
@@ -33,7 +36,11 @@ def parse(ctx: click.Context, files: tuple[Path, ...], library: tuple[Path, ...]
             continue
         warnings = [*module.warnings, *lint(module)]
         for warning in warnings:
-            click.echo(f"warning: {warning}", err=True)
+            # Two files may reach a shared module by different paths.
+            key = re.sub(r"^.+?(?=:\d+:\d+: )", lambda path: os.path.realpath(path[0]), warning)
+            if key not in printed:
+                printed.add(key)
+                click.echo(f"warning: {warning}", err=True)
         click.echo(f"{file}: module {module.name} is well formed")
         results.append({"file": str(file), "module": module.name, "error": None, "warnings": warnings})
     is_refused = strict and any(one["warnings"] for one in results)

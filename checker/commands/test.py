@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections import Counter
 from dataclasses import dataclass, field
+from pathlib import Path
 from typing import Any
 
 import click
@@ -11,6 +12,7 @@ import click
 from ...model import exit_codes
 from ...model.diagnostics import InputError
 from ...model.structs import values_of
+from ...model.writing import is_stream
 from ..api import ENGINES
 from ..engine.interrupts import exit_code_of
 from ..engine.workers import AUTO
@@ -64,9 +66,14 @@ def test(
 
     The exit code is 0 if every selected test gives its expected result, and 1 if one does not.
     """
+    if json_file == junit_file == STANDARD_OUTPUT:
+        raise click.UsageError("--json and --junit cannot both write to standard output")
     require_distinct([json_file, junit_file])
     for file in (json_file, junit_file):
         require_report(file, [], None, has_any_name=True)
+    # A killed run must not leave the reports of an earlier one, which may have passed.
+    unfinished = _Run(is_quiet=True, results=[(Outcome("suite", "error", UNFINISHED, UNFINISHED, (MODELS, 1)), {})])
+    unfinished.write(exit_codes.REFUTED, _if_replaceable(json_file), _if_replaceable(junit_file), github=False)
     run, code = _Run(is_quiet=STANDARD_OUTPUT in (json_file, junit_file)), exit_codes.SUCCESS
     try:
         for text in folders or ["."]:
@@ -84,13 +91,13 @@ def test(
         run.summarise()
     else:
         run.summarise()
-    outcomes = [outcome for outcome, _ in run.results]
-    code = code or (exit_codes.REFUTED if any(one.has_failed for one in outcomes) else exit_codes.SUCCESS)
-    if json_file is not None:
-        tests, unlisted = [_test_object(*one) for one in run.results], list(map(str, run.collection.unlisted))
-        write_json(json_file, {"exit_code": code, "tests": tests, "unlisted": unlisted})
-    write_ci_reports("test", outcomes, junit_file, github)
+    code = code or (exit_codes.REFUTED if any(one.has_failed for one, _ in run.results) else exit_codes.SUCCESS)
+    run.write(code, json_file, junit_file, github)
     ctx.exit(code)
+
+
+def _if_replaceable(file: str | None) -> str | None:
+    return None if file is None or file == STANDARD_OUTPUT or is_stream(Path(file)) else file
 
 
 def _test_object(outcome: Outcome, measured: dict[str, Any]) -> dict[str, Any]:
@@ -128,6 +135,12 @@ class _Run:
                     lines = record(path, case.entry, measured)
                 for line in lines:
                     self._print(f"         recorded: {line}")
+
+    def write(self, code: int, json_file: str | None, junit_file: str | None, github: bool | None) -> None:
+        if json_file is not None:
+            tests, unlisted = [_test_object(*one) for one in self.results], list(map(str, self.collection.unlisted))
+            write_json(json_file, {"exit_code": code, "tests": tests, "unlisted": unlisted})
+        write_ci_reports("test", (outcome for outcome, _ in self.results), junit_file, github)
 
     def summarise(self) -> None:
         """Print each different report of a failure once, then those failures again, and the totals."""

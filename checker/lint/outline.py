@@ -32,9 +32,12 @@ class Outline:
         self.behaviours = list(self._specifications())
         specified = set(self.nodes(*(one.next for one in self.behaviours)))
         for name, step in self.definitions.items():
-            init = self.definitions.get(name.replace("Next", "Init")) if "Next" in name else None
-            if init and not step.params and step.level is ir.Level.ACTION and step not in specified:
-                self.behaviours.append(Behaviour(name, [init.body], ir.Call(step.body.span, step)))
+            if "Next" in name and not step.params and step.level is ir.Level.ACTION and step not in specified:
+                extends_next = self.definitions.get("Next") in self.nodes(step.body)
+                names = (name.replace("Next", "Init"), *(["Init"] if extends_next else []))
+                init = [self.definitions[one].body for one in names if one in self.definitions][:1]
+                if init or name == "Next":
+                    self.behaviours.append(Behaviour(name, init, ir.Call(step.body.span, step)))
 
     def nodes(self, *roots: ir.Node) -> Iterator[ir.Node | ir.Definition]:
         """Yield the nodes of some expressions, and the definitions that they use with their nodes."""

@@ -157,7 +157,7 @@ def _comparisons(outline: Outline) -> Iterator[tuple[ir.Node, ir.Node]]:
 
 def unassigned_strings(outline: Outline) -> Iterator[Finding]:
     """Report each string that is compared with a part of the state, although no variable can contain it."""
-    if not outline.behaviours:
+    if not any(one.init for one in outline.behaviours):
         return
     flow = _Flow(outline)
     for fixed, other in _comparisons(outline):

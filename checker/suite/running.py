@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import dataclasses
 import glob
 import io
 import os
@@ -14,7 +15,7 @@ from pathlib import Path
 from typing import Any
 
 from ...model.diagnostics import InputError, InternalError, SpecError
-from ...model.files import is_file
+from ...model.files import is_file, is_folder
 from ...model.problem import Problem
 from ...model.structs import replace
 from ..api import Request, run_check
@@ -24,7 +25,7 @@ from ..report.terminal import print_result
 from ..results.check_result import CheckResult, Verdict
 from ..results.outcome import Outcome
 from ..targets.catalog import MODELS, CatalogModel, CatalogProof, CatalogSearch, CatalogTrace
-from ..targets.expected_warnings import count_topics, topic_of, topics_table
+from ..targets.expected_warnings import UNCHECKED_ALGORITHM, count_topics, topic_of, topics_table
 from ..targets.loading import locate_in_suite
 from .cases import Case
 
@@ -151,6 +152,10 @@ def _check(model: CatalogModel, request: Request, *, records: bool) -> Finding:
             result = replace(result, warnings=(*result.warnings, "the model checks no invariant, property or deadlock"))
         verdict += f" ({len(names)} propert{'y' if len(names) == 1 else 'ies'}{', no deadlock' * checked.deadlock})"
     topics = count_topics(result.warnings)
+    if modules := [name for kind, name in topics - model.warnings if kind == UNCHECKED_ALGORITHM]:
+        line = f"{'twin_' if model.twin_of else ''}warnings.{UNCHECKED_ALGORITHM} = {modules}"
+        failure = f"the PlusCal algorithm was not checked; if that is intended, set `{line}` in {MODELS}"
+        return Finding(verdict, failure, result.unexpected_warnings)
     gone = [f"the expected warning `{' '.join(topic).strip()}` is gone" for topic in model.warnings - topics]
     warnings = (
         [one for one in result.warnings if not topic_of(one)] if records else [*result.unexpected_warnings, *gone]
@@ -160,17 +165,19 @@ def _check(model: CatalogModel, request: Request, *, records: bool) -> Finding:
 
 
 def _prove(entry: CatalogProof, workers: int) -> Finding:
-    from ..report.proof import print_proof
+    from ..report.proof import headline, print_proof
     from ..symbolic.checks.requests import ProofRequest, run_proof
 
     proof, report = run_proof(entry.target(), ProofRequest((), workers=workers)), io.StringIO()
     print_proof(report, proof, entry.name)
     failure = f"{entry.invariant} is {proof.answer}; expected: proved\n{report.getvalue()}" if proof.exit_code else ""
-    return Finding(str(proof.answer), failure, proof.warnings)
+    claim = "; ".join([headline(dataclasses.replace(proof, bounds=())), *(f"bound: {one}" for one in proof.bounds)])
+    return Finding(str(proof.answer) if failure else f"{proof.answer} ({claim})", failure, proof.warnings)
 
 
 def _validate(entry: CatalogTrace) -> Finding:
     from ..conformance.batch import Judge
+    from ..conformance.logs.folders import outside_runs
     from ..conformance.validation import Verdict as TraceVerdict
 
     mapping = None if entry.mapping is None else entry.root / entry.mapping
@@ -187,6 +194,10 @@ def _validate(entry: CatalogTrace) -> Finding:
         paths += [folder / name for name in names]
     if not (runs := judge.traces(map(str, paths))):
         raise InputError(f"there is no run in {', '.join(entry.files)}")
+    if judge.log() is None:  # otherwise the mapping says which files are logs
+        strays = (str(one) for path in paths if is_folder(path) for one in outside_runs(path, runs))
+        if skipped := ", ".join(strays):
+            warnings.append(f"not named like a trace, so not checked: {skipped}; select the runs by a pattern")
     for found in map(judge, runs):
         is_refused = found.verdict is TraceVerdict.DOES_NOT_CONFORM
         verdict = f"refused at line {found.place[1]}" if is_refused else str(found.verdict)

@@ -10,6 +10,7 @@ import re
 from collections import Counter
 from collections.abc import Iterable, Mapping, Sequence
 
+UNCHECKED_ALGORITHM = "unchecked_algorithm"
 KINDS = {
     "switched_off": r"the action (\S+) .*?is switched off: ",
     "never_enabled": r"the action (\S+) .*?was never enabled: ",
@@ -18,8 +19,12 @@ KINDS = {
     "false_premise": r"in (\S+), the left side of `[=~]>` was never TRUE: ",
     "constant": r"(?:in )?the invariant ([^\s,]+).* depends on no variable$",
     "implied_by_types": r"(?:in )?the invariant ([^\s,]+).* holds in every state allowed by ",
+    UNCHECKED_ALGORITHM: (
+        r".*?(\w+)\.tla:\d+:\d+: .*"
+        r"(?:and its translation differ|only the TLA\+ in the file is checked|PlusCal algorithm is not checked)"
+    ),
 }
-"""The pattern of each kind of warning. Its group is the name of the definition."""
+"""The pattern of each kind of warning. Its group is the name of the definition or module."""
 
 Topic = tuple[str, str]
 """The kind of a warning, and the name of the definition that it is about."""

@@ -13,6 +13,7 @@ from comitia.checker.targets.expected_warnings import KINDS, count_topics, expec
 
 MODEL = "multipaxos/with-refuse-old-accept"
 VACUOUS = r"""---- MODULE Vacuous ----
+(* --algorithm Sketch { { a: skip } } *)
 EXTENDS Naturals
 VARIABLE x
 Init == x = 0
@@ -62,5 +63,5 @@ def test_each_kind_matches_its_warning(tmp_path: Path) -> None:
     module.write_text(VACUOUS)
     module.with_suffix(".cfg").write_text("INIT Init NEXT Next INVARIANTS Premise Fixed Weak")
     results = [comitia.check(module, invariants=more, engine="interpreted") for more in ([], ["TypeOK"])]
-    names = ["Off", "Blocked", "Same", "Partly", "Premise", "Fixed", "Weak"]
+    names = ["Off", "Blocked", "Same", "Partly", "Premise", "Fixed", "Weak", "Vacuous"]
     assert set(count_topics(results[0].warnings + results[1].warnings)) == set(zip(KINDS, names, strict=True))

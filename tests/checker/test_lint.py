@@ -73,3 +73,24 @@ def test_the_actions_of_an_instanced_module_are_called(tmp_path):
     (tmp_path / "MC.tla").write_text("---- MODULE MC ----\nVARIABLES role, msgs\nINSTANCE M WITH Input <- {1}\n====")
     result = CliRunner().invoke(main, ["parse", str(tmp_path / "MC.tla")])
     assert (result.exit_code, result.stderr) == (0, "")
+
+
+def test_a_relation_that_extends_next_needs_no_init_of_its_own(tmp_path):
+    (found,) = warnings(tmp_path, more="Lose == msgs' = {}\nMCNext == Next \\/ Lose")
+    assert found.startswith("12:9: Lose leaves role unassigned")
+
+
+def test_next_is_found_whatever_the_initial_predicate_is_called(tmp_path):
+    text = MODULE % (r"""role = "follower" /\ role' = role""", "")
+    (tmp_path / "M.tla").write_text(text.replace("Init", "Start").replace("Spec ==", r"\*"))
+    (found,) = CliRunner().invoke(main, ["parse", str(tmp_path / "M.tla")]).stderr.splitlines()
+    assert "Step leaves msgs unassigned" in found
+
+
+def test_the_warning_of_a_shared_module_is_printed_once(tmp_path, monkeypatch):
+    monkeypatch.chdir(tmp_path)
+    (found,) = warnings(tmp_path, "role' = role")
+    for name in "AB":
+        (tmp_path / f"{name}.tla").write_text(f"---- MODULE {name} ----\nEXTENDS M\n====")
+    result = CliRunner().invoke(main, ["parse", "A.tla", str(tmp_path / "B.tla"), "M.tla", "--strict"])
+    assert (result.exit_code, result.stderr) == (1, f"warning: M.tla:{found}\n")

@@ -421,3 +421,48 @@ def test_parse_fails_on_a_warning_only_if_strict() -> None:
     assert run("parse", "mine/C.tla", "--strict").exit_code == 0
     edit("mine/C.tla", r"Up \/ Reset", "Up")
     assert [run("parse", "mine/C.tla", *more).exit_code for more in ([], ["--strict"])] == [0, 1]
+
+
+def test_an_equal_output_does_not_make_a_file_disposable() -> None:
+    Path("C.tla").write_text(COUNTER)
+    assert run("export", "mine/C.tla", "--out", ".").exit_code == 0 and not list(Path().glob(".*.bak"))
+    edit("mine/C.tla", "NotTwo", "Other")
+    assert run("export", "mine/C.tla", "--out", ".").exit_code == 0
+    assert [copy.read_text() for copy in Path().glob(".*.bak")] == [COUNTER]
+
+
+@pytest.mark.parametrize(
+    ("old", "new"), [(":= 1", ":= 2"), (":= 1", ":="), ("END TRANSLATION", ""), ("TRANSLATION", "")]
+)
+def test_a_model_fails_if_its_algorithm_is_not_checked(old: str, new: str) -> None:
+    path = Path("mine/C.tla")
+    path.write_text("---- MODULE C ----\n(* --algorithm C { variable x = 0; { a: x := 1 } } *)\n====")
+    Path("mine/C.cfg").write_text("SPECIFICATION Spec")
+    assert run("translate", str(path)).exit_code == 0 and run_suite(MODEL).exit_code == 0
+    path.write_text(path.read_text().replace(old, new))
+    result, line = run_suite(MODEL, "--record"), "warnings.unchecked_algorithm = ['C']"
+    assert result.exit_code == 1 and line in result.stdout and Path("mine/models.toml").read_text() == MODEL
+    assert run_suite(MODEL + line, "--strict").exit_code == 0
+
+
+def test_a_file_among_the_runs_is_not_skipped_silently() -> None:
+    Path("mine/good.ndjson").rename("mine/empty/good.ndjson")
+    Path("mine/bad.ndjson").rename("mine/empty/bad.json")
+    result = run_suite(TRACE + "files = ['empty']", "--strict")
+    assert result.exit_code == 1 and "not checked: mine/empty/bad.json;" in result.stdout
+
+
+def test_reports_show_a_failure_until_the_run_has_ended() -> None:
+    options = ("--json", "r.json", "--junit", "r.xml")
+    assert run_suite(MODEL, *options).exit_code == 0
+    edit("mine/suite_systems.py", "class Idle", "os.link('r.json', 'a.json'); os.link('r.xml', 'a.xml')\nclass Idle")
+    Path("mine/suite_systems.py").rename("mine/copies_reports.py")
+    assert "1 passed" in run_suite(SEARCH + "system = 'copies_reports.py:good'", *options).stdout
+    assert [json.loads(Path(f"{name}.json").read_text())["exit_code"] for name in "ar"] == [1, 0]
+    assert [len(ElementTree.parse(f"{name}.xml").findall(".//error")) for name in "ar"] == [1, 0]
+    assert run_suite(MODEL, "--json", "-", "--junit", "-").exit_code == 2
+
+
+def test_a_proof_states_its_claim_and_its_bounds() -> None:
+    result = run_suite(PROOF + "invariant = 'Small'\nassume = ['NotTwo']")
+    assert "proved (Small is inductive; bound: the first state of each step satisfies NotTwo)" in result.stdout
