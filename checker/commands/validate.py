@@ -15,6 +15,8 @@ from ...model.diagnostics import SpecError
 from ..conformance.batch import MAX_PAGE_TRACES, Judge, Judgement, Progress, followed, judgements
 from ..conformance.logs.files import STANDARD_INPUT
 from ..conformance.replay.coverage import coverage_object, merged, percentage
+from ..conformance.reports.text import printable
+from ..conformance.trace import Event
 from ..conformance.validation import HINT_SECONDS, MAX_STEPS, Verdict
 from ..engine import interrupts
 from ..report.progress import StatusLine
@@ -161,9 +163,10 @@ class EventCount(StatusLine, Progress):
         StatusLine.__init__(self, sys.stderr)
         Progress.__init__(self, name)
 
-    def show(self, events: int) -> None:
+    def show(self, events: int, stuck: Event | None) -> None:
         minutes, seconds = divmod(int(time.monotonic() - self._start), 60)
-        self._update(f"{self.name}: {events:,} events match, {minutes}:{seconds:02}")
+        place = "" if stuck is None else f", stuck at {printable(stuck.source.name)}:{stuck.line}"
+        self._update(f"{self.name}: {events:,} events match{place}, {minutes}:{seconds:02}")
 
     def close(self) -> None:
         self.clear()

@@ -32,6 +32,7 @@ from .mutation import mutation_score
 from .replay.search import Search
 from .replay.segments import Run
 from .reports.text import error_object, printable, result_object, text_report
+from .trace import Event
 from .validation import (
     EXIT_CODES,
     HINT_SECONDS,
@@ -92,8 +93,8 @@ class Progress:
     def __init__(self, name: str) -> None:
         self.name = name
 
-    def show(self, events: int) -> None:
-        """Show the number of events matched."""
+    def show(self, events: int, stuck: Event | None) -> None:
+        """Show the number of events matched, and any event at which the search is stuck."""
 
     def close(self) -> None:
         """Erase what was shown."""

@@ -191,14 +191,15 @@ class Validator:
         covering: bool = False,
         announce: Callable[[Result], None] | None = None,
         searched: Callable[[Search], None] | None = None,
-        progress: Callable[[int], None] | None = None,
+        progress: Callable[[int, Event | None], None] | None = None,
     ) -> Result:
         """Replay a trace, or the batches of a run, and return the result. Batches may be iterated more than once.
 
         If the trace does not conform, `explained` adds the reasons and `hinted` also adds suggested fixes. `announce`
         receives the result before that diagnosis starts. `covering` adds coverage data. `initial` gives the start
         states for a trace that is only a part of a run; invariants are then not checked.
-        `searched` receives the last search, and `progress` now and then the number of events matched.
+        `searched` receives the last search, and `progress` now and then the number of events matched and
+        any event at which the search is stuck.
 
         Raises:
             TraceError: the trace does not match the specification's names, or checks nothing.
@@ -249,7 +250,7 @@ class Validator:
         segments: Segments,
         initial: list[State] | None,
         observer: Observer | None,
-        progress: Callable[[int], None] | None,
+        progress: Callable[[int, Event | None], None] | None,
     ) -> tuple[Result, Search] | None:
         """Search the segments in turn. Return None if a refusal may be due to a choice in an earlier segment."""
         binder, earlier = segments.binder, segments.earlier
@@ -269,7 +270,7 @@ class Validator:
                 invariants=self.invariants_of(subject) if initial is None else None,
                 resumed=segments.resumed,
                 cut=cut,
-                progress=progress and (lambda matched: progress(earlier.deepest + matched)),
+                progress=progress and (lambda matched, stuck: progress(earlier.deepest + matched, stuck)),
             )
             verdict = _verdict(search)
             if verdict is not Verdict.CONFORMS or cut is None:

@@ -389,6 +389,7 @@ PutMembership(i, term, index, voters, old_voters) ==
   IN  /\ term = currentTerm[i]
       /\ IF role[i] # "Leader"
            THEN /\ CopyFromLeader(i, index)
+                /\ log'[i][index].value = NoOp
                 /\ log'[i][index].members.voters = new.voters
                 /\ log'[i][index].members.old = new.old
          ELSE IF new = last THEN CreateEntry(i, index, NoOp, last)
@@ -482,10 +483,6 @@ CommitUpTo(i, index) ==
                             ELSE [committed[k] EXCEPT !.term = Min(@, t)]]
          /\ UNCHANGED <<stableVars, role, officeVars, messages, elected>>
 
-ApplyEntry(i, index, value) == /\ index \in 1..commitIndex[i]
-                               /\ value = log[i][index].value
-                               /\ UNCHANGED vars
-
 (*****************************************************************************)
 (* Server i has crashed, and loads a term, a vote and a log that ends with   *)
 (* the given entry. Its disk may hold any state that keeps its promises.     *)
@@ -523,8 +520,47 @@ OpenNext ==
           \/ SendAcknowledgement(i, t, k)
           \/ \E c \in Server \cup {Nil}, u \in Term :
                 RestartFromDisk(i, t, c, k, u)
-     \/ \E k \in Index : \/ CommitUpTo(i, k)
+     \/ \E k \in Index : CommitUpTo(i, k)
+-----------------------------------------------------------------------------
+(*****************************************************************************)
+(* The state machine applies each command once, in order. It continues after *)
+(* its last command or after a snapshot: the indexes `mfrom'. After a        *)
+(* restart it may also go back. No step of OpenNext reads these "Machine"    *)
+(* records.                                                                  *)
+(*****************************************************************************)
+MachineOf(i) ==
+  IF SentBy(i, "Machine") = {}
+    THEN [mtype |-> "Machine", msource |-> i, mfrom |-> {0}, mrestarted |-> FALSE]
+    ELSE CHOOSE m \in SentBy(i, "Machine") : TRUE
+
+SetMachine(m) == /\ Supersede(m)
+                 /\ UNCHANGED <<stableVars, role, officeVars, commitVars, elected>>
+
+RepeatsNoCommand(m, applied, index) == ~ m.mrestarted => applied < index
+
+SkipsNoCommand(i, applied, index) ==
+  \A k \in (applied + 1)..(index - 1) : log[i][k].value = NoOp
+
+ApplyEntry(i, index, value) ==
+  LET m == MachineOf(i)
+  IN  /\ index \in 1..commitIndex[i]
+      /\ value = log[i][index].value
+      /\ \E applied \in m.mfrom : /\ RepeatsNoCommand(m, applied, index)
+                                  /\ SkipsNoCommand(i, applied, index)
+      /\ SetMachine([m EXCEPT !.mfrom = {index} \cup {k \in @ : k > index},
+                              !.mrestarted = FALSE])
+
+OfferSnapshot(i, index) ==
+  /\ index <= commitIndex[i]
+  /\ SetMachine([MachineOf(i) EXCEPT !.mfrom = @ \cup {index}])
+
+RestartMachine(i) == SetMachine([MachineOf(i) EXCEPT !.mrestarted = TRUE])
+
+MachineNext ==
+  \E i \in Server :
+     \/ RestartMachine(i)
+     \/ \E k \in Index : \/ OfferSnapshot(i, k)
                          \/ \E v \in CommandText : ApplyEntry(i, k, v)
 
-OpenSpec == Init /\ [][OpenNext]_vars
+OpenSpec == Init /\ [][OpenNext \/ MachineNext]_vars
 =============================================================================

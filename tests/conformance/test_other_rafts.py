@@ -42,8 +42,12 @@ OVERTAKEN = SUCCEEDED + (
 )
 REMOVAL = "1 configured 1 2 1 [1,3]; 2 configured 1 2 1 [1,3]; 1 acknowledged 1 2; 2 acknowledged 1 2; 1 committed 1 2"
 JOINT = COMMITTED + "1 configured 1 2 1 [1] [1,2,3]; 1 acknowledged 1 2;"
+TWO = HELD + '1 appended 1 2 1 "y"; 2 appended 1 2 1 "y"; 1 acknowledged 1 2; 2 acknowledged 1 2; 1 applied 1 1 "x";'
 
 ALLOWED = {
+    "replay": TWO + '1 applied 1 2 "y"; 1 restarted 1 2 1 1; 1 applied 1 1 "x"; 1 applied 1 2 "y"',
+    "durable state machine": TWO + '1 committed 1 2; 1 restarted 1 2 1 1; 1 applied 1 2 "y"',
+    "command after a snapshot": TWO + '1 committed 1 2; 2 snapshot 1 1 1; 2 applied 1 2 "y"',
     "lost write": COPIED + "2 restarted 1 0 0 1; 1 restarted 1 0 0 1",
     "lost candidacy": VOTED + "3 campaigned 1 0 0; 3 restarted 0 0 0 null; 3 voted 1 1",
     "slow leader": COPIED + '3 appended 1 1 1 "x"; 2 acknowledged 1 1; 3 acknowledged 1 1; 1 committed 1 1',
@@ -77,6 +81,11 @@ REFUSED = {
     "early commit": (COPIED + "2 committed 1 1", "Len(committed)"),
     "early snapshot": (COPIED + "3 snapshot 1 1 1", "Len(committed)"),
     "other result": (COMMITTED + '2 applied 1 1 "y"', "log[i][index].value"),
+    "skipped command": (TWO + '1 committed 1 2; 2 applied 1 2 "y"', "NoOp"),
+    "skipped by a restart": (TWO + '1 committed 1 2; 2 restarted 1 2 1 1; 2 applied 1 2 "y"', "NoOp"),
+    "repeated command": (TWO + '1 applied 1 1 "x"', "applied < index"),
+    "command as membership": (COPIED + "3 configured 1 1 1 [1,2,3]", "NoOp"),
+    "term goes back": (COMMITTED + "2 campaigned 2 1 1; 2 committed 1 1", "currentTerm"),
     "early change": (HELD + "1 configured 1 2 1 [1,2]", "HasCommittedInTerm"),
     "two voters": (COMMITTED + "1 configured 1 2 1 [1]", r"(a \ b)"),
     "two changes": (JOINT + "1 configured 1 3 1 [1]", ".since"),

@@ -41,6 +41,7 @@ from .precedence import Precedence, Ready
 MAX_STEPS = 1_000_000
 """Unless a limit is given, the search gives up after so many steps that match no further event."""
 PROGRESS_EVENTS = 1_000
+PROGRESS_BACKTRACKS = 1_000
 MAX_FRONTIER = 1_000
 """Maximum number of possible states before a refused event that are kept to explain the refusal."""
 
@@ -213,7 +214,7 @@ class Search:
         deadline: float | None = None,
         resumed: Candidate | None = None,
         cut: Cut | None = None,
-        progress: Callable[[int], None] | None = None,
+        progress: Callable[[int, Event | None], None] | None = None,
     ) -> None:
         self.subject = subject
         self.events = events
@@ -242,7 +243,7 @@ class Search:
         self._dead: dict[Ready, dict[State, list[BudgetsLeft]]] = {}
         self._frames: deque[Frame] = deque()
         """The frames that are not committed."""
-        self._committed = 0
+        self._committed = self._backtracks = 0
         self._frontier: dict[State, BudgetsLeft] = {}
 
     def run(self) -> bool:
@@ -381,6 +382,9 @@ class Search:
 
     def _backtrack(self, frame: Frame) -> None:
         self._frames.pop()
+        self._backtracks += 1
+        if self.progress is not None and not self._backtracks % PROGRESS_BACKTRACKS:
+            self.progress(self.findings.deepest, self.events[self.findings.refused].event)
         if frame.state is not None:
             self._dead.setdefault(frame.ready, {}).setdefault(frame.state, []).append(frame.left)
         if self._frames:
@@ -406,7 +410,7 @@ class Search:
     def _reached(self, taken: int, ready: Ready, candidate: Candidate) -> None:
         findings = self.findings
         if taken > findings.deepest or not findings.frontier:
-            findings.deepest = taken
+            findings.deepest, self._backtracks = taken, 0
             findings.refused = ready[0] if ready else len(self.events)
             self._frontier = {}
             findings.frontier = [candidate.state]
@@ -414,7 +418,7 @@ class Search:
             if self.max_steps is None:
                 self._limit = findings.evaluated + MAX_STEPS
             if self.progress is not None and taken and not taken % PROGRESS_EVENTS:
-                self.progress(taken)
+                self.progress(taken, None)
             return
         if taken < findings.deepest or len(findings.frontier) == MAX_FRONTIER:
             return

@@ -112,6 +112,9 @@ def test_progress_is_shown(tmp_path: Path, monkeypatch: pytest.MonkeyPatch, caps
     judge.progress = EventCount
     judge(run)
     assert "progress: run: 40 events match" in capsys.readouterr().err
+    monkeypatch.setattr(search, "PROGRESS_BACKTRACKS", 20)
+    judge(_counter(tmp_path, [TOSS, *UPS, *_up(0)])[1])
+    assert f"61 events match, stuck at {run}:63" in capsys.readouterr().err
 
 
 def _assert_linear(judge: Judge, folder: Path, lines: list[dict[str, Any]]) -> None:
