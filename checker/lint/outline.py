@@ -33,7 +33,7 @@ class Outline:
         specified = set(self.nodes(*(one.next for one in self.behaviours)))
         for name, step in self.definitions.items():
             if "Next" in name and not step.params and step.level is ir.Level.ACTION and step not in specified:
-                extends_next = self.definitions.get("Next") in self.nodes(step.body)
+                extends_next = self.definitions.get("Next") in set(self.nodes(step.body))
                 names = (name.replace("Next", "Init"), *(["Init"] if extends_next else []))
                 init = [self.definitions[one].body for one in names if one in self.definitions][:1]
                 if init or name == "Next":
