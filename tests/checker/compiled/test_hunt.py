@@ -122,8 +122,10 @@ def test_the_command_reports_its_seed_and_refuses_what_it_cannot_do(tmp_path):
 
 @pytest.mark.full
 def test_a_hunt_finds_figure_8_of_raft_from_the_initial_state():
-    constants = {"DroppedGuards": '{"CommitOwnTerm"}', "MaxTerm": 4, "Heartbeats": '"none"'}
-    result = comitia.check(specs_folder() / "raft/MCRaft.tla", constants=constants, search=HUNT, max_states=30_000_000)
+    constants = {"DroppedGuards": '{"CommitOwnTerm"}', "MaxTerm": 4}
+    result = comitia.check(
+        specs_folder() / "raft/MCRaft.tla", constants=constants, search=HUNT, seed=1, max_states=30_000_000
+    )
     assert result.violated == "LeaderCompleteness"
 
 
