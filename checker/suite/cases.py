@@ -27,6 +27,7 @@ from ..targets.catalog import (
 
 QUICK_STATES = 5_000
 QUICK_SECONDS = 5
+MISNAMED = re.compile(r"(models?|suite|comitia)\.toml(\.txt)?", re.I)
 CONFIG_KEYWORD = re.compile(r"\b(?:SPECIFICATION|INIT|NEXT|CONSTANTS?|INVARIANTS?|PROPERTY|PROPERTIES)\b")
 """Tells the configuration of a model from other .cfg files, such as setup.cfg."""
 
@@ -103,6 +104,9 @@ class Collection:
     def _below(self, root: Path) -> list[Case]:
         folders = list(_folders(root, set()))
         suites = {one: suite for one in folders if os.path.lexists(one / MODELS) and (suite := find_suite(str(one)))}
+        for path in (path for one in folders if one not in suites for path in one.iterdir()):
+            if MISNAMED.fullmatch(path.name) and is_file(path) and "[[model]]" in read_source(path).text:
+                raise InputError(f"{path} looks like a suite, but would not be run", hint=f"rename it to {MODELS}")
         cases = [case for suite in suites.values() for case in _cases(suite)]
         configured = (one for suite in suites.values() for one in (*suite.models, *suite.proofs))
         used = {one.target().config.resolve() for one in configured}

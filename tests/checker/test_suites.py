@@ -223,6 +223,12 @@ def test_without_a_suite_each_configuration_must_pass() -> None:
     assert statuses == {"Bad": "failure", "C": "passed", "Lost": "error"}
 
 
+def test_a_misnamed_suite_is_refused() -> None:
+    Path("mine/model.toml").write_text(MODEL)
+    result = run("test", "mine")
+    assert result.exit_code and "rename it to models.toml" in result.output
+
+
 def test_the_catalog_is_a_folder_of_suites() -> None:
     (found := Collection()).add(str(specs_folder()))
     names = [one.name for one in (*catalog(), *proofs(), *code_models())]
