@@ -17,6 +17,7 @@ from __future__ import annotations
 from abc import abstractmethod
 from collections.abc import Callable, Iterator, Sequence
 from contextlib import AbstractContextManager, contextmanager
+from functools import partial
 from typing import Any
 
 from ...model.semantics import ir
@@ -287,13 +288,13 @@ class Walk(PathWriter):
                 if other is None:
                     self.statement(call("no_case"))
                 else:
-                    self.arm(other, lambda: self.walk(other, context, shared))
+                    self.arm(other, partial(self.walk, other, context, shared))
                 return
             condition, body = arms[index]
             test = self.emitter.test(condition, context)
             with self.when(test), self.path():
                 self.tested(condition, holds=True)
-                self.arm(body, lambda: self.walk(body, context, shared))
+                self.arm(body, partial(self.walk, body, context, shared))
             with self.otherwise(), self.path():
                 self.tested(condition, holds=False)
                 emit(shared, index + 1)

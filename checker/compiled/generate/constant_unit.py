@@ -37,7 +37,7 @@ class _LooplessProgram(Program):
     def __init__(self, main: Program, expr: ir.Expr, needed_later: Collection[object]) -> None:
         model = main.problem
         problem = Problem(
-            model.module, model.constants, model.overrides, expr, None, levels=model.levels, strings=model.strings
+            model.module, model.constants, model.overrides, init=expr, levels=model.levels, strings=model.strings
         )
         super().__init__(problem, registers=main.registers, optimisations=main.optimisations)
         self._folding, self._needed_later = Folding(main), needed_later
