@@ -3,8 +3,9 @@
 from __future__ import annotations
 
 import dataclasses
-from collections import deque
-from collections.abc import Mapping
+import re
+from collections import Counter, deque
+from collections.abc import Iterable, Mapping
 from enum import Enum
 from inspect import isroutine
 from typing import Any
@@ -13,7 +14,6 @@ from ...model.values import Value
 from ...model.values.core import boolean, function, model_value, record, sequence
 from ...model.values.order import ranked
 from .freezing import BY_IDENTITY, attributes, is_plain_class
-from .hosts import Context
 
 DIGEST_BYTES = 16
 """Binary data of this length or more is abbreviated."""
@@ -36,7 +36,17 @@ def text_of(value: Any, outer: tuple[int, ...] = ()) -> str:
         return ("({})" if isinstance(value, tuple) else "[{}]").format(", ".join(text_of(one, inner) for one in value))
     if isinstance(value, bytes) and len(value) >= DIGEST_BYTES and not value.isascii():
         return f"#{value[:4].hex()}"
-    return value.__qualname__ if isroutine(value) else repr(value)
+    text = value.__qualname__ if isroutine(value) else repr(value)
+    return text if isinstance(value, str | bytes) else re.sub(r" at 0x\w+", "", text)
+
+
+def distinct(texts: Iterable[str]) -> list[str]:
+    """Number the repetitions among some texts."""
+    counts, found = Counter[str](), list[str]()
+    for text in texts:
+        found.append(f"{text} (copy {counts[text]})" if counts[text] else text)
+        counts[text] += 1
+    return found
 
 
 def value_of(value: Any, outer: tuple[int, ...] = ()) -> Value:
@@ -67,7 +77,7 @@ def _keys(keys: Any) -> list[Value]:
 
 
 def _fields(value: Any) -> dict[str, Any] | None:
-    if isinstance(value, Context):
+    if type(value).__module__ == f"{__package__}.hosts":  # A node may keep its context.
         return {}
     if isinstance(value, tuple) and (names := getattr(value, "_fields", None)) is not None:
         return dict(zip(names, value, strict=True))

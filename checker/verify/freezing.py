@@ -11,7 +11,8 @@ import dataclasses
 import logging
 import re
 from collections import OrderedDict, defaultdict, deque
-from collections.abc import Callable, Iterable
+from collections.abc import Callable, Generator, Iterable
+from contextlib import contextmanager
 from enum import Enum
 from functools import cached_property, partial
 from operator import attrgetter, is_
@@ -133,6 +134,15 @@ class Freezer:
     def has_changed(self, value: object, frozen: Frozen) -> bool:
         """Return True if an object no longer has a shape, whether that is local or not."""
         return frozen not in (self.freeze(value, "", is_local=is_local) for is_local in (True, False))
+
+    @contextmanager
+    def restoring(self, places: Iterable[tuple[object, str]]) -> Generator[None]:
+        """Undo changes within these attributes afterwards. Even a look-up changes a `defaultdict`."""
+        before = [(*place, self.freeze(getattr(*place), f"the {place[1]}", is_local=True)) for place in places]
+        yield
+        for owner, name, frozen in before:
+            if self.has_changed(getattr(owner, name), frozen):
+                setattr(owner, name, self.thaw(frozen))
 
     def check_constants(self) -> None:
         """Raise CodeError if an object has changed that copies share because its class is immutable."""

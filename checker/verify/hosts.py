@@ -9,11 +9,12 @@ import operator
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from dataclasses import dataclass, field
 from functools import wraps
-from itertools import takewhile, zip_longest
+from itertools import takewhile
 from typing import Any, NamedTuple, TypeVar, cast
 
 from ...impl.trace import encode
 from ...model.diagnostics import did_you_mean
+from .display import distinct, text_of
 from .errors import CodeError, called, function_span, reportable, truth
 from .freezing import Freezer, Frozen
 from .system import System
@@ -27,6 +28,8 @@ HANDLERS |= dict.fromkeys((RECEIVE, DUPLICATE, FORGE), "on_message")
 SEND, SAVE, RECORD, TRACE = "send", "save", "record", "trace"
 MAX_CHOICES = 100
 MAX_PAST = 20
+Script = tuple[str, ...]
+"""The options that a step takes. Unlike positions, their names outlast changes of the code and the hash seed."""
 
 
 class Move(NamedTuple):
@@ -44,7 +47,7 @@ class Host:
     node: Any = None
     disk: Frozen = None
     timers: frozenset[str] = frozenset()
-    past: tuple[tuple[Move, list[int]], ...] = ()
+    past: tuple[tuple[Move, Script], ...] = ()
     """The first `MAX_PAST` moves that have led to this state, with their choices."""
 
 
@@ -66,39 +69,45 @@ class Output:
 
 
 class Choices:
-    """Answers the nondeterministic choices of one step: first as in `script`, then with the first option."""
+    """Answers the nondeterministic choices of one step: first as in `script`, then with the first option.
 
-    def __init__(self, script: Sequence[int] = ()) -> None:
-        self.script = script
-        self.taken: list[int] = []
-        self.widths: list[int] = []
+    `others` has a script for each option that was passed over after the end of `script`.
+    """
 
-    def pick(self, width: int) -> int:
-        at = len(self.taken)
+    def __init__(self, script: Iterable[str] = ()) -> None:
+        self.script = tuple(script)
+        self.taken: Script = ()
+        self.others: list[Script] = []
+
+    def pick(self, names: Sequence[str]) -> int:
+        """Return the index of one of some distinct names. The first may be empty, and then stays out of scripts."""
+        at, index = len(self.taken), 0
         if at == MAX_CHOICES:
             raise CodeError(f"one step makes more than {MAX_CHOICES} choices", hint="bound the loop that chooses")
-        self.taken.append(min(self.script[at], width - 1) if at < len(self.script) else 0)
-        self.widths.append(width)
-        return self.taken[-1]
+        if at >= len(self.script):
+            self.others += [(*self.taken, name) for name in names[:0:-1]]
+        elif self.script[at] in names:
+            index = names.index(self.script[at])
+        if names[index]:
+            self.taken += (names[index],)
+        return index
 
     @property
     def fits(self) -> bool:
         """True if the step has offered every option that the script names."""
-        return all(wanted == taken for wanted, taken in zip_longest(self.script, self.taken, fillvalue=0))
+        return self.taken[: len(self.script)] == self.script
 
 
-def all_choices(work: Callable[[Choices], T | None]) -> dict[T, tuple[int, ...]]:
-    """Call `work` with each way to make its choices. Return its results other than None, with a script each."""
-    script, found = list[int](), dict[T, tuple[int, ...]]()
-    while True:
-        if (result := work(choices := Choices(script))) is not None:
-            found.setdefault(result, tuple(choices.taken))
-        script = choices.taken
-        while script and script[-1] + 1 == choices.widths[len(script) - 1]:
-            script.pop()
-        if not script:
-            return found
-        script[-1] += 1
+def all_choices(work: Callable[[Choices], T | None]) -> dict[T, Script]:
+    """Call `work` with each way to make its choices. Return its results other than None, each with its least script."""
+    pending, found = list[Script]([()]), dict[T, Script]()
+    while pending:
+        if (result := work(choices := Choices(pending.pop()))) is not None:
+            found[result] = min(found.get(result, choices.taken), choices.taken)
+        if not choices.fits:
+            raise CodeError("the code is not deterministic: two runs offer different choices", got=choices.script[-1])
+        pending += choices.others
+    return found
 
 
 class _Postponed(BaseException):
@@ -171,10 +180,10 @@ class Context:
     @_in_handler
     def choose(self, options: Iterable[T]) -> T:
         """Return one of the options. The search tries each."""
-        listed = sorted(options, key=repr) if isinstance(options, set | frozenset) else list(options)
+        listed = sorted(options, key=text_of) if isinstance(options, set | frozenset) else list(options)
         if not listed:
             raise IndexError("there is nothing to choose from")
-        return listed[self._driver.choices.pick(len(listed))]
+        return listed[self._driver.choices.pick(distinct(f"{self.name} chooses {text_of(one)}" for one in listed))]
 
     @_in_handler
     def postpone(self) -> None:
@@ -212,9 +221,18 @@ class Context:
 def as_json(values: Mapping[str, Any] | None) -> object:
     """Encode named values as in a trace."""
     try:
-        return encode(values or {})
+        return _with_maps(encode(values or {}))
     except TypeError as error:
         raise CodeError(str(error), expected="integers, strings, Booleans, lists, sets or dictionaries") from None
+
+
+def _with_maps(data: Any) -> Any:
+    """Write dictionaries as functions where JSON would turn their keys into strings."""
+    if not isinstance(data, dict):
+        return list(map(_with_maps, data)) if isinstance(data, list) else data
+    if all(isinstance(key, str) for key in data):
+        return {key: _with_maps(one) for key, one in data.items()}
+    return {"#map": [[encode(key), _with_maps(one)] for key, one in data.items()]}
 
 
 class Driver:
@@ -251,13 +269,15 @@ class Driver:
                 reportable(self.refusal)
             if output.failure is not None or not output.is_possible:
                 break
+            is_within_bounds = self._finish(host)
             may_crash = output.crashes + (move.kind is CRASH) < self.system.crashes
-            points = self._crash_points(move, output.effects[first:]) if may_crash else ()
-            if not points or not (choice := choices.pick(len(points) + 1)):
-                self._finish(host, output)
+            points = self._crash_points(move, output.effects[first:], is_within_bounds) if may_crash else {}
+            if not points or not (choice := choices.pick(["", *points.values()])):
+                output.is_possible = is_within_bounds
                 break
-            output.cuts += (output.effects[first + points[choice - 1]][0],)
-            del output.effects[first + points[choice - 1] :]
+            cut = first + list(points)[choice - 1]
+            output.cuts += (output.effects[cut][0],)
+            del output.effects[cut:]
             host.disk = (disk, *output.of(SAVE))[-1]
             move = Move(START, host.name)
         host.past, self.host = (*host.past, (given, choices.taken[chosen:]))[:MAX_PAST], Host("")
@@ -276,24 +296,31 @@ class Driver:
             host.timers -= {move.payload}
         call_handler(host.node, name, self._contexts[host.name], *arguments)
 
-    def _finish(self, host: Host, output: Output) -> None:
+    def _finish(self, host: Host) -> bool:
+        """Apply the abstractions. Return False if a constraint discards the step."""
         for text, abstract in self.system.abstractions.items():
             if called(f"the abstraction `{text}`", abstract, host.node) is not None:
                 raise CodeError("an abstraction must change the node, and return nothing", function_span(abstract))
         for text, holds in self.system.constraints.items():
             title = f"the constraint `{text}`"
-            output.is_possible &= truth(title, holds, called(title, holds, host.node))
+            with self.freezer.restoring([] if self.system.trusted else [(host, "node")]):
+                if not truth(title, holds, called(title, holds, host.node)):
+                    return False
+        return True
 
-    def _crash_points(self, move: Move, effects: list[tuple[str, Any]]) -> list[int]:
-        """Return the numbers of effects after which a crash can strike: before each send and each save.
+    def _crash_points(self, move: Move, effects: list[tuple[str, Any]], may_finish: bool) -> dict[int, str]:
+        """Return the numbers of effects after which a crash can strike, with names: before each send and each save.
 
         If any message may fail to arrive, some are left out, because a crash at another point has the same result.
+        That point may be the end of the step only with `may_finish`.
         """
-        kinds = [kind for kind, _ in effects]
-        points = [at for at, kind in enumerate(kinds) if kind in (SEND, SAVE)]
-        if not self._may_lose_all:
-            return points
-        return [at for at in points if (at or move.kind is START) and set(takewhile(SAVE.__ne__, kinds[at:])) != {SEND}]
+        kinds, points = [kind for kind, _ in effects], dict[int, str]()
+        for at, kind in enumerate(kinds):
+            can_wait = set(takewhile(SAVE.__ne__, kinds[at:])) == {SEND} and (may_finish or SAVE in kinds[at:])
+            is_redundant = can_wait or (at == 0 and move.kind is not START)
+            if kind in (SEND, SAVE) and not (self._may_lose_all and is_redundant):
+                points[at] = f"{move.node} crashes before {kind} {kinds[: at + 1].count(kind)}"
+        return points
 
 
 def call_handler(target: object, name: str, *arguments: object) -> None:

@@ -23,7 +23,7 @@ _HOOK = "<orders>"
 _ITERATED: dict[type, str] = {ast.For: "iter", ast.comprehension: "iter", ast.Starred: "value", ast.YieldFrom: "value"}
 _READERS = {"list", "tuple", "dict", "bytes", "deque", "Counter", "OrderedDict", "iter", "enumerate", "zip", "map"}
 _READERS |= {"filter", "sorted", "min", "max", "sum", "reduce", "join", "extend", "extendleft", "fromkeys", "update"}
-_READERS |= {"nsmallest", "nlargest", "mode", "multimode", "bytearray", "array", *vars(itertools)}
+_READERS |= {"nsmallest", "nlargest", "mode", "multimode", "bytearray", "array", *vars(itertools)} - {"repeat"}
 """The standard functions that iterate over their arguments, and reveal the order."""
 
 
@@ -85,6 +85,9 @@ class Orders:
         listed, first = [*value][::-1], self.turn % len(value)
         return listed[first:] + listed[:first]
 
+    def rows(self, value: Any) -> Any:
+        return map(self.items, self.items(value))
+
     def callee(self, function: Any) -> Any:
         plain = function.__func__ if type(function) is MethodType else function
         self._swap(plain)
@@ -137,7 +140,11 @@ def _compile(file: str) -> dict[object, CodeType]:
                     call.args = [_hooked("hashed", value)]
                 case ast.Call():
                     node.func = _hooked("callee", node.func)
-                case ast.Assign(targets=[ast.Tuple() | ast.List()]) | ast.AugAssign(op=ast.Add()):
+                case ast.For() | ast.comprehension(is_async=0) if isinstance(node.target, ast.Tuple | ast.List):
+                    node.iter = _hooked("rows", node.iter)
+                case ast.Assign([ast.Tuple() | ast.List() | ast.Subscript(_, ast.Slice())]) | ast.AugAssign(
+                    _, ast.Add()
+                ):
                     node.value = _hooked("items", node.value)
                 case _ if (field := _ITERATED.get(type(node))) and type(getattr(node, "ctx", None)) is not ast.Store:
                     setattr(node, field, _hooked("items", getattr(node, field)))

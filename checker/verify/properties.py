@@ -10,7 +10,8 @@ from ...model.diagnostics import ConfigError
 from .errors import function_span, truth
 from .system import System
 
-PARAMETERS = ("nodes", "disks", "messages", "history")
+PARAMETERS = ("nodes", "disks", "messages", "sent", "history")
+_KEPT = "with unbounded duplicates in any order, delivery never empties the network, and `sent` replaces `messages`"
 
 
 class Property:
@@ -21,20 +22,23 @@ class Property:
         if self.name == "<lambda>":
             self.name = f"lambda in line {named.__code__.co_firstlineno}"
         parameters = inspect.signature(function).parameters
-        self.reads = tuple(name for name, one in parameters.items() if one.default is one.empty or name in PARAMETERS)
-        allowed = [name for name in PARAMETERS if name != "history" or system.history is not None]
-        if not self.reads or not set(self.reads) <= set(allowed):
+        self._names = tuple(name for name, one in parameters.items() if one.default is one.empty or name in PARAMETERS)
+        self.reads = tuple("messages" if name == "sent" else name for name in self._names)
+        absent = "messages" if system.keeps_messages else "sent", "history" if system.history is None else None
+        allowed = [name for name in PARAMETERS if name not in absent]
+        if not self._names or not set(self._names) <= set(allowed):
             raise ConfigError(
                 f"the parameters of `{self.name}` must name what it reads",
                 function_span(named),
                 expected=f"some of {', '.join(allowed)}",
-                got=", ".join(self.reads) or "none",
+                got=", ".join(self._names) or "none",
+                hint=_KEPT if absent[0] in self._names else None,
             )
         positional = tuple(name for name, one in parameters.items() if one.kind < one.VAR_POSITIONAL)
-        self._call = function if positional[: len(self.reads)] == self.reads else self._call_by_name
+        self._call = function if positional[: len(self._names)] == self._names else self._call_by_name
 
     def _call_by_name(self, *values: Any) -> bool:
-        return self.function(**dict(zip(self.reads, values, strict=True)))
+        return self.function(**dict(zip(self._names, values, strict=True)))
 
     def holds(self, values: Sequence[Any]) -> bool:
         """Evaluate the function, given a value for each name in `reads`."""

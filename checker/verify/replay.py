@@ -13,13 +13,12 @@ from typing import Any
 
 from ...model.diagnostics import TraceError
 from ...model.files import read_source
-from ...model.values import Value
 from ...model.values.core import function, model_value
 from ...model.values.order import ranked
 from ..page.diagram import Message
 from ..page.value_table import ValueTable
 from ..results import check_result
-from .display import text_of, value_of
+from .display import distinct, text_of, value_of
 from .errors import called, function_span
 from .hosts import CRASH, DUPLICATE, FORGE, HANDLERS, LOSE, RECEIVE, SEND, Choices, Move, Output
 from .rules import Network
@@ -42,7 +41,7 @@ class Replay:
         self._flying: dict[Move, list[Message]] = {}
         run.observe = self._observe
 
-    def take(self, choices: Sequence[int], steps: Sequence[Step]) -> bool:
+    def take(self, choices: Sequence[str], steps: Sequence[Step]) -> bool:
         """Take the steps that a search has found. Return False if one is impossible."""
         self.saved["choices"] = list(choices)
         if not self.run.begin(Choices(choices)):
@@ -96,21 +95,17 @@ class Replay:
     def _state(self) -> dict[str, object]:
         run, show = self.run, self.run.system.show
         hosts = [host for host in run.hosts.values() if host.node is not None]
-        links: dict[Value, list[str]] = {}
-        for sender, dest, message in self._rules.envelopes(run.network):
-            links.setdefault(f"{sender} -> {dest}", []).append(text_of(message))
-        messages = {
-            f"{link}: {text}" + (f" (copy {copy})" if (copy := texts[:at].count(text)) else "")
-            for link, texts in links.items()
-            for at, text in enumerate(texts)
-        }
+        envelopes = self._rules.envelopes(run.network)
+        messages = distinct(f"{sender} -> {dest}: {text_of(message)}" for sender, dest, message in envelopes)
+        with self._rules.freezer.restoring((host, "node") for host in hosts if show and not run.finding):
+            nodes = [value_of(host.node if show is None else called("`show`", show, host.node)) for host in hosts]
         parts = {
-            "nodes": [host.node if show is None else called("`show`", show, host.node) for host in hosts],
-            "disks": [self._rules.freezer.thaw(host.disk) for host in hosts],
-            "timers": [host.timers for host in hosts],
+            "nodes": nodes,
+            "disks": [value_of(self._rules.freezer.thaw(host.disk)) for host in hosts],
+            "timers": [value_of(host.timers) for host in hosts],
         }
         state: dict[str, object] = {
-            name: function({host.name: value_of(one) for host, one in zip(hosts, values, strict=True)})
+            name: function({host.name: one for host, one in zip(hosts, values, strict=True)})
             for name, values in parts.items()
         }
         state["messages"] = frozenset(model_value(ranked(text)) for text in sorted(messages))
@@ -157,7 +152,7 @@ def read_saved(path: Path) -> dict[str, Any]:
         raise TraceError(f"{path} is not JSON: {error}") from None
     match saved:
         case {"format": kind, "choices": [*choices], "steps": [*steps]}:
-            if kind == FORMAT and _are_indices(choices) and all(map(_is_step, steps)):
+            if kind == FORMAT and _are_texts(choices) and all(map(_is_step, steps)):
                 return saved
     raise TraceError(f"{path} is no saved counterexample", expected="a file that `comitia verify --save` has written")
 
@@ -165,9 +160,9 @@ def read_saved(path: Path) -> dict[str, Any]:
 def _is_step(step: object) -> bool:
     match step:
         case {"step": str(), "index": index, "choices": [*choices], "in_flight": [*titles]}:
-            return _are_indices([index, *choices]) and all(isinstance(title, str) for title in titles)
+            return type(index) is int and index >= 0 and _are_texts([*choices, *titles])
     return False
 
 
-def _are_indices(values: Sequence[object]) -> bool:
-    return all(type(value) is int and value >= 0 for value in values)
+def _are_texts(values: Sequence[object]) -> bool:
+    return all(isinstance(value, str) for value in values)

@@ -23,6 +23,7 @@ from .hosts import (
     Host,
     Move,
     Output,
+    Script,
     call_handler,
 )
 from .properties import Property
@@ -38,7 +39,7 @@ class Step(NamedTuple):
     """A move, the choices within it, and the messages in flight after it."""
 
     move: Move
-    choices: tuple[int, ...]
+    choices: Script
     network: Network
 
 
@@ -165,28 +166,24 @@ class Run:
         self._check()
 
     def _check(self) -> None:
-        """Evaluate the properties. Undo what they change, as a look-up in a `defaultdict` does."""
+        """Evaluate the properties."""
         freezer, hosts = self.rules.freezer, self.hosts
         places = {"nodes": [(host, "node") for host in hosts.values()], "history": [(self, "history")]}
         for one in self._properties:
             if self.finding is not None:
                 return
-            read = [place for name in one.reads for place in places.get(name, ())]
-            before = [freezer.freeze(getattr(*place), f"the {place[1]}", is_local=True) for place in read]
             state: dict[str, Any] = {
                 "nodes": {name: host.node for name, host in hosts.items()},
                 "disks": "disks" in one.reads and {name: freezer.thaw(host.disk) for name, host in hosts.items()},
                 "messages": "messages" in one.reads and self.rules.envelopes(self.network),
                 "history": self.history,
             }
-            try:
-                if not one.holds([state[name] for name in one.reads]) and one.is_invariant:
-                    self.finding = Finding(Verdict.INVARIANT, one.name, function_span(one.function))
-            except BaseException as failure:
-                self._fail(reportable(failure))
-            for (owner, name), frozen in zip(read, before, strict=True):
-                if freezer.has_changed(getattr(owner, name), frozen):
-                    setattr(owner, name, freezer.thaw(frozen))
+            with freezer.restoring(place for name in one.reads for place in places.get(name, ())):
+                try:
+                    if not one.holds([state[name] for name in one.reads]) and one.is_invariant:
+                        self.finding = Finding(Verdict.INVARIANT, one.name, function_span(one.function))
+                except BaseException as failure:
+                    self._fail(reportable(failure))
 
 
 class PrefixError(ConfigError):

@@ -9,19 +9,19 @@ import time
 from collections.abc import Callable, Iterable, Iterator
 from functools import cache
 from itertools import repeat
-from types import MappingProxyType
 from typing import Any, NamedTuple
 
 import numpy as np
 
 from ...model.diagnostics import ConfigError
 from ..results.check_result import Fingerprints, Stats
-from .errors import reportable
+from .errors import CodeError, reportable
 from .freezing import Frozen
+from .hosts import Script
 from .properties import Property
 from .run import Step
 from .tables import Array, Codes, KeySet, Relation
-from .transitions import FAILED, Row, Transitions
+from .transitions import FAILED, Row, Transitions, collect_young
 
 BATCH = 8192
 WORLD, NETWORK = -2, -1
@@ -43,7 +43,7 @@ class Successors(NamedTuple):
 class Path(NamedTuple):
     """The choices at the start, the steps after the prefix, and the state in which they end."""
 
-    choices: tuple[int, ...]
+    choices: Script
     steps: list[Step]
     end: Row
 
@@ -51,12 +51,10 @@ class Path(NamedTuple):
 class Search:
     """`unmet` has the "sometimes" properties that no state has satisfied so far.
 
-    With `shares`, all evaluations of properties read one copy of each state of a node. Otherwise each gets its own.
+    Each evaluation of a property gets new copies of what it reads. Only a trusted system reuses them.
     """
 
-    def __init__(
-        self, transitions: Transitions, max_depth: int | None, goes_on: Callable[[Stats], bool], *, shares: bool
-    ) -> None:
+    def __init__(self, transitions: Transitions, max_depth: int | None, goes_on: Callable[[Stats], bool]) -> None:
         self._transitions, self._max_depth, self._goes_on = transitions, max_depth, goes_on
         self._offers, self._deliveries = Relation(transitions.offers, 2), Relation(transitions.deliveries, 3)
         self._receipts, self._own = Relation(transitions.receipts, 4), Relation(transitions.own_steps, 4)
@@ -66,13 +64,12 @@ class Search:
         self._seen = KeySet()
         self._levels: list[list[Array]] = []
         """The states of each depth, in parts. Each has a further row with the index of its parent in its level."""
-        self._beginnings: dict[Row, tuple[int, ...]] = {}
+        self._beginnings: dict[Row, Script] = {}
         self._checked = {one.reads: KeySet() for one in transitions.properties}
-        self._lent: dict[tuple[str, Frozen], Any] = {}
-        self._shares, hosts = shares, transitions.hosts.listed
-        memoised: Any = cache if shares else lambda read: read
-        self._node = memoised(lambda host: self._lend(hosts[host].name, hosts[host].node))
-        self._disk = memoised(lambda host: self._lend(hosts[host].name, hosts[host].disk))
+        self._lent: list[tuple[Any, Frozen]] = []
+        hosts, histories = transitions.hosts.listed, transitions.histories.listed
+        self._node, self._disk = self._copier(lambda at: hosts[at].node), self._copier(lambda at: hosts[at].disk)
+        self._history = self._copier(histories.__getitem__)
         self._started = time.perf_counter()
         self._generated = self._expanded = 0
         self.unmet = [one for one in transitions.properties if not one.is_invariant]
@@ -91,11 +88,11 @@ class Search:
             if (bad := self._first_violation(states[:-1])) is not None:
                 self._levels[-1][-1], self.is_violated = states[:, [bad]], True
                 break
+        if any(self._transitions.freezer.has_changed(*pair) for pair in self._lent):
+            raise CodeError(
+                "a property of a trusted system changes what it reads", hint="read a `defaultdict` by `get`"
+            )
         return self._path()
-
-    def is_valid(self) -> bool:
-        """Return False if a property has changed a shared copy, and may thus have misled another."""
-        return not any(self._transitions.freezer.has_changed(one, frozen) for (_, frozen), one in self._lent.items())
 
     def _discover(self) -> Iterator[Array]:
         """Yield batches of new states, with their parents."""
@@ -171,7 +168,7 @@ class Search:
             return int(failed[0])
         hosts, (_, histories) = self._of_hosts(states), self._histories.join(states[WORLD])
         for reads, checked in self._checked.items():
-            group = [one for one in self._transitions.properties if one.reads == reads and self._is_open(one)]
+            group = [one for one in self._transitions.properties if one.reads == reads and self.is_open(one)]
             if not group:
                 continue
             keys = hosts * ("nodes" in reads or "disks" in reads)
@@ -180,17 +177,14 @@ class Search:
             if "messages" in reads:
                 keys ^= self._network_codes.of(states[NETWORK])
             new = checked.add(keys)
-            # A property may consume the list of messages, so each gets its own.
-            shared = {
-                name: self._arguments(name, states[:, new]) for name in reads if self._shares and name != "messages"
-            }
             for one in group:
-                columns = [shared.get(name) or self._arguments(name, states[:, new]) for name in reads]
+                collect_young()
+                columns = [self._arguments(name, states[:, new]) for name in reads]
                 if (at := self._first_failure(one, zip(*columns, strict=True))) is not None:
                     return int(new[at])
         return None
 
-    def _is_open(self, one: Property) -> bool:
+    def is_open(self, one: Property) -> bool:
         return one.is_invariant or one in self.unmet
 
     def _first_failure(self, one: Property, arguments: Iterable[tuple[Any, ...]]) -> int | None:
@@ -207,19 +201,21 @@ class Search:
             break
         return None
 
-    def _arguments(self, name: str, states: Array) -> list[Any]:
+    def _arguments(self, name: str, states: Array) -> Iterator[Any]:
         transitions = self._transitions
         if name == "history":
-            return [self._lend("", transitions.worlds.listed[world].history) for world in states[WORLD].tolist()]
+            return map(self._history, self._histories.join(states[WORLD])[1].tolist())
         if name == "messages":
-            return [transitions.rules.envelopes(transitions.networks.listed[one]) for one in states[NETWORK].tolist()]
+            return (transitions.rules.envelopes(transitions.networks.listed[one]) for one in states[NETWORK].tolist())
         read, names = self._node if name == "nodes" else self._disk, transitions.system.nodes
         rows = zip(*(map(read, column) for column in states[:WORLD].tolist()), strict=True)
-        return list(map(MappingProxyType, map(dict, map(zip, repeat(names), rows))))
+        return map(dict, map(zip, repeat(names), rows))
 
-    def _lend(self, owner: str, frozen: Frozen) -> Any:
-        """Return a copy for properties. Nodes never have the same one, so `is` tells them apart."""
-        lent = self._lent if self._shares else {}
-        if (owner, frozen) not in lent:
-            lent[owner, frozen] = self._transitions.freezer.thaw(frozen)
-        return lent[owner, frozen]
+    def _copier(self, part: Callable[[int], Frozen]) -> Callable[[int], Any]:
+        thaw = self._transitions.freezer.thaw
+
+        def lend(at: int) -> Any:
+            self._lent.append((copy := thaw(part(at)), part(at)))
+            return copy
+
+        return cache(lend) if self._transitions.system.trusted else lambda at: thaw(part(at))

@@ -29,6 +29,7 @@ from .hosts import (
     Choices,
     Host,
     Move,
+    Script,
     all_choices,
 )
 from .monitor import Monitor
@@ -40,7 +41,6 @@ from .specification import REFUSED, Specification
 T = TypeVar("T")
 Row = tuple[int, ...]
 YOUNG_OBJECTS = 20_000
-"""The garbage collector is paused, but copies of nodes may have cycles. So it visits new objects once."""
 MAX_SPARES = 5_000
 FAILED = 0
 """The number of the world after an exception, or after a step that the specification refuses."""
@@ -74,6 +74,12 @@ _NO_CHANGE = Change()
 Outcome = tuple[FrozenHost, Network, Change]
 
 
+def collect_young() -> None:
+    """Let the paused garbage collector visit new objects once, because copies of nodes may have cycles."""
+    if gc.get_count()[0] > YOUNG_OBJECTS:
+        gc.collect(0)
+
+
 class Transitions:
     """The methods that return lists of rows fill the tables of the search."""
 
@@ -85,11 +91,11 @@ class Transitions:
         self.monitor = monitor
         self.hosts, self.worlds, self.networks = Numbering[FrozenHost](), Numbering[World](), Numbering[Network]()
         self.histories = Numbering[Frozen]()
-        self.labels = Numbering[tuple[Move, tuple[int, ...]]]()
+        self.labels = Numbering[tuple[Move, Script]]()
         self._changes = Numbering[tuple[int | None, Change]]()
         self._menus = Numbering[tuple[Budgets, tuple[tuple[Frozen, str], ...]]]()
         self._columns = {name: column for column, name in enumerate(self.system.nodes)}
-        self._pasts: dict[FrozenHost, tuple[tuple[Move, list[int]], ...]] = {}
+        self._pasts: dict[FrozenHost, tuple[tuple[Move, Script], ...]] = {}
         self._spares: dict[FrozenHost, Host] = {}
         """The live results of trusted steps. The next step from such a state takes one instead of a copy."""
         self._restarting: dict[tuple[str, Frozen], int] = {}
@@ -180,7 +186,7 @@ class Transitions:
     def row(self, hosts: Sequence[FrozenHost], world: World, network: Network) -> Row:
         return *(self.hosts[host] for host in hosts), self.worlds[world], self.networks[network]
 
-    def beginnings(self) -> dict[Row, tuple[int, ...]]:
+    def beginnings(self) -> dict[Row, Script]:
         """Return the states after the prefix, each with the choices that lead to it."""
 
         def begin(choices: Choices) -> Any:
@@ -196,7 +202,7 @@ class Transitions:
         found = self._checked(partial(all_choices, begin), lambda: ("the nodes start", None))
         return {self.row(*state): script for state, script in found.items()}
 
-    def _new_outcomes(self, number: int, move: Move) -> dict[Outcome, tuple[int, ...]]:
+    def _new_outcomes(self, number: int, move: Move) -> dict[Outcome, Script]:
         before, rules = self.hosts.listed[number], self.rules
 
         def give(make: Callable[[FrozenHost], Host], choices: Choices) -> Outcome | None:
@@ -217,8 +223,7 @@ class Transitions:
         def blame() -> tuple[str, Span | None]:
             return rules.title(move), function_span(getattr(self.freezer.thaw(before.node), HANDLERS[move.kind], None))
 
-        if gc.get_count()[0] > YOUNG_OBJECTS:
-            gc.collect(0)
+        collect_young()
         if move.kind is LOSE:
             return {(before, (), _NO_CHANGE): ()}
         found = self._checked(partial(all_choices, partial(give, self._copy)), blame)

@@ -103,12 +103,9 @@ class Verification:
         for function in () if system.trusted else functions:
             outside.add_function(function)
         transitions = Transitions(*self._parts, self.monitor)
-        search = Search(transitions, limits.max_depth, goes_on, shares=True)
+        search = Search(transitions, limits.max_depth, goes_on)
         try:
             path = search.run()
-            if not search.is_valid():
-                search = Search(transitions, limits.max_depth, goes_on, shares=False)
-                path = search.run()
         finally:
             self.result = replace(self.result, stats=search.stats())
         transitions.freezer.check_constants()
@@ -116,7 +113,7 @@ class Verification:
             hint = "states are not visited in the order of a run; use the system's `history` to remember the past"
             raise CodeError(f"a property or a bound uses `{name}`, which changes during the search", hint=hint)
         # Even without a violation, one run on objects that are never copied must agree with the search.
-        replay = Replay(Run(*self._parts))
+        replay = Replay(Run(transitions.rules, list(filter(search.is_open, transitions.properties)), self.spec))
         is_same = replay.take(path.choices, path.steps) and search.is_violated == (replay.run.finding is not None)
         if not is_same or not (search.is_violated or transitions.row(*transitions.frozen(replay.run)) == path.end):
             raise CodeError(

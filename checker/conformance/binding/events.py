@@ -262,6 +262,8 @@ class Binder:
         }
         used: set[str] = set()
         found = [self._bound_alternative(event, one, args, used) for rule in rules for one in rule.alternatives]
+        if args.keys() - used:
+            used |= {key for rule in rules for one in rule.fields for key in (one, one.partition(".")[0])}
         for name in args:
             if name not in used and not any(name in rule.ignored for rule in rules):
                 self._unknown_argument(event, name, rules)

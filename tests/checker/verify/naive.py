@@ -3,6 +3,7 @@
 import copy
 import math
 import random
+from dataclasses import replace
 from functools import partial
 from itertools import combinations
 
@@ -58,7 +59,7 @@ class Latest:
         self.value = event
 
 
-def generated(seed):
+def generated(seed, **fields):
     """Return a system with random handlers, bounds and properties."""
     draw = random.Random(seed)
     names = "abc"[: draw.choice([2, 2, 3])]
@@ -76,7 +77,7 @@ def generated(seed):
     forge = comitia.Byzantine(["z"], lambda member, seen: [[1 - one[0]] for one in seen], 1)
     faults = [{"crashes": 1}, {"crashes": 1}, {"byzantine": forge}, {"capacity": draw.randint(1, 2)}]
     faults += [{name: count} for name in ("losses", "duplicates") for count in (1, math.inf)]
-    return comitia.System(
+    system = comitia.System(
         nodes={name: partial(Node, program()) for name in names},
         invariants=invariants[: draw.randint(1, 2)],
         sometimes=[lambda nodes: nodes["b"].value == wanted],
@@ -87,6 +88,9 @@ def generated(seed):
         constraints={"few notes": lambda node: len(node.notes) < 3},
         **{key: value for fault in draw.sample(faults, 4 - len(names)) for key, value in fault.items()},
     )
+    if (system := replace(system, **fields)).keeps_messages and system.invariants[1:]:
+        return replace(system, invariants=[invariants[0], lambda disks, sent: invariants[1](disks, messages=sent)])
+    return system
 
 
 class NeedsChoice(Exception):
@@ -158,7 +162,8 @@ class NaiveSearch:
         effects = "".join({"send": "m", "save": "s", "record": "r"}.get(call[0], " ") for call in ctx.calls)
         for at, call in enumerate(ctx.calls):
             is_first = handler != "on_start" and not effects[:at].strip()
-            is_redundant = is_first or (effects[at] == "m" and "r" not in effects[at:].split("s")[0])
+            goes_on = len(state.nodes[name].notes) < 3 or "s" in effects[at:]
+            is_redundant = is_first or (goes_on and effects[at] == "m" and "r" not in effects[at:].split("s")[0])
             if (
                 effects[at] in "ms"
                 and state.left["crashes"]

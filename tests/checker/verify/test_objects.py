@@ -9,6 +9,7 @@ import datetime
 import decimal
 import enum
 import functools
+import itertools
 import logging
 import os
 import pickle
@@ -144,6 +145,11 @@ def with_default(node, seen=set()):  # noqa: B006
     seen.add(1)
 
 
+def with_slice(node):
+    node.shared = []
+    node.shared[:] = node.names
+
+
 def with_import(node):
     from . import imported
 
@@ -187,6 +193,8 @@ def remembering(nodes):
         (lambda node: [one for _ in "x" for one in {1: 0, 9: 0}.keys() - {3}], "order of a set"),
         (lambda node: (lambda: "".join(node.names))(), "order of a set"),
         (lambda node: [*map(list, [node.names])], "order of a set"),
+        (lambda node: [one for one, _ in [node.fixed]], "order of a set"),
+        (with_slice, "order of a set"),
         (lambda node: Ring().first, "order of a set"),
         (lambda node: hash("key") % 3 == 1, "or on `hash`"),
         (with_import, "`SEEN` is shared"),
@@ -244,6 +252,8 @@ def test_constants_keep_their_identity_and_logging_is_harmless(monkeypatch):
         ({"invariants": [lambda state: True]}, "must name what it reads"),
         ({"abstractions": {"none": lambda node: node}}, "must change the node, and return nothing"),
         ({"constraints": {"none": lambda node: False}}, "no initial state"),
+        ({"invariants": [lambda messages: not messages], "duplicates": float("inf")}, "`sent` replaces `messages`"),
+        ({"invariants": [lambda nodes: not nodes["a"].names.clear()], "trusted": True}, "changes what it reads"),
         ({"prefix": ["c times out"]}, "no step matches"),
         ({"requests": [("x", ["c"])]}, "no node 'c'"),
         ({"losses": True}, "`losses` of the system is invalid"),
@@ -284,9 +294,9 @@ def test_a_replay_does_not_substitute_another_choice(tmp_path):
         return system_of(lambda node: node.ctx.choose(options) == "z" and pytest.fail("no ordinary exception"))
 
     comitia.verify(choosing("xyz")).save(tmp_path / "steps.json")
-    systems = choosing("xyz"), choosing("xy"), system_of(bool)
+    systems = choosing("xyz"), choosing("zwxy"), choosing("xyw"), system_of(bool)
     verdicts = [comitia.verify(system, replay=tmp_path / "steps.json").verdict for system in systems]
-    assert verdicts == ["assert", "incomplete", "incomplete"]
+    assert verdicts == ["assert", "assert", "incomplete", "incomplete"]
 
 
 @pytest.mark.parametrize("losses", [0, float("inf")])
@@ -310,6 +320,7 @@ def test_harmless_uses_of_sets_and_contexts_are_accepted():
     def step(node):
         names, both = pickle.loads(pickle.dumps(copy.deepcopy(node).names)), node.names
         assert type(both) is set and max(both, names, key=len) is dict.fromkeys("x", both)["x"]
+        assert next(itertools.repeat(both)) is both
         return sorted(names), {one * 2 for one in names}, hash(3) % 2, list({2, 1}), lambda: min(names)
 
     code, result = step.__code__, comitia.verify(system_of(step, invariants=[lambda nodes: True]))
@@ -345,6 +356,33 @@ def test_changes_by_a_property_reach_nothing_else(size, verdict):
         lambda nodes: nodes["a"].value is None or len(nodes["a"].value) != size,
     ]
     assert comitia.verify(system_of(lambda _: collections.defaultdict(int), invariants=invariants)).verdict == verdict
+
+
+def test_changes_by_a_constraint_or_a_report_reach_nothing_else():
+    def peek(node):
+        return node.value is None or node.value["absent"] == 0
+
+    fields = {"constraints": {"peek": peek}, "show": peek, "invariants": [lambda nodes: nodes["a"].value != {}]}
+    assert comitia.verify(system_of(lambda _: collections.defaultdict(int), **fields)).verdict == "invariant"
+
+
+def test_each_option_is_tried_whatever_its_place_or_text():
+    result = comitia.verify(system_of(lambda node: node.ctx.choose([*node.names, [1], collections.deque([1])])))
+    assert result and result.distinct == 25
+
+
+def test_a_property_that_was_true_once_is_not_evaluated_again():
+    assert comitia.verify(
+        system_of(lambda node: node.names.clear(), sometimes=[lambda nodes: min(nodes["a"].names) == "x"])
+    )
+
+
+@pytest.mark.parametrize("losses", [0, float("inf")])
+def test_a_crash_cuts_a_step_whose_end_a_constraint_discards(losses, tmp_path):
+    fields = {"constraints": {"idle": lambda node: not node.value}, "invariants": [lambda messages: not messages]}
+    system = system_of(lambda node: [node.ctx.send(name, 1) for name in "ab"], crashes=1, **fields)
+    comitia.verify(dataclasses.replace(system, losses=losses)).save(tmp_path / "steps.json")
+    assert comitia.verify(system, replay=tmp_path / "steps.json").verdict == "invariant"
 
 
 def test_postpone_ends_the_handler():

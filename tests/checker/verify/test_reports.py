@@ -125,3 +125,17 @@ def test_steps_are_compared_with_a_spec(tmp_path):
     assert comitia.verify(system, replay=tmp_path / "steps.json").trace == refused.trace
     with pytest.raises(comitia.SpecError, match="no handler calls `trace`"):
         comitia.verify(comitia.System(**fields | {"requests": []}))
+
+
+@pytest.mark.parametrize(("holders", "verdict"), [({"a"}, "pass"), (set(), "action")])
+def test_a_mapping_observes_an_argument_and_keys_keep_their_types(holders, verdict, tmp_path):
+    class Node:
+        def on_start(self, ctx):
+            ctx.trace(
+                "took", {"n": "a", "now": holders}, {r"[i \in {0} |-> [j \in {<<1>>} |-> holders]]": {0: {(1,): {"a"}}}}
+            )
+
+    (tmp_path / "Token.tla").write_text(SPEC)
+    (tmp_path / "names.toml").write_text('[events]\ntook = { action = "Take", observe = { holders = "now" } }')
+    spec = comitia.Spec(tmp_path / "Token.tla", {"Node": {"a"}}, tmp_path / "names.toml")
+    assert comitia.verify(comitia.System(nodes={"a": Node}, spec=spec)).verdict == verdict

@@ -1,7 +1,6 @@
 """Compares the search with a naive one, and with the state counts that Stateright publishes for its examples."""
 
 import math
-from dataclasses import replace
 from itertools import count, permutations
 
 import comitia
@@ -30,7 +29,7 @@ def test_states_and_verdicts_equal_those_of_a_naive_search(seed, monkeypatch):
 @pytest.mark.parametrize("seed", range(24))
 def test_redundant_steps_change_no_verdict(seed):
     fault = [{"losses": math.inf}, {"duplicates": math.inf}, {"capacity": 2}][seed % 3]
-    systems = (replace(generated(one), crashes=1, **fault) for one in count(seed * 1000))
+    systems = (generated(one, crashes=1, **fault) for one in count(seed * 1000))
     results = ((one, comitia.verify(one, max_states=MAX_STATES)) for one in systems)
     system, result = next(pair for pair in results if pair[1].verdict != "incomplete" and pair[1].depth > 2)
     verdicts, _, states = NaiveSearch(system, is_reduced=False).run()
