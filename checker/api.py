@@ -132,6 +132,8 @@ def check(
 
     `target` is a .tla file or a name from `comitia list`. Raise SpecError if the model cannot be loaded, and TypeError
     or ValueError for a bad argument. Violations and errors during the search are in the result.
+
+    `constants={"Limit": "<- Small"}` replaces a definition. `engine="symbolic"` needs `max_depth`.
     """
     for name, limit in (("max_states", max_states), ("max_depth", max_depth)):
         if limit is not None:
@@ -342,6 +344,8 @@ def mutate(
     """Check mutants of a module against models, as `comitia mutate` does. docs/mutation.md has examples.
 
     Raise SpecError if a model cannot be loaded, or if none passes without a mutation.
+
+    Each check runs in a forked process. The result is truthy if its exit code is 0.
     """
     from .mutation.campaign import Selection, run_campaign
     from .mutation.trial import Resources

@@ -32,6 +32,10 @@ def explore(
     """Serve a page for TARGET, a .tla file or a name from `comitia list`, and print its address.
 
     On the page you can take steps, evaluate expressions, search for states and ask why an action is disabled.
+
+    The diagram takes its processes from the domain of `pc`, or the one that most variables share. Messages are in
+    variables named like `msgs` or `network`, or are records with `from` or `to`. A step receives one if it takes it as
+    an argument, removes it, or is impossible without it.
     """
     from ..interactive.reloading import ReloadingExplorer
     from ..interactive.server import HOST, ExplorerServer

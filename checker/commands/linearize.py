@@ -77,6 +77,10 @@ def linearize(
 
     The exit code is 0 if all are linearizable, 1 if one is not, 2 if one is malformed or empty, and 3 if a limit
     stopped the search. If several apply, 1 wins, then 2, then other errors, then 3.
+
+    A specification that fails to evaluate gives 75. In JSON, such a history has the verdict `error`, and a bad one
+    `malformed`. A history is malformed if no operation is `ok`, only some calls have a key, or the verdict depends on a
+    last line that may be cut.
     """
     require_distinct([json_file, junit_file])
     for file in (json_file, junit_file):

@@ -70,6 +70,10 @@ def mutate(
     file before it.
 
     The exit code is 1 if a mutant survives without a reason in the file survivors.toml beside the module.
+
+    A model that fails without a mutation is skipped, with a warning. Actions that serve only as properties or
+    constraints have no mutants, nor has a plain number as in `WITH K <- 3`. Time and memory are limited in proportion
+    to --max-states.
     """
     if only and any(ctx.get_parameter_source(name) is not ParameterSource.DEFAULT for name in ("sample", "seed")):
         raise click.UsageError("--count and --seed have no effect with --only")

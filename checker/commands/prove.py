@@ -121,6 +121,9 @@ def inductive(
     """Prove that an invariant of TARGET holds initially, and that every action preserves it.
 
     The exit code is 0 if it is proved, 1 if it is refuted, and 3 if it is not decided.
+
+    --assume is not proved, and is no premise of --implies. Bounds restrict the state before a step, and the sequences
+    and subsets that Init or an action chooses. --smtlib writes SMT-LIB scripts with z3's answer as their status.
     """
     from ..symbolic.checks.requests import ProofRequest, run_proof
 
@@ -168,6 +171,10 @@ def infer(
     """Find lemmas that make an invariant of TARGET inductive, prove them, and print them as TLA+.
 
     The exit code is 0 if the invariant is proved, 1 if it is violated, and 3 if no lemmas are found.
+
+    A variable without a type gets that of the module's TypeOK, or else an inferred one. Constraints are ignored. An
+    atom is used only if it has a value in every state that satisfies the invariant. Without --stop-after, the result
+    depends only on the input and --seed.
     """
     from ..report.inference import inference_object, print_inference
     from ..symbolic.checks.requests import ProofRequest, run_inference

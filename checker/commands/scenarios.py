@@ -76,6 +76,9 @@ def scenarios(
     """Write scenarios for TARGET as JSON lines: events with arguments, to be played on an implementation.
 
     Without --goal and --count, the scenarios together contain every event that can occur in the configured model.
+
+    A path to an uncovered event or edge may exceed --depth. The exit code is 1 if the goal is unreachable, and 3 if a
+    limit ended a search. The scenarios found until then are written.
     """
     is_sample = goal is not None or count is not None
     if edges and is_sample:

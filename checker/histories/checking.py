@@ -43,7 +43,15 @@ EXIT_CODES = {
 
 @dataclass(frozen=True, slots=True)
 class HistoryResult:
-    """The verdict on one history. `str` gives the report."""
+    """The verdict on one history. `str` gives the report.
+
+    `operations` counts by outcome, and `ignored` by reason. No order explains the return of `operation`, and `states`
+    has up to six possible states before it. The operations in `part` cannot all be right, if `given` earlier ones are.
+
+    `is_minimal` means that the history would be linearizable up to that return if any one of them were optional, with
+    an unknown output. The others are not deleted, because a correct read looks wrong without its write. A long history
+    of a queue usually reaches the limit of this search, and only its last 8 operations are then narrowed down.
+    """
 
     history: str
     verdict: Literal["linearizable", "not linearizable", "checks too little", "inconclusive"]

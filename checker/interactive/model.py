@@ -35,6 +35,8 @@ class Model:
 
     Wherever a state is expected, a dict of all variables or a step of a trace will do. Methods raise SpecError if an
     evaluation fails, and TypeError or ValueError for a bad state. A state that is passed in has TLCGet("level") = 1.
+
+    A `str` that you write means the model value of that name if the configuration has one, and otherwise a string.
     """
 
     def __init__(self, session: Session) -> None:

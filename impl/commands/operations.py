@@ -79,6 +79,8 @@ def recover(ctx: click.Context, folders: tuple[Path, ...], file: Path, accept_lo
     """Replace a stopped cluster by a new one with the state of its most recent surviving FOLDER.
 
     The default is the folders beside the cluster file. Without --accept-loss, say what may be lost and exit with 1.
+
+    --machine names a class or function that needs no arguments. Its module may be in the current folder.
     """
     with reporting_errors():
         from .. import runtime

@@ -87,6 +87,8 @@ def node(
     """Run the member NAME of a cluster with the key-value store, or with the class of --machine beside it.
 
     On SIGTERM, a leader lets another member take over before it stops.
+
+    With TLS, SIGHUP is ignored, since certificates reload by themselves.
     """
     with reporting_errors():
         from ..runtime.cluster import open_replica
@@ -471,6 +473,9 @@ def lock(ctx: click.Context, name: str, program: tuple[str, ...], ttl: float, wa
     """Run PROGRAM under the lock NAME, with the fencing token in COMITIA_TOKEN, and exit with its code.
 
     Signals go to PROGRAM, and the lock is held until it exits. If the lease cannot be renewed, PROGRAM is stopped.
+
+    The signals are TERM, INT, HUP, QUIT, USR1 and USR2. Without a terminal, they reach PROGRAM's children too. With
+    one, Ctrl-C may arrive twice.
     """
 
     async def run_locked(store: Any) -> int:

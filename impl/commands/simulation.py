@@ -204,6 +204,9 @@ def measure(ctx: click.Context, faults: int, latency: Path | None, leader: str |
     Every figure is compared with its closed form; one that differs is marked, and the exit code is 1.
 
     With --latency, run every protocol with a member at each site, and print how long a client at each site waits.
+
+    Delays count from the client's request to its result, and heartbeats are left out. Raft needs n - 1 more messages
+    than Multi-Paxos, because followers also acknowledge the commit.
     """
     if latency is not None:
         if ctx.get_parameter_source("faults") is not click.core.ParameterSource.DEFAULT:

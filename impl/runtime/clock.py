@@ -37,6 +37,8 @@ class Context(msgspec.Struct, frozen=True, gc=False):
     """The place of a command in the service's history, which is the same on all replicas.
 
     `index` increases by one with each command. `time` is in seconds since the epoch, and never decreases.
+
+    With a Byzantine protocol, the command of a faulty or older client may get a stale time.
     """
 
     index: int

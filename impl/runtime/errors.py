@@ -55,7 +55,10 @@ class OutcomeUnknown(ServiceError):
 
 
 class CommandFailed(ServiceError):
-    """The state machine raised an exception. `kind` is the name of its class, and `text` its message, if known."""
+    """The state machine raised an exception. `kind` is the name of its class, and `text` its message, if known.
+
+    With a Byzantine protocol, the text is known only if f + 1 members agree on it.
+    """
 
     kind = text = ""
 

@@ -94,6 +94,9 @@ def serve_metrics(address: str, replica: Measured) -> ThreadingTCPServer:
     """Serve Prometheus metrics and /health at `address`, until `shutdown` of the result. Raises ServiceError.
 
     Call it in the event loop of the started replica.
+
+    /health gives 503 if no quorum serves within 3 s, or if the event loop is blocked for 5 s. It reuses its verdict for
+    1 s. A metric that does not apply to the protocol is absent.
     """
     try:
         server = _Server(parse_address(address), _Pages(replica))

@@ -205,6 +205,9 @@ class AsyncStore:
         """Hold a lease and renew it during a block. Raises LeaseExpired after the block if it ended too early.
 
         Each renewal updates `tenure`.
+
+        If the lease cannot be revoked after the block, the connection keeps trying for `ttl` seconds, or until it is
+        closed. A lease that is not renewed ends about 1 % after its `ttl`.
         """
         return self._hold(None, ttl, None, tenure)
 

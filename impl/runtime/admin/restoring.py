@@ -32,6 +32,8 @@ async def back_up(
     """Write the state of the running cluster in `file` to the new file `out`, while the cluster keeps serving.
 
     The backup has every command that was acknowledged before this call. Raises ServiceError, also if `out` exists.
+
+    It has a SHA-256 checksum. With a Byzantine protocol, f + 1 members must have the same digest for the state.
     """
     file, out = Path(file), Path(out)
     cluster = read_cluster(file)

@@ -25,6 +25,9 @@ def version(number: int, previous: Callable[[], object] | None = None) -> Callab
 
     `previous` is the class of the version before it, or a function that makes an instance of that. It serves until
     every member has this version, and replays the commands before that.
+
+    The new class need not be a subclass. Converting the state takes about as long as loading it. A new field needs a
+    default also in the records of arguments.
     """
     if type(number) is not int or not 1 <= number <= MAX_VERSION or not (previous is None or callable(previous)):
         raise TypeError("a version needs a number from 1 on, as in @version(2, previous=OldClass)")

@@ -21,13 +21,21 @@ _encode = msgspec.msgpack.Encoder().encode
 
 
 def command(method: Function) -> Function:
-    """Mark a method that may change the state. A parameter of the type `Context` gets the index and the time."""
+    """Mark a method that may change the state. A parameter of the type `Context` gets the index and the time.
+
+    A mutable class attribute needs an annotation, unless its name is in capitals or it is a filled container of
+    constants. A command that changes such an exempt attribute fails.
+    """
     setattr(method, _MARK, False)
     return method
 
 
 def query(method: Function) -> Function:
-    """Mark a method that only reads the state."""
+    """Mark a method that only reads the state.
+
+    It may look up a missing key of a `defaultdict`; the key is removed again. If the annotations put one deeper in an
+    attribute, the first query after each command walks that attribute.
+    """
     setattr(method, _MARK, True)
     return method
 

@@ -70,7 +70,11 @@ def simulate(
 
 
 def simulator_of(protocol: ReplicationProtocol) -> Simulator:
-    """Return the simulator of a service on `protocol`."""
+    """Return the simulator of a service on `protocol`.
+
+    Its `run(seed)` draws a random scenario. That chooses among `protocol.settings`, and has a phase without faults only
+    if `protocol.read_messages` is given.
+    """
     return Simulator(protocol.name, partial(simulate, protocol), SCENARIOS, "service", partial(draw_scenario, protocol))
 
 

@@ -1,4 +1,12 @@
-"""Measures the time and memory of a large search. Further options go to `comitia check`. Linux only."""
+"""Measures the time and memory of a large search. Further options go to `comitia check`. Linux only.
+
+`Counters` has small, packed states. In `Messages`, each state has its own set of messages, and costs about nine times
+as much to expand. `Shifts` has two successors for each state, and half of its states in one level. Files that fit in
+the operating system's cache do not measure the disk.
+
+The prediction in docs/performance.md scales the 72,000 states in a round of `Counters 7 --memory 128M` to 256 GB, and
+adds a round for each level. Its unit costs are those of 64-bit keys, although it needs the slower 128-bit ones.
+"""
 
 from __future__ import annotations
 

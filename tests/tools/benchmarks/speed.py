@@ -3,6 +3,16 @@
     python -m tests.tools.benchmarks.speed ../corpus --survey survey.json --comitia COMMAND --out results.jsonl
 
 The survey runs only TLC, and selects the models. The measurement then runs both checkers on each of them.
+
+Repositories were added until 25 had a model in the range. The survey takes two and a half hours. It skips duplicates,
+Toolbox snapshots and models that run commands, and stops TLC early if twice its best pace would not empty its queue in
+time. A model with a deadlock is checked without deadlock detection, which many authors turn off on the command line.
+
+An error, a timeout or a result other than TLC's is a failure. If the results differ, TLC with one worker decides,
+because its results under SYMMETRY or VIEW can depend on the order of its workers.
+
+Profile only the tuning half, and run the other only for a published table. The held-out models binary_search and
+StateTransferFullNetworkModel have led to fixes, so they are no longer unseen.
 """
 
 from __future__ import annotations

@@ -8,6 +8,9 @@ its `NAME.config.json`. Where that replaces Nat by a finite set, no type invaria
 leave the set. Nat is then kept, and the steps start from states whose integers are at most the largest of that set.
 Times are CPU seconds, and include loading the model and checking the printed invariant. A verdict that rests on a
 bound has an asterisk.
+
+MongoLoglessDynamicRaft stays unproved: BecomeLeader resists the lemma that each quorum of an active configuration has a
+member whose term is at least every `configTerm`.
 """
 
 from __future__ import annotations

@@ -2,6 +2,9 @@
 
 DIR holds copies of tlaplus/Examples, will62794/scimitar, nano-o/Distributed-termination-detection and
 nano-o/tetrabft-tla, each in a folder of that name.
+
+BPConProof runs out of time in both modes. For any size, Termination stays open, and the invariant of TetraBFT is false
+for some blocking sets that its assumptions allow. Voting and VoteProof keep their three ballots.
 """
 
 from __future__ import annotations
