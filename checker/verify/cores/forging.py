@@ -114,6 +114,11 @@ class PbftForger(Forger):
     def _places(self, view: int) -> Iterable[tuple[int, int, bytes]]:
         return product([view], range(1, self.model.slots + 1), map(digest_of, self._batches()))
 
+    def requests(self, _view: int) -> Iterator[object]:
+        for (request,) in self._batches():
+            invented = replace(request.content, timestamp=2)
+            yield from (request, replace(request, content=invented), self.sign(invented))
+
     def proposals(self, view: int) -> Iterator[object]:
         unsigned = tuple(replace(one, content=replace(one.content, timestamp=2)) for one in self._batches()[0])
         for place, batch in product(self._places(view), self._batches()):
@@ -147,9 +152,11 @@ class PbftForger(Forger):
         for stable in self._stable(one.content for one in self.said(pbft.Checkpoint)):
             yield self.sign(pbft.ViewChange(view, stable, ()))
         for earlier in sorted({one.content.view for one in self.said(pbft.Prepare)}):
+            backups = [name for name in self.model.nodes if name != self.config.primary(earlier)]
+            false = make_votes(self.config, dict.fromkeys(backups[: self.quorum - 1], b"false"))
             for place in self._places(earlier):
                 proposed = self.signatures(pbft.PrePrepare(*place)).get(self.config.primary(earlier), b"false")
-                for votes in self.vote_sets(pbft.Prepare(*place), self.quorum - 1):
+                for votes in (*self.vote_sets(pbft.Prepare(*place), self.quorum - 1), false):
                     certificate = pbft.PreparedCertificate(*place, proposed, votes)
                     yield self.sign(pbft.ViewChange(view, pbft.GENESIS, (certificate,)))
 

@@ -81,6 +81,19 @@ BUGS = {
         'responds."""\n        return self.voted_for',
         'responds."""\n        return None',
     ),
+    "raft-keeps-truncated-membership": (
+        "raft/log.py",
+        "len(self._memberships) > 1 and",
+        "len(self._memberships) > 2 and",
+    ),
+    "pbft-false-prepares-count": (
+        "pbft/certificates.py",
+        "are_votes_for(authentication, config, votes, Prepare(*place))",
+        "True",
+    ),
+    "pbft-new-view-keeps-one-batch": ("pbft/view_change.py", "last = max(chosen,", "last = min(chosen,"),
+    "pbft-restart-forgets-replies": ("pbft/guards.py", "self.clients.restore(durable.state.clients)", "pass"),
+    "pbft-anybody-signs-requests": ("pbft/agreement.py", "if message.sender != request.client or", "if"),
 }
 
 

@@ -137,6 +137,8 @@ MALFORMED: dict[str, object] = {
     "a digest that is none": sign("r3", Commit(0, 1, b"d")),
     "a checkpoint between two": sign("r3", Checkpoint(3, D)),
     "a reply": sign("r3", Reply(0, 1, "c1", b"")),
+    "a proposal without a signature": replace(proposal(2), pre_prepare=PrePrepare(0, 2, D)),
+    "a batch of signed votes": proposal(2, sign("r3", Commit(0, 1, D))),
     "a batch in a list": replace(proposal(2), batch=[]),
     "a batch of something else": replace(proposal(2), batch=(Commit(0, 1, D),)),
     "a request whose operation is text": proposal(2, request(operation="x")),  # pyright: ignore[reportArgumentType]
@@ -145,6 +147,7 @@ MALFORMED: dict[str, object] = {
     "a state that is none": StateBody(checkpoint_certificate(4), b"state"),  # pyright: ignore[reportArgumentType]
     "a view change to view 0": sign("r3", ViewChange(0, GENESIS, ())),
     "a view change with a request for a certificate": sign("r3", ViewChange(1, GENESIS, (request(),))),
+    "a new view of a number": sign("r2", replace(NewView(1, (), ()), view_changes=3)),
     "a new view of something else": sign("r2", NewView(1, (request(),), ())),  # pyright: ignore[reportArgumentType]
 }
 OVERSIZED: dict[str, object] = {

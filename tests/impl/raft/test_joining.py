@@ -116,6 +116,15 @@ def test_a_server_without_a_nonce_requires_only_committed_entries_of_a_candidate
     assert [one.vote_granted for one in core.step(VoteRequest("b", "d", 3, last_index, 1)).send] == votes
 
 
+@pytest.mark.parametrize("first", [{"commit_index": 3}, {"commit_index": 1, "joined_at": 3}])
+def test_a_late_request_does_not_lower_the_admission_of_a_server_without_a_nonce(first):
+    core = RaftCore("d", [], Config(membership_changes=True), lambda: 10, None, Membership(frozenset()))
+    for fields in (first, first | {"commit_index": 1}):
+        core.step(AppendRequest("a", "d", 2, prev_log_index=4, prev_log_term=2, entries=(), **fields))
+    assert not core.step(VoteRequest("b", "d", 3, 2, 2)).send
+    assert core.step(VoteRequest("b", "d", 3, 3, 2)).send[0].vote_granted
+
+
 def test_a_deposed_leader_admits_nobody():
     cluster = Cluster("abc")
     cluster.side = "a"

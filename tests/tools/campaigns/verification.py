@@ -4,6 +4,7 @@
 
 A variant runs the models with a spec that reach its change, cheapest first, until one does not pass. It is `stuck` if
 it cannot take a model's prefix or reach its goal. A survivor is listed with the models whose state counts differ.
+`verification_survivors.toml` explains those of one seed.
 """
 
 from __future__ import annotations
@@ -14,6 +15,7 @@ import operator
 import resource
 import signal
 import time
+import tomllib
 from collections import Counter
 from collections.abc import Callable, Sequence
 from functools import cache, partial
@@ -34,6 +36,7 @@ from .mutation import MAX_BYTES, drawn_mutants
 
 MAX_SECONDS = 30
 MAX_GROWTH = 3
+LABELS = tomllib.loads(Path(__file__).with_name("verification_survivors.toml").read_text(encoding="utf-8"))
 
 
 class Baseline:
@@ -110,6 +113,9 @@ def main(words: Sequence[str] | None = None) -> None:
             verdict, reason = log.once(f"{mutant} {mutant.site}", job)
             counts[verdict] += 1
             print(f"{verdict} ({reason}): {mutant}", flush=True)
+            if verdict == "survived":
+                label = LABELS.get(str(mutant))
+                print(f"  {label} (model-labelled)" if label else "  not labelled", flush=True)
         print(f"{protocol}'s mutants: {dict(counts)}", flush=True)
 
 
