@@ -11,6 +11,7 @@ import signal
 import sys
 from collections.abc import Callable, Coroutine, Sequence
 from contextlib import suppress
+from importlib.util import find_spec
 from pathlib import Path
 from typing import TYPE_CHECKING, Any, TypeVar
 
@@ -477,6 +478,8 @@ def lock(ctx: click.Context, name: str, program: tuple[str, ...], ttl: float, wa
     The signals are TERM, INT, HUP, QUIT, USR1 and USR2. Without a terminal, they reach PROGRAM's children too. With
     one, Ctrl-C may arrive twice.
     """
+    if find_spec("psutil") is None:
+        raise click.UsageError("`lock` needs another package: pip install psutil")
 
     async def run_locked(store: Any) -> int:
         from .locking import LockedProgram

@@ -173,6 +173,7 @@ def test_a_bad_cluster_file_is_told(tmp_path, text, message):
             2,
             "services need more packages: pip install cryptography msgspec prometheus-client psutil structlog uvloop",
         ),
+        ("psutil", ["client", "lock", "a", "true"], 2, "`lock` needs another package: pip install psutil"),
         (
             *("cryptography", ["cluster", "pbft"], 255),
             "signatures need more packages: pip install cryptography",
