@@ -13,6 +13,7 @@ from collections.abc import Callable, Iterable, Iterator, Sequence
 from contextlib import closing, suppress
 from dataclasses import dataclass, field, replace
 from functools import partial
+from itertools import filterfalse
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
@@ -22,9 +23,8 @@ from ...model.files import is_folder
 from ..engine.interrupts import POLL_SECONDS, STOP_REQUESTS
 from ..page.options import DiagramOptions
 from .follow import follow
-from .logs.folders import outside_runs, runs
+from .logs.folders import TRACE_EXTENSIONS, outside_runs, runs, traces_under
 from .logs.live import live_run
-from .logs.rotation import uncompressed
 from .logs.runs import joined, read_batches
 from .logs.table import Log
 from .mapping import Mapping, mapping_beside, read_mapping
@@ -54,8 +54,6 @@ MAX_PAGE_TRACES = 10
 """The number of traces that the HTML page shows. Failing ones come first."""
 STOP_SECONDS = 5.0
 """How long an interrupted `--follow` waits for the summaries of its processes."""
-TRACE_EXTENSIONS = (".ndjson", ".jsonl", ".itf.json")
-"""File extensions that identify the traces in a folder, apart from that of compression."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -125,15 +123,15 @@ class Judge:
     _validators: dict[Path, Validator] = field(default_factory=dict)
     _errors: dict[Path, SpecError] = field(default_factory=dict)
     _strays: dict[Path, list[Path]] = field(default_factory=dict)
-    """The first run under a folder → the files under that folder that belong to no run."""
+    """The first run under a folder, or else the first of all → the files under that folder that belong to no run."""
 
     def traces(self, arguments: Iterable[str]) -> list[Path]:
         """Find the runs as `traces_of` does, and note the remaining files for the strict account."""
         arguments, log = list(arguments), self.log()
         found = list(traces_of(arguments, log))
-        for folder in filter(_is_folder, _expanded(arguments)) if log is not None and self.is_strict else ():
-            if first := next((one for one in found if folder in one.parents), None):
-                self._strays.setdefault(first.absolute(), []).extend(outside_runs(folder, found))
+        for folder in filter(_is_folder, _expanded(arguments)) if self.is_strict else ():
+            first = next((one for one in found if folder in one.parents), found[0])
+            self._strays.setdefault(first.absolute(), []).extend(outside_runs(folder, found, log))
         return found
 
     def __call__(self, path: Path, announce: Callable[[str], None] | None = None) -> Judgement:
@@ -186,14 +184,14 @@ class Judge:
             return _failure(str(path), InternalError(error))
 
     def _judged(self, path: Path, announce: Callable[[str], None] | None) -> Judgement:
-        log = self.log()
+        log, strays = self.log(), self._strays.get(path.absolute(), ())
         if log is None or log.format == "trace":
-            run = Run(path, partial(read_batches, path, self._read_mapping(), ""))
+            run = Run(path, partial(read_batches, path, self._read_mapping(), "", (), strays))
             validator = self._validator(run.first.header.spec)
         else:
             validator = self._validator("")
-            read = partial(read_batches, path, validator.mapping, validator.module.name, validator.actions())
-            run = Run(path, partial(read, self._strays.get(path.absolute(), ())))
+            read = partial(read_batches, path, validator.mapping, validator.module.name, validator.actions(), strays)
+            run = Run(path, read)
         searches: list[Search] = []
         with closing(self.progress(printable(path.name))) as line:
 
@@ -309,18 +307,15 @@ def traces_of(arguments: Iterable[str], log: Log | None = None) -> Iterator[Path
         return
     for argument in arguments:
         path = Path(argument)
-        if _is_folder(path):
-            named = (inner for inner in path.rglob("*") if uncompressed(inner).name.endswith(TRACE_EXTENSIONS))
-            found = sorted(inner for inner in named if inner.is_file())
-        elif glob.has_magic(argument) and not os.path.lexists(path):
-            found = [Path(name) for name in sorted(glob.glob(argument, recursive=True)) if not os.path.isdir(name)]
-        else:
-            found = [path]
+        found = traces_under(path) if _is_folder(path) else list(filterfalse(_is_folder, _expanded([argument])))
         yield from found or [path]
 
 
-def _expanded(arguments: Iterable[str]) -> list[Path]:
-    return [Path(name) for one in arguments for name in sorted(glob.glob(one, recursive=True)) or [one]]
+def _expanded(arguments: Iterable[str]) -> Iterator[Path]:
+    """Expand the patterns. The name of an existing file is no pattern, even if it has brackets."""
+    for one in arguments:
+        names = [] if os.path.lexists(one) else sorted(glob.glob(one, recursive=True))
+        yield from map(Path, names or [one])
 
 
 def _is_folder(path: Path) -> bool:

@@ -39,8 +39,9 @@ from .mapping import SUFFIX, Mapping, mapping_beside, read_mapping
 from .replay.coverage import Recorder
 from .replay.invariants import Invariants
 from .replay.search import MAX_STEPS as MAX_STEPS
-from .replay.search import Findings, Observer, Search, SilentStep, StepLimitReached, Taken, Violation
+from .replay.search import Cut, Findings, Observer, Search, SilentStep, StepLimitReached, Taken, Violation
 from .replay.segments import Segments
+from .replay.sweep import matches_at_most
 from .trace import Event, Trace, check_beginning
 
 MAX_UNROLLED_EVENTS = 2_000
@@ -220,13 +221,16 @@ class Validator:
                 if trace.loop and event >= 0:
                     states.append(state)
 
-            attempt, found, batches = 0, None, chain([trace], batches)
-            recorder = None
+            def segments_of(batches: Iterable[Trace], attempt: int) -> Segments:
+                prepared = (self.prepared(one, is_beginning=False) for one in batches)
+                return Segments(Binder(subject, trace), prepared, attempt)
+
+            attempt, found, recorder = 0, None, None
             while found is None:
                 recorder = self._recorder_of(subject) if covering else None
-                prepared = (self.prepared(one, is_beginning=False) for one in (run if attempt else batches))
-                segments = Segments(Binder(subject, trace), prepared, attempt)
-                found = self._replayed(segments, initial, observe if covering or trace.loop else None, progress)
+                segments = segments_of(run if attempt else chain([trace], batches), attempt)
+                reread = partial(segments_of, run, 0) if attempt else None
+                found = self._replayed(segments, initial, observe if covering or trace.loop else None, progress, reread)
                 attempt += 1
             result, search = found
             if searched is not None:
@@ -251,39 +255,59 @@ class Validator:
         initial: list[State] | None,
         observer: Observer | None,
         progress: Callable[[int, Event | None], None] | None,
+        reread: Callable[[], Segments] | None,
     ) -> tuple[Result, Search] | None:
-        """Search the segments in turn. Return None if a refusal may be due to a choice in an earlier segment."""
+        """Search the segments in turn. Return None if a refusal may be due to a choice in an earlier segment.
+
+        If `reread` is given, a sweep of its segments tries to rule that out.
+        """
         binder, earlier = segments.binder, segments.earlier
-        subject, first = binder.subject, binder.trace
         while True:
             cut = segments.fill()
             account = binder.finish() if cut is None else None
-            if initial is None and segments.resumed is None and self.mapping.begins_anywhere and not first.is_behaviour:
-                segments.events = start_mid_run(subject, segments.events)
-            search = Search(
-                subject,
-                segments.events,
-                binder.silent(),
-                None if self.max_steps is None else self.max_steps - earlier.evaluated,
-                initial=initial,
-                observer=observer,
-                invariants=self.invariants_of(subject) if initial is None else None,
-                resumed=segments.resumed,
-                cut=cut,
-                progress=progress and (lambda matched, stuck: progress(earlier.deepest + matched, stuck)),
-            )
+            search = self._search(segments, initial, observer, progress, cut)
             verdict = _verdict(search)
             if verdict is not Verdict.CONFORMS or cut is None:
                 break
             segments.advance(search)
-        if verdict in (Verdict.DOES_NOT_CONFORM, Verdict.ERROR) and segments.has_alternatives:
+        is_doubtful = verdict in (Verdict.DOES_NOT_CONFORM, Verdict.ERROR) and segments.has_alternatives
+        if is_doubtful and (reread is None or verdict is Verdict.ERROR):
             return None
-        segments.read_rest()
+        segments.read_rest()  # A pipe can have only one reader at a time.
+        if is_doubtful and reread is not None:
+            again, matched = reread(), earlier.deepest + search.findings.deepest
+            if not matches_at_most(matched, again, partial(self._search, again, initial, None, progress)):
+                return None
         search.findings.error = search.findings.error or earlier.error
         trace = replace(binder.trace, events=[one.event for one in segments.events])
         result = _joined(earlier, search_result(search, trace, verdict), segments.total)
         absent = absent_events(self.mapping, segments.names)
-        return run_result(result, subject, account or binder.finish(), absent), search
+        return run_result(result, binder.subject, account or binder.finish(), absent), search
+
+    def _search(
+        self,
+        segments: Segments,
+        initial: list[State] | None,
+        observer: Observer | None,
+        progress: Callable[[int, Event | None], None] | None,
+        cut: Cut | None,
+    ) -> Search:
+        """Return the search for the current segment."""
+        binder, earlier = segments.binder, segments.earlier
+        if initial is None and not earlier.deepest and self.mapping.begins_anywhere and not binder.trace.is_behaviour:
+            segments.events = start_mid_run(binder.subject, segments.events)
+        return Search(
+            binder.subject,
+            segments.events,
+            binder.silent(),
+            None if self.max_steps is None else self.max_steps - earlier.evaluated,
+            initial=initial,
+            observer=observer,
+            invariants=self.invariants_of(binder.subject) if initial is None else None,
+            resumed=segments.resumed,
+            cut=cut,
+            progress=progress and (lambda matched, stuck: progress(earlier.deepest + matched, stuck)),
+        )
 
     def _explained(
         self,

@@ -48,6 +48,7 @@ ALLOWED = {
     "replay": TWO + '1 applied 1 2 "y"; 1 restarted 1 2 1 1; 1 applied 1 1 "x"; 1 applied 1 2 "y"',
     "durable state machine": TWO + '1 committed 1 2; 1 restarted 1 2 1 1; 1 applied 1 2 "y"',
     "command after a snapshot": TWO + '1 committed 1 2; 2 snapshot 1 1 1; 2 applied 1 2 "y"',
+    "the command null": COMMITTED.replace('"x"', '"null"') + '2 applied 1 1 "null"',
     "lost write": COPIED + "2 restarted 1 0 0 1; 1 restarted 1 0 0 1",
     "lost candidacy": VOTED + "3 campaigned 1 0 0; 3 restarted 0 0 0 null; 3 voted 1 1",
     "slow leader": COPIED + '3 appended 1 1 1 "x"; 2 acknowledged 1 1; 3 acknowledged 1 1; 1 committed 1 1',

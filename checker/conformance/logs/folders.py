@@ -14,6 +14,14 @@ from .rotation import current_of, origin_of, uncompressed
 from .table import Log
 
 ANY_FOLDERS = "**"
+TRACE_EXTENSIONS = (".ndjson", ".jsonl", ".itf.json")
+"""File extensions that identify the traces in a folder, apart from that of compression."""
+
+
+def traces_under(folder: Path) -> list[Path]:
+    """Return the files under a folder that are named like traces. Raises InputError."""
+    named = (one for one in _files_under(folder) if uncompressed(one).name.endswith(TRACE_EXTENSIONS))
+    return list(filter(os.path.isfile, named))
 
 
 def runs(paths: Iterable[Path], log: Log) -> list[Path]:
@@ -68,10 +76,12 @@ def files_of(folder: Path, log: Log) -> tuple[list[Path], list[Path]]:
     return [one for one in is_own if is_own[one]], others
 
 
-def outside_runs(folder: Path, found: Iterable[Path]) -> list[Path]:
-    """Return the visible files under a folder that belong to none of the runs `found`."""
+def outside_runs(folder: Path, found: Iterable[Path], log: Log | None = None) -> list[Path]:
+    """Return the visible files under a folder that belong to none of the runs `found`. Only logs are rotated."""
     inside = set(found)
-    files = (one for one in _files_under(folder) if inside.isdisjoint((one, current_of(one), *one.parents)))
+    files = (one for one in _files_under(folder) if inside.isdisjoint((one, *one.parents)))
+    if log is not None and log.format != "trace":
+        files = (one for one in files if current_of(one) not in inside)
     return [one for one in files if not any(part.startswith(".") for part in one.relative_to(folder).parts)]
 
 

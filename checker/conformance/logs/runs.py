@@ -7,7 +7,7 @@ import heapq
 import os
 import re
 from collections import Counter
-from collections.abc import Iterable, Iterator
+from collections.abc import Callable, Iterable, Iterator
 from dataclasses import replace
 from fnmatch import fnmatchcase
 from itertools import chain, islice
@@ -17,21 +17,23 @@ from typing import Any
 
 from ....model.diagnostics import InputError, TraceError
 from ....model.source import Source
+from ..account import Account
 from ..mapping import NODE, Mapping
 from ..trace import Event, Trace, TraceReader
 from .files import Recording, recordings
-from .folders import files_of, folders_without_log, is_ignored, names_folder
+from .folders import TRACE_EXTENSIONS, files_of, folders_without_log, is_ignored, names_folder
 from .formats import values_at
 from .itf import is_itf, parse_itf
 from .merging import Line, after_by_time, ordered, sorted_by_time
 from .reader import LogReader
 from .rotation import missing_numbers, origin_of, rotations, uncompressed
-from .table import FILE, FOLDER
+from .table import FILE, FOLDER, Log
 from .times import SECOND
 
 BATCH_EVENTS = 2_000
 INTEGER = re.compile(r"0|[1-9][0-9]*")
 HEADER = re.compile(rb'"kind"\s*:\s*"header"')
+TRACE_KEY = re.compile(rf'{HEADER.pattern.decode()}|"seq"\s*:\s*\d')
 ITF_KEY = re.compile(rb'"(#meta|vars|states)"\s*:')
 
 
@@ -59,7 +61,7 @@ def read_batches(
     """
     log = mapping.log
     if log is None:
-        return _trace_batches(path, may_be_itf=True)
+        return _with_unread(_trace_batches(path, may_be_itf=True), strays, None)
     files, others = files_of(path, log) if names_folder(path) else ([path], [])
     if not files:
         raise InputError(f"there is no log in the folder {path}", expected=f"files such as {log.files}")
@@ -67,8 +69,35 @@ def read_batches(
         return _Run(path, files, mapping, spec, actions).batches([*others, *strays])
     if len(files) > 1:
         raise InputError(f"{files[1]} is a second trace", expected="one trace file per run")
-    batches = _trace_batches(files[0], may_be_itf=False)
+    batches = _with_unread(_trace_batches(files[0], may_be_itf=False), [*others, *strays], log)
     return iter([_ordered_by_nodes(joined(batches))]) if log.order == "nodes" else batches
+
+
+def _with_unread(batches: Iterable[Trace], unread: Iterable[Path], log: Log | None) -> Iterator[Trace]:
+    """Add the files that were not selected as traces to the account of each batch."""
+    account = Account()
+    advice = "rename it, or select the traces by a pattern" if log is None else "use `files` or `ignore_files`"
+    for path in unread:
+        account.expect("files", str(path), f"{path} may be a trace, but was not read; {advice}")
+        is_named = any(extension in path.name.lower() for extension in TRACE_EXTENSIONS)
+        if (log is not None and is_ignored(path, log)) or not (is_named or _may_have_events(path, _begins_trace)):
+            account.exclude("files", str(path))
+    return (replace(batch, account=batch.account | account) for batch in batches)
+
+
+def _begins_trace(start: Recording) -> bool:
+    return is_itf(start) or any(text.rstrip().endswith("}") and TRACE_KEY.search(text) for _, text in start.lines())
+
+
+def _may_have_events(path: Path, has_events: Callable[[Recording], bool]) -> bool:
+    """Test whether a file is unreadable, or `has_events` accepts its start."""
+    if not os.path.isfile(path):
+        return os.path.isdir(path) or not os.path.exists(path)
+    try:
+        start = next(recordings(path))
+    except InputError as error:
+        return not isinstance(error.__cause__, UnicodeDecodeError)
+    return has_events(start)
 
 
 def _trace_batches(path: Path, *, may_be_itf: bool) -> Iterator[Trace]:
@@ -239,12 +268,9 @@ class _Run:
         """Test whether an unselected file extends the name of a log, begins with events, or is unreadable."""
         if not path.name.startswith(".") and fnmatchcase(path.name, f"{Path(self.log.files).name}[.~_-]*"):
             return True
-        if not os.path.isfile(path):
-            return os.path.isdir(path) or not os.path.exists(path)
-        try:
-            start = next(recordings(path))
-        except InputError as error:
-            return not isinstance(error.__cause__, UnicodeDecodeError)
+        return _may_have_events(path, lambda start: self._has_events(start, path))
+
+    def _has_events(self, start: Recording, path: Path) -> bool:
         scout = self._scout()
         try:
             return bool(scout.lines(start, path))

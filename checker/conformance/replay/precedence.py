@@ -55,6 +55,21 @@ class Precedence:
             return tuple(freed)
         return tuple(sorted([*(other for other in ready if other != index), *freed]))
 
+    def ready(self, taken: int) -> Ready:
+        """Return the events that may follow those in the bit set `taken`. This ignores the marks of `take`."""
+        if self.is_total:
+            return (taken.bit_length(),) if taken.bit_length() < len(self._is_taken) else ()
+        matched = (index for index in range(taken.bit_length()) if taken >> index & 1)
+        return self._ready_among(set(self.first).union(*(self._successors[index] for index in matched)), taken)
+
+    def ready_after(self, ready: Ready, index: int, taken: int) -> Ready:
+        """Return `self.ready(taken)`, given the events that were ready before event `index` joined `taken`."""
+        return self.ready(taken) if self.is_total else self._ready_among({*ready, *self._successors[index]}, taken)
+
+    def _ready_among(self, events: set[int], taken: int) -> Ready:
+        unmatched = (index for index in sorted(events) if not taken >> index & 1)
+        return tuple(index for index in unmatched if all(taken >> before & 1 for before in self._before[index]))
+
     def take_back(self, index: int) -> None:
         self._is_taken[index] = False
 

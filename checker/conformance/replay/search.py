@@ -303,7 +303,7 @@ class Search:
 
     def _take_forced(self, index: int, state: State) -> Frame:
         """Match and commit events from number `index` on, while each has one candidate. Return the next frame."""
-        findings, first, has_invariants = self.findings, index, self.invariants is not None
+        first, has_invariants = index, self.invariants is not None
         end = (self._kept if self.until is None else self.until[0]) - 1
         end = min(end, index - index % PROGRESS_EVENTS + PROGRESS_EVENTS - 1)
         found = None
@@ -318,8 +318,7 @@ class Search:
                     break
                 self._record(index, state, steps, after)
                 index, state, found = index + 1, after, None
-                if self.max_steps is None:
-                    self._limit = findings.evaluated + MAX_STEPS
+                self.renew_limit()
         finally:
             self._committed += index - first
             if index > first:
@@ -328,14 +327,18 @@ class Search:
             return self._frame((index,) if index < len(self.events) else (), state, ())
         return Frame(state, (index,), (), [Candidate(*one, index, ()) for one in reversed(found)], None)
 
+    def renew_limit(self) -> None:
+        if self.max_steps is None:
+            self._limit = self.findings.evaluated + MAX_STEPS
+
     def beginnings(self) -> Iterator[Candidate]:
         """Yield the initial states that satisfy the invariants."""
         return self._admitted(self._first_frame(), 0)
 
-    def outcomes(self, states: Iterable[tuple[State, BudgetsLeft]]) -> Iterator[Candidate]:
-        """Yield every way to match the first event from one of `states`, with any silent steps before it."""
+    def outcomes(self, states: Iterable[tuple[State, BudgetsLeft]], ready: Ready | None = None) -> Iterator[Candidate]:
+        """Yield every way to match the first event, or a `ready` one, from one of `states`, after silent steps."""
         for state, left in states:
-            yield from self._admitted(self._frame(self.precedence.first, state, left), 1)
+            yield from self._admitted(self._frame(self.precedence.first if ready is None else ready, state, left), 1)
 
     def _admitted(self, frame: Frame, events: int) -> Iterator[Candidate]:
         while (candidate := frame.next()) is not None:
@@ -402,9 +405,7 @@ class Search:
         The earlier attempt counts only if it was allowed at least as many silent steps as this one.
         """
         states = self._dead.get(ready)
-        failed = None if states is None else states.get(candidate.state)
-        if failed is None:
-            return False
+        failed = () if states is None else states.get(candidate.state, ())
         return any(all(map(operator.le, candidate.left, left)) for left in failed)
 
     def _reached(self, taken: int, ready: Ready, candidate: Candidate) -> None:
@@ -415,8 +416,7 @@ class Search:
             self._frontier = {}
             findings.frontier = [candidate.state]
             self._left = candidate.left
-            if self.max_steps is None:
-                self._limit = findings.evaluated + MAX_STEPS
+            self.renew_limit()
             if self.progress is not None and taken and not taken % PROGRESS_EVENTS:
                 self.progress(taken, None)
             return

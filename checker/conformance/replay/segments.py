@@ -2,7 +2,8 @@
 
 The search for a segment starts in a state of the behaviour that the previous search found, some events before its end.
 A behaviour for all segments is a behaviour for the run. A refusal is final only if no earlier segment had another way
-to match. Otherwise the run is read again with a longer overlap, and in the end as a single segment.
+to match. Otherwise the run is read again with a longer overlap. If it is still refused, the module `sweep` tries to
+confirm that. Only if it cannot does the overlap grow further, in the end to a single segment.
 """
 
 from __future__ import annotations
@@ -85,11 +86,11 @@ class Segments:
 
     def fill(self) -> Cut | None:
         """Read the next segment. Return where its search ends, or None if the run ends with it."""
-        size = (SEGMENT_EVENTS if self.resumed else FIRST_EVENTS) + 2 * self._overlap
+        size = (SEGMENT_EVENTS if self.earlier.deepest else FIRST_EVENTS) + 2 * self._overlap
         places = {number: index for index, number in enumerate(self._numbers)}
         while self._next is not None:
             start, events = self.total, self._read(self._next)
-            if self.resumed is not None:
+            if self.earlier.deepest:
                 places.update(zip(range(start, self.total), count(len(self.events))))
                 events = _renumbered(events, places)
             self.events += events
@@ -117,7 +118,6 @@ class Segments:
         earlier, findings = self.earlier, search.findings
         for step in islice(findings.silent_steps, MAX_SILENT_STEPS - len(earlier.silent_steps)):
             earlier.silent_steps.append(replace(step, before=_bare(step.before)))
-        earlier.deepest += len(findings.order)
         earlier.evaluated += findings.evaluated
         earlier.silent += findings.silent
         earlier.actions += findings.actions
@@ -125,7 +125,11 @@ class Segments:
         # An evaluation error is the verdict if nothing matches, and only a search that meets it can report it.
         self.has_alternatives |= search.has_alternatives or findings.error is not None
         self.resumed = search.last
-        rest = sorted(set(range(len(self.events))).difference(findings.order))
+        self.keep(sorted(set(range(len(self.events))).difference(findings.order)))
+
+    def keep(self, rest: list[int]) -> None:
+        """Count the events as matched and drop them, except those with the indices `rest`."""
+        self.earlier.deepest += len(self.events) - len(rest)
         self._numbers = [self._numbers[index] for index in rest]
         self.events[:] = _renumbered([self.events[old] for old in rest], {old: new for new, old in enumerate(rest)})
         gc.collect(0)  # The collector is paused, and a caught exception can leave a cycle.

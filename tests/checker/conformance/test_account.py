@@ -313,3 +313,28 @@ def test_an_event_after_a_pause_lists_one_predecessor_for_each_node() -> None:
     after = [(), (), *((index,) for index in range(98)), None]
     events = [Event(Source("", ""), 1, 1, None, None, {}, {}, {}, None, after=one) for one in after]
     assert _predecessors(events)[-1] == (98, 99)
+
+
+def test_an_existing_name_is_no_pattern(check: Check) -> None:
+    check({"1.log": A, "[1].log": give("a")})
+    assert Judge("Door.tla").traces(["run/[1].log"]) == [Path("run/[1].log")]
+
+
+@pytest.mark.parametrize("log", ["", '[log]\nformat = "trace"\nfiles = "*.ndjson"'])
+@pytest.mark.parametrize("name", ["b.json", "b.log", "a.ndjson.1", "more/b", "../linked/b.ndjson"])
+def test_no_trace_in_a_folder_is_skipped(check: Check, name: str, log: str) -> None:
+    def passes(argument: str) -> bool:
+        judge = Judge("Door.tla", is_strict=True, hint_seconds=0)
+        return not any(judge(path).exit_code for path in judge.traces([argument]))
+
+    trace = '{"kind": "header", "format": 1, "spec": "Door", "constants": {}}\n'
+    trace += '{"seq": 1, "action": "Take", "args": {"c": "a"}, "obs": {"owner": "a"}}\n'
+    check({"a.ndjson": trace, "more/settings.json": '{"seed": 1}'})
+    Path("Door.trace.toml").write_text(log)
+    Path("linked").mkdir()
+    Path("run/link").symlink_to("../linked")
+    assert passes("run")
+    Path("run", name).write_text(trace.replace("Take", "Give"))
+    assert not passes("run")
+    assert log or not passes("run/*")
+    assert passes("run/*.ndjson")

@@ -8,6 +8,7 @@ import json
 from collections.abc import Iterable
 from itertools import islice
 from pathlib import Path
+from random import Random
 from types import SimpleNamespace
 from typing import Any
 
@@ -15,7 +16,7 @@ import pytest
 from comitia.checker.commands.validate import EventCount
 from comitia.checker.conformance.batch import Judge
 from comitia.checker.conformance.binding import messages
-from comitia.checker.conformance.replay import search
+from comitia.checker.conformance.replay import search, segments
 from comitia.checker.page.options import DiagramOptions
 from comitia.checker.report import progress
 
@@ -103,6 +104,30 @@ def test_only_a_given_limit_counts_the_steps_of_the_whole_run(
         assert Judge(judge.target, max_steps=100, hint_seconds=0)(run).exit_code == 3
     judge, run = _counter(tmp_path, [*UPS, *_up(0)], mapping)
     assert judge(run).exit_code == (3 if mapping else 1)
+
+
+@pytest.mark.parametrize("seed", range(12))
+def test_a_late_refusal_is_confirmed_in_short_segments(
+    seed: int, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    random, sizes, fill = Random(seed), [0], segments.Segments.fill
+    mapping = f'[log]\nnode = "node"\ntime = "ts"\norder = "{"time" if seed % 4 else "file"}"\nskew = {seed % 4}\n'
+    mapping += '[events]\nup = "Up"\ntoss = "Toss"\nend = { action = "Up", observe = { coin = "coin" } }\n'
+    judge, _ = _counter(tmp_path, [], mapping + ("" if seed % 3 else "[silent]\nToss = 1"))
+    lines = [{"event": "up" if ts else "toss", "node": random.choice("abc"), "ts": ts} for ts in range(100)]
+
+    def measured(self: segments.Segments) -> search.Cut | None:
+        cut = fill(self)
+        sizes.append(len(self.events))
+        return cut
+
+    monkeypatch.setattr(segments.Segments, "fill", measured)
+    end = {"event": "end", "node": "a", "ts": 100}
+    with short_segments(2):
+        refused = judge(_written(tmp_path, [*lines, end | {"coin": 3}]))
+        assert (refused.exit_code, refused.place[1]) == (1, 101), refused.text
+        assert max(sizes) < 25
+        assert judge(_written(tmp_path, [*lines, end | {"coin": 2}])).exit_code == 0
 
 
 def test_progress_is_shown(tmp_path: Path, monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]) -> None:
