@@ -6,7 +6,7 @@ import os
 import re
 import time
 from collections.abc import Iterator
-from contextlib import suppress
+from contextlib import ExitStack, contextmanager, suppress
 from pathlib import Path
 
 LIMIT_BYTES = 1 << 30
@@ -31,6 +31,29 @@ def note_use(entry: Path) -> None:
         os.utime(entry, ns=(time.time_ns(), entry.stat().st_mtime_ns))
 
 
+@contextmanager
+def holding(entry: Path) -> Iterator[None]:
+    """Keep all processes from pruning an entry during a `with` block."""
+    import fcntl
+
+    with ExitStack() as stack:
+        with suppress(OSError):  # the entry may be gone, or the file system may have no locks
+            fcntl.flock(stack.enter_context(entry.open("rb")), fcntl.LOCK_SH | fcntl.LOCK_NB)
+        stack.callback(note_use, entry)
+        yield
+
+
+def _is_held(path: str) -> bool:
+    import fcntl
+
+    try:
+        with open(path, "rb") as file:
+            fcntl.flock(file, fcntl.LOCK_EX | fcntl.LOCK_NB)
+    except OSError as error:
+        return isinstance(error, BlockingIOError)
+    return False
+
+
 def note_write(entry: Path, size: int) -> None:
     """Prune the cache of a new entry, with a probability proportional to its size: processes need no shared count."""
     if int.from_bytes(os.urandom(8)) % LIMIT_BYTES < max(size, BLOCK_BYTES) * SCANS:
@@ -43,6 +66,8 @@ def _prune(folder: Path) -> None:
     for used, size, path in entries:
         if excess <= 0 or used > time.time() - IN_USE_SECONDS:
             break
+        if _is_held(path):
+            continue
         with suppress(OSError):  # another process may prune too
             os.unlink(path)
         excess -= size

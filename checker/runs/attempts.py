@@ -8,6 +8,7 @@ from __future__ import annotations
 from contextlib import suppress
 from typing import TYPE_CHECKING
 
+from ...model.cache_limit import holding
 from ...model.diagnostics import SpecError
 from ...model.semantics import ir
 from ..compiled.optimise.folding import Folding
@@ -105,11 +106,12 @@ class Attempts(EngineSearch):
         self._built = built
         self._run.search_starts()
         search = CompiledSearch(self._run, plan, compilation.checkpoints, self._workers, least_distinct)
-        if isinstance(task, Simulation):
-            return search.simulate(built.unit, built.executable, task)
-        if self._run.options.search == HUNT:
-            return search.hunt(built.unit, built.executable, task)
-        return search.check(built.unit, built.executable, task)
+        with holding(built.executable):  # a long search starts it many times
+            if isinstance(task, Simulation):
+                return search.simulate(built.unit, built.executable, task)
+            if self._run.options.search == HUNT:
+                return search.hunt(built.unit, built.executable, task)
+            return search.check(built.unit, built.executable, task)
 
 
 def _builds_quickly() -> bool:

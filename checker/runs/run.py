@@ -513,18 +513,18 @@ class Run(OpenModel):
         return result
 
     def with_hunted(self, result: CheckResult) -> CheckResult:
-        """Complete the result of a hunt, or give an unfinished search the violation that walks have found beside it."""
+        """Complete the result of a hunt, or give a search without a counterexample the one that walks have found."""
         found, reduction = self.hunted, self.problem.view or self.problem.symmetry
         if self.options.search == HUNT:
             warnings = (*result.warnings, *([NOT_SHORTEST] if result.counterexample else []))
             return replace(result, warnings=warnings, seed=self.problem.seed or 0)
-        has_failed = isinstance(result.error, SearchFailed | MemoryExhausted)
-        if found is None or not (has_failed or result.verdict in (Verdict.PASS, Verdict.INCOMPLETE)):
+        is_engine_error = result.error is not None and result.error.kind == SearchFailed.kind
+        if found is None or (result.counterexample is not None and not is_engine_error):
             return result
-        if result.verdict is Verdict.PASS and reduction is not None:
-            warning = f"the VIEW or SYMMETRY hides a real violation ({found.violated or found.verdict})"
-            return replace(result, warnings=(*result.warnings, f"{warning}: `--search hunt` shows it"))
-        warnings = (*result.warnings, *([str(result.error)] if has_failed else []), NOT_SHORTEST)
+        causes = [] if result.error is None else [str(result.error)]
+        if not causes and result.verdict is not Verdict.INCOMPLETE and reduction is not None:
+            causes = [f"the VIEW or SYMMETRY hides a real violation ({found.violated or found.verdict})"]
+        warnings = (*result.warnings, *causes, NOT_SHORTEST)
         return replace(
             found, stats=result.stats, warnings=warnings, unchecked=result.unchecked, graph=result.graph, why=result.why
         )

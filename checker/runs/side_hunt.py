@@ -1,7 +1,7 @@
 """Gives guided random walks a small share of the time of a long compiled search.
 
 The walks run in a process of their own, so they cannot change the counts, coverage or checkpoints of the search. A
-violation that they find is shown at once, and `Run.with_hunted` reports it if the search does not finish.
+violation that they find is shown at once, and `Run.with_hunted` reports it if the search finds none.
 """
 
 from __future__ import annotations

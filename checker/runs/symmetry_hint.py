@@ -6,7 +6,7 @@ it is, and nothing depends on the order in which a set is enumerated. Any doubt 
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Collection, Iterator
 from itertools import pairwise
 from math import factorial, prod
 
@@ -40,7 +40,7 @@ def symmetry_hint(program: Program) -> str | None:
     for constant in problem.constants:
         value = _value_of(program, program.resolve(constant))
         is_candidate = type(value) is frozenset and len(value) > 1 and all(type(one) is ModelValue for one in value)
-        if is_candidate and value and all(map(value.isdisjoint, sets)) and _is_symmetric(program, value):
+        if is_candidate and value and _can_join(value, sets) and _is_symmetric(program, value):
             sets[value] = constant.name
     if not sets:
         return None
@@ -52,6 +52,12 @@ def symmetry_hint(program: Program) -> str | None:
     )
 
 
+def _can_join(new: frozenset[Value], others: Collection[frozenset[Value]]) -> bool:
+    """Test whether one SYMMETRY can hold all these sets. Model values of different types cannot be compared."""
+    types = {one.type for one in new.union(*others) if isinstance(one, ModelValue) and one.type}
+    return len(types) <= 1 and all(map(new.isdisjoint, others))
+
+
 def _value_of(program: Program, target: object) -> Value | None:
     if not isinstance(target, ir.Definition):
         return target
@@ -60,9 +66,15 @@ def _value_of(program: Program, target: object) -> Value | None:
 
 
 def _is_symmetric(program: Program, elements: frozenset[Value]) -> bool:
+    """Test whether the search uses these model values, and treats them alike."""
     swaps = [{a: b, b: a} for a, b in pairwise(elements)]
     try:
-        return all(one is not None and permuted(one, swap) == one for one in _constants(program) for swap in swaps)
+        is_used, merge = False, dict(pairwise(elements))
+        for one in _constants(program):
+            if one is None or any(permuted(one, swap) != one for swap in swaps):
+                return False
+            is_used = is_used or permuted(one, merge) != one
+        return is_used
     except SpecError:  # a constant holds a set that cannot be enumerated
         return False
 

@@ -30,8 +30,8 @@ Inv == FORMULA
 CONFIG = "INIT Init NEXT Next INVARIANT Inv CONSTANTS a = a b = b c = c Node <- Three Data = {d, e} Chief = {d} "
 
 
-def hints(folder, formula="TRUE", more="", distinct=SYMMETRY_STATES, is_assisted=True):
-    posed, out = problem(folder, CONFIG + more, MODULE.replace("FORMULA", formula)), io.StringIO()
+def hints(folder, formula="TRUE", more="", distinct=SYMMETRY_STATES, is_assisted=True, config=CONFIG, module=MODULE):
+    posed, out = problem(folder, config + more, module.replace("FORMULA", formula)), io.StringIO()
     run = Run(posed, ProgressLine(out), Options(is_assisted=is_assisted))
     with run.active():
         for _ in range(3):
@@ -63,3 +63,11 @@ def test_the_hint_names_the_sets_that_no_formula_tells_apart(tmp_path, formula, 
 )
 def test_other_checks_get_no_hint(tmp_path, change):
     assert hints(tmp_path, **change) == []
+
+
+@pytest.mark.parametrize(
+    ("old", "new"),
+    [("{d, e}", "{D_1, E_1}"), (r", d \in Data", ""), ("<- Three Data = {d, e}", "= {N_1, N_2} Data = {D_1, D_2}")],
+)
+def test_a_set_of_mixed_types_or_without_a_use_gets_no_hint(tmp_path, old, new):
+    assert hints(tmp_path, config=CONFIG.replace(old, new), module=MODULE.replace(old, new)) == ["Node"]

@@ -31,3 +31,8 @@ def test_the_least_recently_used_entries_go(tmp_path: Path, monkeypatch: pytest.
     in_use = {*foreign, proofs[0], programs[0], tmp_path / last}
     assert left_with(5) == in_use | {proofs[2]}
     assert left_with(1) == in_use
+    with cache_limit.holding(programs[0]):
+        os.utime(programs[0], (0, 0))
+        assert left_with(1) == in_use
+    os.utime(programs[0], (0, 0))
+    assert left_with(1) == in_use - {programs[0]}

@@ -40,6 +40,7 @@ class _HuntProcess(SearchProcess):
     def __init__(self, settings: HuntSettings, number: int, most_states: int, answering: Answering) -> None:
         self.records_graph, self.saving, self.has_printed, self.answering = False, None, False, answering
         self.deadline, self._unread = inf, bytearray()
+        self._strings: list[bytes] = []
         arguments = {
             "mode": "hunt",
             "workers": settings.workers,
@@ -54,6 +55,20 @@ class _HuntProcess(SearchProcess):
         self._process = start_child(settings.executable, arguments, has_input=True)
 
     def _lines(self) -> Iterator[bytes]:
+        """Hold back the strings that this child has created until the interpreter needs them.
+
+        Each child creates strings in an order of its own, and a replay needs that of the last one.
+        """
+        for line in self._received():
+            if line.startswith(b'{"strings"'):
+                self._strings.append(line)
+                continue
+            if line.startswith((b'{"foreign"', b'{"verdict":"violation"')):
+                yield from self._strings
+                self._strings.clear()
+            yield line
+
+    def _received(self) -> Iterator[bytes]:
         """Yield lines until the deadline. A line that has begun is completed, and the last one ends the output."""
         assert self._process.stdout is not None
         with selectors.DefaultSelector() as selector:

@@ -423,7 +423,7 @@ def start_child(
         # The child gets its own session, so that Ctrl-C in the terminal does not reach it. This process decides when to
         # forward the interrupt.
         return subprocess.Popen(
-            [str(executable), *named],
+            [os.path.abspath(executable), *named],
             stdin=subprocess.PIPE if has_input else subprocess.DEVNULL,
             stdout=subprocess.PIPE,
             start_new_session=True,

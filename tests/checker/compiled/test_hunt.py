@@ -5,12 +5,14 @@ from __future__ import annotations
 import io
 import json
 from math import inf
+from pathlib import Path
 
 import comitia
 import pytest
 from click.testing import CliRunner
 from comitia.checker.commands.cli import main
 from comitia.checker.compiled.driver import hunt, process
+from comitia.checker.compiled.driver.replay import EngineLimit
 from comitia.checker.engine.interface import HUNT, Interrupted, Limits, Options
 from comitia.checker.report.progress import ProgressLine
 from comitia.checker.results.check_result import Verdict
@@ -18,6 +20,8 @@ from comitia.checker.runs import side_hunt
 from comitia.checker.runs.compiled import CompiledEngine
 from comitia.checker.runs.run import NOT_SHORTEST
 from comitia.checker.targets.catalog import specs_folder
+from comitia.model import cache_limit
+from comitia.model.diagnostics import InputError
 
 from ..interpreted.models import behaviour, problem, write_model
 
@@ -107,6 +111,45 @@ def test_a_child_that_has_ended_is_replaced(tmp_path, monkeypatch):
     assert numbers == [0, 1, 2]
 
 
+def test_the_replay_orders_strings_as_the_last_child_did(tmp_path, monkeypatch):
+    module = r"""---- MODULE Counter ----
+EXTENDS Naturals, Sequences, TLC
+VARIABLES n, k, names, first
+Init == n = 0 /\ k \in 1..20 /\ names = {} /\ first = ""
+Next == /\ n' = n + 1 /\ k' = (k + 1) % 20
+        /\ names' = names \cup {"name" \o ToString(k)}
+        /\ first' = CHOOSE name \in names' : TRUE
+Early == n < 30
+====
+"""
+    genuine, brief = hunt.start_child, {"max_states": 500, "max_depth": 5}
+
+    def start(executable, arguments, **more):
+        return genuine(executable, arguments | ({} if arguments["process"] else brief), **more)
+
+    monkeypatch.setattr(hunt, "start_child", start)
+    assert hunted(problem(tmp_path, BUGGY, module)).violated == "Early"
+
+
+def test_the_program_of_a_running_search_is_not_pruned(tmp_path, monkeypatch):
+    genuine, held = hunt.start_child, []
+
+    def start(executable, *arguments, **more):
+        held.append(cache_limit._is_held(str(executable)))
+        return genuine(executable, *arguments, **more)
+
+    monkeypatch.setattr(hunt, "start_child", start)
+    hunted(problem(tmp_path, BUGGY, MODULE))
+    assert held == [True]
+
+
+def test_a_program_in_the_current_folder_starts(tmp_path, monkeypatch):
+    monkeypatch.chdir(tmp_path)
+    Path("cached.check").symlink_to("/bin/sh")
+    with process.start_child(Path("cached.check"), {}) as child:
+        assert child.wait() == 0
+
+
 def test_the_command_reports_its_seed_and_refuses_what_it_cannot_do(tmp_path):
     def run(config, *more):
         return CliRunner().invoke(
@@ -165,7 +208,11 @@ def test_a_finished_search_has_the_same_result_and_output(tmp_path, walks_first,
     assert "".join(line for line in out.getvalue().splitlines() if "random walk" in line) == shown
 
 
-@pytest.mark.parametrize("ending", [KeyboardInterrupt(), process.DiskFailed("the disk is full")], ids=["stop", "disk"])
+@pytest.mark.parametrize(
+    "ending",
+    [KeyboardInterrupt(), process.DiskFailed("the disk is full"), InputError("no checkpoint"), EngineLimit("too deep")],
+    ids=["stop", "disk", "checkpoint", "limit"],
+)
 def test_an_unfinished_search_reports_the_violation(tmp_path, walks_first, ending):
     class Ending(ProgressLine):
         def found(self, result):
@@ -188,10 +235,26 @@ def test_a_search_that_reaches_its_limit_completes_its_walks(tmp_path, monkeypat
     assert plain.stats.generated == assisted.stats.generated
 
 
-def test_a_view_that_hides_the_violation_gets_a_warning(tmp_path, walks_first):
-    result = CompiledEngine().check(problem(tmp_path, BUGGY + " VIEW Noise", MODULE), options=ASSISTED)
-    assert result.verdict is Verdict.PASS
-    assert "hides a real violation (Early)" in result.warnings[-1]
+@pytest.mark.parametrize("more", ["", " POSTCONDITION Never"])
+def test_a_violation_that_a_view_hides_is_reported(tmp_path, walks_first, more):
+    result = CompiledEngine().check(problem(tmp_path, BUGGY + " VIEW Noise" + more, MODULE), options=ASSISTED)
+    assert (result.exit_code, result.violated, len(result.counterexample.steps)) == (12, "Early", 31)
+    assert "hides a real violation (Early)" in result.warnings[-2]
+
+
+def test_a_violation_that_a_symmetry_hides_is_reported(tmp_path, walks_first):
+    module = r"""---- MODULE Counter ----
+EXTENDS TLC
+CONSTANT P
+VARIABLE x
+Init == x = CHOOSE p \in P : TRUE
+Next == x' \in P
+All == Permutations(P)
+====
+"""
+    config = PLAIN + "CONSTANT P = {a, b} INVARIANT Init SYMMETRY All"
+    result = CompiledEngine().check(problem(tmp_path, config, module), options=ASSISTED)
+    assert result.exit_code == 12 and "hides a real violation (Init)" in result.warnings[-2]
 
 
 def test_a_hunt_kills_a_mutant_that_exceeds_its_budget(tmp_path):
