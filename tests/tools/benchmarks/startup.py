@@ -45,14 +45,15 @@ Next == x' = x
 ===="""
 """A model that needs the runtime and both grammars."""
 UNTIL_THE_SEARCH = """
-import json, os, sys, time
+import json, os, subprocess, time
 
-def stop(event, arguments):
-    if event == "subprocess.Popen" and (program := str(arguments[0])).endswith(".check"):
+def stop(self, command, *arguments, start=subprocess.Popen.__init__, **options):
+    if (program := str(command[0])).endswith(".check"):
         os.write(1, b"\\n" + json.dumps([sum(os.times()[:4]), time.time(), program]).encode())
         os._exit(0)
+    start(self, command, *arguments, **options)
 
-sys.addaudithook(stop)
+subprocess.Popen.__init__ = stop  # an audit hook would slow down every call of `id`
 from comitia.checker.start import main
 main()
 """
