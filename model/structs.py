@@ -117,6 +117,13 @@ def names_of(struct: Struct) -> tuple[str, ...]:
     return type(struct).__match_args__  # type: ignore[attr-defined]
 
 
+@cache
+def fields_getter(kind: Any) -> Callable[[Struct], tuple[Any, ...]]:
+    """Return a fast function that gives the field values of an instance of `kind`, in declaration order."""
+    names = kind.__match_args__
+    return attrgetter(*names) if len(names) > 1 else lambda struct: tuple(values_of(struct).values())
+
+
 def replace(struct: S, **changes: Any) -> S:
     """Return a copy of `struct` with the given fields changed."""
     for name in struct.__match_args__:

@@ -28,7 +28,7 @@ from ...model.semantics.levels import TOO_DEEP
 from ...model.source import Span
 from ...model.structs import Struct
 from ...model.values import sets
-from ...model.values.core import LazyFunction, Value
+from ...model.values.core import LazyFunction, Value, boolean
 from ...model.values.enumeration import announce_enumeration
 from ...model.values.order import NewString, frozen_strings, ordered, string_count
 from ...model.values.text import brief
@@ -66,7 +66,6 @@ FUNCTION = "F"
 """The prefix of the names of the functions generated for definitions."""
 TOO_MANY: Value = object()
 """A marker that is cached in place of the value of a constant set that has too many elements to be built."""
-LEAVES = frozenset({ir.Literal, ir.LocalRef, ir.VariableRef})
 Found = Callable[[tuple[State, int]], None]
 """A callback that receives each generated state, together with the number of the action that produced it."""
 FoundStep = Callable[[tuple[State, int, tuple[Value, ...]]], None]
@@ -133,7 +132,7 @@ class Program(Namespace):
     # --- constants ----------------------------------------------------------------------------------------------------
 
     def constant(self, node: ir.Expr) -> Py | None:
-        if type(node) in LEAVES:
+        if type(node) in ir.LEAVES:
             return None
         value = self.constant_value(node)
         if value is None:
@@ -162,6 +161,8 @@ class Program(Namespace):
         An expression that would create a new string is also left to run time, because strings compare by the order of
         their creation.
         """
+        if type(node) is ir.Literal:
+            return boolean(node.value) if isinstance(node.value, bool) else node.value
         key = self.constant_key(node)
         if key is not node and not isinstance(key, ir.Definition):
             return key

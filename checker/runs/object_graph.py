@@ -11,7 +11,7 @@ from typing import Any
 
 from ...model.semantics import ir
 from ...model.source import Source, Span
-from ...model.structs import Struct, names_of
+from ...model.structs import Struct, fields_getter
 from ...model.values.base import Bool, LazySetBase, ModelValue
 from ...model.values.core import Domain
 from ..compiled.notation import NotEncodable, encode
@@ -51,8 +51,7 @@ class ObjectGraph:
             else:
                 self._add(one)
                 tokens.append((kind.__name__,))
-                names = ("path", "text") if isinstance(one, Source) else names_of(one)
-                pending += [getattr(one, name) for name in names]
+                pending += (one.path, one.text) if isinstance(one, Source) else fields_getter(kind)(one)
                 if kind is ir.Definition:
                     pending.append(resolve(one))
         self.digest = digest_of(repr(tokens))

@@ -22,6 +22,7 @@ SHORT_NAME = 5
 """The longest name for which `x' = x` is written in place of `UNCHANGED x`."""
 NESTING_COLUMNS = 36
 """The columns that a list of unchanged variables leaves for the text to its left."""
+OPEN, CLOSE, PRIME = map(generated, "[]'")
 
 
 class Variables:
@@ -42,10 +43,10 @@ class Variables:
 
     def read(self, expression: Expression, process: Expression, changed: Iterable[str] = ()) -> Block:
         """Write an expression as `process` reads it after the variables `changed` were assigned."""
-        subscript = joined(generated("["), process, generated("]")) if process else ()
+        subscript = joined(OPEN, process, CLOSE) if process else ()
 
         def replacement(word: Word) -> Expression | None:
-            prime = generated("'") if word.text in changed and not word.is_per_process else ()
+            prime = PRIME if word.text in changed and not word.is_per_process else ()
             index = subscript if word.is_per_process or word.text in self.per_process else ()
             return joined(((Word(word.text, 0),),), prime, index) if prime or index else None
 

@@ -59,8 +59,10 @@ def _meanings(units: list[tree.Unit]) -> dict[str, Hashable]:
 def _key(node: Any, inlined: Inlined | None) -> Hashable:
     """Return a value that is equal for equal trees. With `inlined`, also normalise as the module describes."""
     match node:
+        case str():
+            return node
         case tuple():
-            return tuple(_key(one, inlined) for one in node)
+            return tuple([_key(one, inlined) for one in node])
         case tree.Apply(operator=tree.Name(name="Assert"), args=(condition, tree.String(value=text))) if (
             text.startswith("Failure of assertion at ")
         ):
@@ -74,7 +76,7 @@ def _key(node: Any, inlined: Inlined | None) -> Hashable:
             names = frozenset(name for names in unchanged for name in names or ())
             return others[0] if len(others) == 1 and not names else (node.operator, others, names)
         case Struct():
-            return type(node), *(_key(getattr(node, name), inlined) for name in names_of(node) if name != "span")
+            return type(node), *[_key(getattr(node, name), inlined) for name in names_of(node) if name != "span"]
     return node
 
 

@@ -11,7 +11,7 @@ import re
 from collections.abc import Callable, Iterable, Iterator, Sequence
 
 from ..source import Span
-from ..structs import Struct, replace
+from ..structs import Struct
 
 WORD = re.compile(r'"[^"]*"|\\?\w+|<<|>>|\|->|\S')
 NAME = re.compile(r"\w*[A-Za-z]\w*")
@@ -119,12 +119,13 @@ def substituted(
             shifts[word] = shift
             new = found.get(word)
             if new is None:
-                lines[-1].append(replace(word, column=word.column + shift))
+                lines[-1].append(Word(word.text, word.column + shift, word.span, word.is_per_process))
                 continue
             if encloses and len(words_of(new)) > 1:
                 new = joined(generated("("), new, generated(")"))
             first, *others = (
-                [replace(one, column=one.column + word.column + shift, span=word.span) for one in part] for part in new
+                [Word(one.text, one.column + word.column + shift, word.span, one.is_per_process) for one in part]
+                for part in new
             )
             lines[-1] += first
             lines += others

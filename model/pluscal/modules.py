@@ -13,7 +13,7 @@ from typing import Any
 
 from ..diagnostics import ParseError, SemanticError, SpecError
 from ..source import Source, Span
-from ..structs import Struct, names_of, replace
+from ..structs import Struct, fields_getter, replace
 from ..syntax import tree
 from ..syntax.parser import parse_module
 from .algorithm import BEGIN, END, Translated, find_algorithm, find_markers
@@ -206,5 +206,5 @@ def _placed(node: Any, place: Any) -> Any:
     if isinstance(node, tuple):
         return tuple([_placed(one, place) for one in node])
     if isinstance(node, Struct):
-        return type(node)(*[_placed(getattr(node, name), place) for name in names_of(node)])
+        return type(node)(*[_placed(one, place) for one in fields_getter(type(node))(node)])
     return node

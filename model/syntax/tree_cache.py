@@ -16,7 +16,8 @@ from pathlib import Path
 from typing import Any, TypeVar
 
 from ..caching import cached, entry_name
-from ..source import Source
+from ..source import Source, Span
+from ..structs import fields_getter
 from . import tree
 
 PARSER = Path(__file__).parent
@@ -65,6 +66,8 @@ class _Writer(Pickler):
     """
 
     def reducer_override(self, obj: object) -> Any:
+        if isinstance(obj, (Span, tree.Node)):
+            return type(obj), fields_getter(type(obj))(obj)  # half the size of a dictionary, and faster to load
         return (Source, ()) if isinstance(obj, Source) else NotImplemented
 
 

@@ -7,8 +7,11 @@ import sys
 
 import pytest
 from comitia.checker.engine.interface import Options
+from comitia.checker.interpreted.program import Program
 from comitia.checker.results.check_result import Verdict
 from comitia.checker.runs.compiled import CompiledEngine, translation
+from comitia.model.semantics import ir
+from comitia.model.values.core import FALSE
 
 from ..interpreted.models import check, essence, problem, write_model
 
@@ -127,3 +130,12 @@ def test_a_property_that_holds_needs_no_numpy_even_with_assertions(tmp_path, com
 def test_no_shortcut_skips_an_assertion(tmp_path, engine, action):
     posed = problem(tmp_path, PLAIN, module("VARIABLE x", "Init == x = 1..3", f"Next == {action}"))
     assert engine.check(posed).verdict is Verdict.ASSERT
+
+
+def test_a_literal_is_folded_without_generating_python(tmp_path, monkeypatch):
+    program = Program(posed := problem(tmp_path, PLAIN, optional_updates(1)))
+    assert posed.next is not None
+    monkeypatch.delattr(Program, "install")
+    values = [program.constant_value(ir.Literal(posed.next.span, one)) for one in (False, 0, "")]
+    assert values[0] is FALSE
+    assert values[1:] == [0, ""]
