@@ -135,7 +135,10 @@ class Group:
                     if found := partition.groups.get(value):
                         inner.append(found)
             groups = inner
-            paths = [(*path, (field, value)) for path in paths for value in options]
+            if len(paths) == len(options) == 1:
+                paths[0] += ((field, options[0]),)
+            else:
+                paths = [(*path, (field, value)) for path in paths for value in options]
             if not groups:
                 break
         return groups, paths, len(tests)

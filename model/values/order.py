@@ -94,6 +94,12 @@ class StringOrder:
             table.clear()
         self._tables[0].update(zip(dict.fromkeys(names), itertools.count()))
 
+    def trim(self, limit: int) -> None:
+        """Empty each cache of sorted sets or sort keys that has more than `limit` entries."""
+        for cache in self._tables[1:4]:
+            if len(cache) > limit:
+                cache.clear()
+
     def select(self) -> None:
         """Make this the current order."""
         global _rank, _sorted, _orders, _keys, interned_domains

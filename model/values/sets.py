@@ -12,6 +12,7 @@ from typing import Final, TypeGuard
 from ..diagnostics import EvaluationError, InfiniteSetError
 from .base import LazySetBase
 from .core import (
+    ATOMIC,
     ModelValue,
     Value,
     as_frozenset,
@@ -624,10 +625,12 @@ def not_member(value: Value, values: frozenset[Value]) -> bool:
     The error is raised if `value` is incomparable with the elements. TLC only allows sets whose elements are of one
     kind, so comparing with a few of them is enough.
     """
-    if type(values) is frozenset:
+    if type(values) is frozenset and values:
+        atomic = type(value) if type(value) in ATOMIC else None
         try:
             for element in itertools.islice(values, COMPARED_ELEMENTS):
-                differ(value, element)
+                if type(element) is not atomic:
+                    differ(value, element)
         except EvaluationError:
             # Report the first incomparable element in display order, so that the message is deterministic.
             for element in display_order(values):

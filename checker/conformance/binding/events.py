@@ -92,6 +92,7 @@ class Binder:
     def events(self) -> list[BoundEvent]:
         """Bind all events. Raises TraceError or MappingError at the first unknown name or contradiction."""
         self._arguments.clear()
+        self.subject.order.trim(MAX_CACHED)  # its caches keep the values of past states alive
         for cache in (self._plans, *self._latest.values(), self._paths, self._expressions):
             if len(cache) > MAX_CACHED:
                 cache.clear()

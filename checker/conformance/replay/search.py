@@ -66,6 +66,8 @@ class Taken:
 
 def steps_of(taken: Taken | None) -> list[Taken]:
     """Return the steps of the linked list whose newest step is `taken`, oldest first."""
+    if taken is not None and taken.earlier is None:
+        return [taken]
     steps: list[Taken] = []
     while taken is not None:
         steps.append(taken)
@@ -544,12 +546,17 @@ class Search:
     ) -> list[tuple[State, Taken | None]]:
         """Return the states that event number `index` can lead to from `state`, each with the steps taken."""
         event = self.events[index]
-        if event.before and not all(observation.holds(state) for observation in event.before):
-            return []
+        for observation in event.before:
+            if not observation.holds(state):
+                return []
         steps = event.alternatives[0]
         if len(event.alternatives) == 1 and len(steps) == 1 and not steps[0].is_optional:
-            successors = self._successors(steps[0], state, index, is_filtered)
-            return [(after, Taken(steps[0], False, after, taken)) for after in successors if event.fits(after, state)]
+            # Before Python 3.12, a comprehension here would cost a closure and a call for each event.
+            fitting: list[tuple[State, Taken | None]] = []
+            for after in self._successors(steps[0], state, index, is_filtered):
+                if event.fits(after, state):
+                    fitting.append((after, Taken(steps[0], False, after, taken)))
+            return fitting
         found: dict[State, Taken | None] = {}
         for steps in event.alternatives:
             for after, last in self._sequence(steps, state, taken, index, is_filtered):

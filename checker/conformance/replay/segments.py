@@ -32,6 +32,8 @@ OVERLAP = 64
 OVERLAP_GROWTH = 40
 MAX_SILENT_STEPS = 10_000
 """The number of silent steps that are listed from earlier segments."""
+SKIPPED_COLLECTIONS = 10
+"""The number of garbage collections that are skipped after one that found nothing."""
 
 
 class Run:
@@ -79,6 +81,7 @@ class Segments:
         self.total = 0
         """The number of events read."""
         self._overlap = OVERLAP * OVERLAP_GROWTH**attempt
+        self._skips = 0
         self._batches = batches
         self._next = next(batches, None)
         self._numbers: list[int] = []
@@ -111,7 +114,7 @@ class Segments:
         """Check and count the events after the current segment, without keeping them."""
         while self._next is not None:
             self._read(self._next)
-            gc.collect(0)
+            self._collect()
 
     def advance(self, search: Search) -> None:
         """Drop the events whose steps `search` has recorded."""
@@ -132,7 +135,14 @@ class Segments:
         self.earlier.deepest += len(self.events) - len(rest)
         self._numbers = [self._numbers[index] for index in rest]
         self.events[:] = _renumbered([self.events[old] for old in rest], {old: new for new, old in enumerate(rest)})
-        gc.collect(0)  # The collector is paused, and a caught exception can leave a cycle.
+        self._collect()
+
+    def _collect(self) -> None:
+        """Free the cycles that caught exceptions leave while the collector is paused. Most runs have none."""
+        if self._skips:
+            self._skips -= 1
+        elif not gc.collect(0):
+            self._skips = SKIPPED_COLLECTIONS
 
 
 def _renumbered(events: list[BoundEvent], places: dict[int, int]) -> list[BoundEvent]:

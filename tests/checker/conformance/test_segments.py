@@ -19,6 +19,7 @@ from comitia.checker.conformance.binding import messages
 from comitia.checker.conformance.replay import search, segments
 from comitia.checker.page.options import DiagramOptions
 from comitia.checker.report import progress
+from comitia.model.values import order
 
 from .harness import short_segments
 from .raft_logs import MAPPING, raft_log
@@ -200,3 +201,12 @@ def test_work_is_linear_with_model_values(nodes: tuple[str, str], tmp_path: Path
     votes = [{"event": "vote", "i": nodes[term % 2], "t": term} for term in range(300)]
     assert judge(_written(tmp_path, [*votes, votes[50] | {"i": nodes[1]}])).data["invariant"]["events"] == 301
     _assert_linear(judge, tmp_path, votes)
+
+
+def test_the_sort_caches_drop_the_sets_of_past_states(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr("comitia.checker.conformance.binding.events.MAX_CACHED", 10)
+    judge, run = _counter(tmp_path, _up(*range(1, 201)))
+    (tmp_path / "Counter.tla").write_text(COUNTER.replace("UNCHANGED coin", "coin' = {<<n, 1>>, <<n, 2>>}"))
+    with short_segments():
+        assert judge(run).exit_code == 0
+    assert 0 < len(order._orders) + len(order._keys) < 100
