@@ -22,7 +22,7 @@ from ....model.diagnostics import EvaluationError, SpecError
 from ....model.semantics import ir
 from ....model.semantics.operators import LANGUAGE
 from ....model.source import Span
-from ....model.values import Value, expanded, is_function, show
+from ....model.values import Value, expanded, is_function, sets, show
 from ....model.values.persistent_sets import written_out
 from ...interpreted.program import Program, State
 from ...interpreted.runtime import EVALUATION_FAILURES, iterate
@@ -492,6 +492,9 @@ def _start(span: Span) -> object:
 # --- values ----------------------------------------------------------------------------------------------------------
 
 
+_UNSHOWN = (sets.Combined, sets.Union, sets.Subset, sets.FunctionSet, sets.RecordSet, sets.Product)
+"""Lazy sets. To print one, a filter in it may have to test a vast number of candidates."""
+
 _Shown = tuple[str, Value, Location | None]
 """A value shown in the explanation of a failed guard, as (TLA+ source text, value, location in the state).
 
@@ -510,7 +513,7 @@ def _values(miss: _Miss, state: State) -> list[_Shown]:
     shown: dict[str, _Shown] = {}
     if isinstance(miss.node, ir.Builtin) and miss.operands:
         for arg, value in zip(miss.node.args, miss.operands, strict=True):
-            if isinstance(arg, ir.Node) and _text(arg) != show(value):
+            if isinstance(arg, ir.Node) and not isinstance(value, _UNSHOWN) and _text(arg) != show(value):
                 text = _text(arg)
                 shown.setdefault(text, (text, value, located.get(text)))
     for one in read:
