@@ -74,7 +74,7 @@ class Account:
     @property
     def warnings(self) -> tuple[str, ...]:
         gaps = (entry.reason for entry in self.entries.values() if entry.unaccounted and not entry.is_quiet)
-        return tuple(dict.fromkeys([*self.remarks, *gaps]))
+        return tuple(dict.fromkeys([*gaps, *self.remarks]))
 
     def data(self) -> dict[str, list[dict[str, Any]]]:
         """Return the entries of each kind as JSON data."""

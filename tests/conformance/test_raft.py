@@ -151,7 +151,7 @@ def test_only_a_trace_of_an_earlier_release_may_answer_a_heartbeat_of_an_earlier
     validator = extended_raft_validator()
     old = replay(validator, TraceRecorder(replace(header, observed=LEGACY_VARIABLES), events).lines(), "old")
     assert old.verdict is Verdict.CONFORMS
-    assert "[legacy] switch sets DroppedRules" in old.warnings[0]
+    assert any("[legacy] switch sets DroppedRules" in warning for warning in old.warnings)
     new = replay(validator, TraceRecorder(header, events).lines(), "new")
     assert new.verdict is not Verdict.CONFORMS
     assert "HandleHeartbeatRequest" in text_report(new).splitlines()[0]
