@@ -23,6 +23,7 @@ KINDS = {
         r".*?(\w+)\.tla:\d+:\d+: .*"
         r"(?:and its translation differ|only the TLA\+ in the file is checked|PlusCal algorithm is not checked)"
     ),
+    "confined": r"only initial states were explored: .*? within ([^\s,*]+)",
 }
 """The pattern of each kind of warning. Its group is the name of the definition or module."""
 

@@ -26,6 +26,7 @@ TypeOK == x \in 0..3
 Premise == x = 2 => x = 1
 Fixed == 1 < 2
 Weak == x < 9
+Bound == x < 1
 ===="""
 
 
@@ -63,5 +64,8 @@ def test_each_kind_matches_its_warning(tmp_path: Path) -> None:
     module.write_text(VACUOUS)
     module.with_suffix(".cfg").write_text("INIT Init NEXT Next INVARIANTS Premise Fixed Weak")
     results = [comitia.check(module, invariants=more, engine="interpreted") for more in ([], ["TypeOK"])]
-    names = ["Off", "Blocked", "Same", "Partly", "Premise", "Fixed", "Weak", "Vacuous"]
-    assert set(count_topics(results[0].warnings + results[1].warnings)) == set(zip(KINDS, names, strict=True))
+    names = ["Off", "Blocked", "Same", "Partly", "Premise", "Fixed", "Weak", "Vacuous", "Bound"]
+    module.with_suffix(".cfg").write_text("INIT Init NEXT Next CONSTRAINT Bound")
+    results.append(comitia.check(module, engine="interpreted"))
+    warnings = [warning for result in results for warning in result.warnings]
+    assert set(count_topics(warnings)) == set(zip(KINDS, names, strict=True))
