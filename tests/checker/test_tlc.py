@@ -26,6 +26,8 @@ Reaches == <>(x = 9)
 NotZero == x # 0
 Never == 1 > 2
 NotTwo == Assert(x # 2, "two")
+Shown == [x |-> x]
+ReachesDepth == TLCGet("diameter") = 4
 ====
 """
 
@@ -46,7 +48,7 @@ def run(folder: Path, config: str) -> tlc.TlcResult:
 
 @pytest.mark.slow
 def test_a_run_gives_counts_and_leaves_no_files(tmp_path: Path) -> None:
-    result = run(tmp_path, "CHECK_DEADLOCK FALSE ALIAS Small POSTCONDITION Small")
+    result = run(tmp_path, "CHECK_DEADLOCK FALSE ALIAS Shown POSTCONDITION ReachesDepth")
     assert (result.verdict, result.exit_code, result.message) == (Verdict.PASS, 0, "")
     assert (result.generated, result.distinct, result.depth) == (4, 4, 4)
     assert sorted(os.listdir(tmp_path)) == ["Counter.cfg", "Counter.tla"]
@@ -61,7 +63,7 @@ def test_a_run_gives_counts_and_leaves_no_files(tmp_path: Path) -> None:
         ("INVARIANT Small", Verdict.INVARIANT, "Small", 3),
         ("INVARIANT NotZero", Verdict.INVARIANT, "NotZero", 0),
         ("PROPERTY ByTwo", Verdict.ACTION, "ByTwo", 2),
-        ("PROPERTY Reaches CHECK_DEADLOCK FALSE", Verdict.PROPERTY, None, 4),
+        ("PROPERTY Reaches CHECK_DEADLOCK FALSE", Verdict.PROPERTY, "Reaches", 4),
         ("INVARIANT NotTwo", Verdict.ASSERT, None, 3),
         ("INVARIANT Never", Verdict.INVARIANT, "Never", 0),
         ("INVARIANT Ill", Verdict.ERROR, None, 0),
@@ -70,6 +72,8 @@ def test_a_run_gives_counts_and_leaves_no_files(tmp_path: Path) -> None:
 )
 def test_verdicts(tmp_path: Path, config: str, verdict: Verdict, violated: str | None, states: int) -> None:
     result = run(tmp_path, config)
+    if verdict is Verdict.PROPERTY and tlc.installation().is_old:
+        violated = None  # TLC 2.15 does not name the property
     assert (result.verdict, result.violated) == (verdict, violated)
     assert len(result.states) == states
     assert result.message

@@ -1,5 +1,15 @@
 """Minimal expressions on which Comitia once disagreed with TLC. Both must give the same value, or both must fail."""
 
+STRINGS_AS_SEQUENCES = (
+    'SelectSeq("bab", LAMBDA x : x = "b")',
+    'Head("abc")',
+    'Append("abc", "d")',
+    '<<"c">> \\o "ab"',
+    'SortSeq("cab", LAMBDA x, y : TRUE)',
+    '<<"abc" \\in Seq(STRING), "ab" \\in ({"a"} \\X {"b"}), "ab" \\in ({"a"} \\X {"c"})>>',
+)
+"""These have a value in Comitia and TLC 2.15, and are errors in a current TLC."""
+
 FOUND: tuple[str, ...] = (
     # Incomparable elements are an error wherever TLC normalises a set.
     '{<<FALSE, "b">>, <<FALSE, FALSE>>}',
@@ -80,14 +90,9 @@ FOUND: tuple[str, ...] = (
     '[Tail(<<1>>) EXCEPT !["a"] = 1]',
     '[[x \\in {} |-> 1] EXCEPT !["a"] = 1]',
     '[EmptyBag EXCEPT !["a"] = 1]',
-    'SelectSeq("bab", LAMBDA x : x = "b")',
-    'Head("abc")',
-    'Append("abc", "d")',
+    *STRINGS_AS_SEQUENCES,
     'Append("abc", 1)',
-    '<<"c">> \\o "ab"',
     '"ab" \\o <<"c">>',
-    'SortSeq("cab", LAMBDA x, y : TRUE)',
-    '<<"abc" \\in Seq(STRING), "ab" \\in ({"a"} \\X {"b"}), "ab" \\in ({"a"} \\X {"c"})>>',
     # Membership of a function in a set of sequences, records or tuples. TLC cannot decide some of these.
     "(3 :> 1 @@ 1 :> 2) \\in Seq({1})",
     "[a |-> 1] \\in Seq({1})",

@@ -33,6 +33,8 @@ INTERPRETED_STATES = 2_000
 """Models that generate fewer states than this are interpreted, because compiling them would take longer."""
 QUICK_STATES = 20_000
 """For models that generate more states than this, TLC runs with Java's optimising compiler."""
+REPEATED_STATES = {"pbft/core-without-backups-check": 439}
+"""How many more states a current TLC generates, as it repeats elements of a UNION (see differences-from-tlc.md)."""
 
 
 @pytest.fixture(autouse=True, scope="module")
@@ -77,7 +79,8 @@ def test_a_model_matches_tlc(
     if ours.verdict is Verdict.PROPERTY:
         assert theirs.verdict is ours.verdict
     else:
-        assert figures_of(ours) == (theirs.verdict, theirs.violated, theirs.generated, theirs.distinct, theirs.depth)
+        generated = theirs.generated - (0 if tlc.installation().is_old else REPEATED_STATES.get(model.name, 0))
+        assert figures_of(ours) == (theirs.verdict, theirs.violated, generated, theirs.distinct, theirs.depth)
     if theirs.verdict in (Verdict.INVARIANT, Verdict.DEADLOCK):
         assert ours.counterexample is not None
         assert len(ours.counterexample.steps) == len(theirs.states), "TLC's counterexample has another length"

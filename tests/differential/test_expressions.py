@@ -16,7 +16,7 @@ from comitia.model.modules.loader import load_module
 from comitia.model.problem import Problem
 
 from . import tlc_constants
-from .found_expressions import FOUND
+from .found_expressions import FOUND, STRINGS_AS_SEQUENCES
 from .generator.filters import filter_use
 from .generator.unguarded import expressions
 
@@ -70,7 +70,10 @@ def test_random_filters(seed: int, tmp_path: Path) -> None:
 
 @pytest.mark.slow
 def test_expressions_that_once_differed(tmp_path: Path) -> None:
-    compare(list(FOUND), tmp_path)
+    refused = [] if tlc.installation().is_old else list(STRINGS_AS_SEQUENCES)
+    compare([expression for expression in FOUND if expression not in refused], tmp_path)
+    if refused:
+        assert set(map(normalise, tlc_constants.evaluate_constants(refused, timeout_seconds=TLC_SECONDS))) == {"error"}
 
 
 def compare(batch: list[str], tmp_path: Path) -> None:

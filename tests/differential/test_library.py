@@ -20,6 +20,8 @@ from .test_expressions import normalise
 ROUNDS = 3
 TLC_SECONDS = 120
 DIFFERENT_ON_PURPOSE = {("Combinatorics", "choose"): "TLC's override gives 0 where the definition has no value"}
+ANY_CAUSAL_ORDER = "LET log == {} IN <<Len(log), Range(log), IsCausalOrder(log, LAMBDA entry : entry[2])>>"
+"""What all valid orders have in common. A current TLC may have an override, which chooses another order."""
 
 
 @pytest.mark.sampled(5)
@@ -35,6 +37,8 @@ def test_operators(module: str) -> None:
     if not names:
         pytest.skip("every operator of this module differs from TLC on purpose")
     texts = [application(module, name, random) for _ in range(ROUNDS) for name in names]
+    if not tlc.installation().is_old:
+        texts = [ANY_CAUSAL_ORDER.format(text) if text.startswith("CausalOrder(") else text for text in texts]
     theirs = tlc_constants.evaluate_constants(texts, [*SUPPORT.split(", "), module], TLC_SECONDS, [STANDARD_FOLDER])
     problem, expressions = expressions_of(module, texts)
     differences = [

@@ -16,8 +16,8 @@ from comitia.checker.targets.catalog import find_target
 from comitia.model.diagnostics import InputError
 
 SPECS = Path(__file__).parent.parent / "testdata" / "specs"
-ACTION = re.compile(r"^<(\w+) line \d+, col \d+ to line \d+, col \d+ of module \w+>: (\d+):(\d+)$", re.MULTILINE)
-"""Matches a line of TLC's coverage output: the action, its distinct states and its generated states."""
+ACTION = re.compile(r"^<(\w+) line .* of module \w+(?: \([\d ]+\))?>: (\d+):(\d+)$", re.MULTILINE)
+"""Matches a line of TLC's coverage output: the action or one disjunct of it, its distinct and generated states."""
 TLC_SECONDS = 60
 GOING_ON = """---- MODULE GoingOn ----
 EXTENDS Integers
