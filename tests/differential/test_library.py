@@ -21,7 +21,7 @@ ROUNDS = 3
 TLC_SECONDS = 120
 DIFFERENT_ON_PURPOSE = {("Combinatorics", "choose"): "TLC's override gives 0 where the definition has no value"}
 ANY_CAUSAL_ORDER = "LET log == {} IN <<Len(log), Range(log), IsCausalOrder(log, LAMBDA entry : entry[2])>>"
-"""What all valid orders have in common. A current TLC may have an override, which chooses another order."""
+"""The properties shared by all valid orders. A current TLC may have an override that chooses another order."""
 
 
 @pytest.mark.sampled(5)
