@@ -442,7 +442,7 @@ class HotStuffCore(CheckpointingReplica[Position, Message, Block]):
         self._send(self.authentication.sign(fetch), self.others[self._attempts % len(self.others)])
 
     def _on_fetch(self, message: Signed[object], fetch: Fetch) -> Refusal | None:
-        """Send the requested blocks, at a limited rate.
+        """Send the requested blocks, or else those up to the highest certified one, at a limited rate.
 
         The limit is per block. Otherwise a faulty replica could replay an old `Fetch` to use up the answers that the
         sender needs.
@@ -493,8 +493,11 @@ class HotStuffCore(CheckpointingReplica[Position, Message, Block]):
         first = self._tree.height_of(blocks[0].header.parent) + 1
         if any(block.height != height for height, block in enumerate(blocks, first)):
             return Refusal.BAD_PROOF
-        # A later block may be wanted by now than the one that was requested.
-        last = next((one for one in (wanted, self._requested) if one.vote.block == blocks[-1].digest), None)
+        # A later block may be wanted by now than the one that was requested. Or nobody has the wanted block: voters
+        # prune it if a faulty collector hides its certificate. A peer then sends its own highest block, which the
+        # replica needs in order to vote for that peer's proposal.
+        known = wanted, self._requested, *([] if self._proposal is None else [self._proposal.justify])
+        last = next((one for one in known if one.vote.block == blocks[-1].digest), None)
         certified = blocks[:-1] if last is None else blocks
         if not certified:
             return Refusal.NOT_WANTED

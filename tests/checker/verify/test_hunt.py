@@ -128,7 +128,7 @@ def test_options_that_do_not_go_together_are_refused(options):
 @pytest.mark.sampled(4)
 @pytest.mark.parametrize("protocol", PROTOCOLS)
 def test_an_unchanged_core_survives_a_few_walks(protocol):
-    result = comitia.verify(protocol, search="hunt", seed=int(protocol == "hotstuff"), max_states=300)  # See below.
+    result = comitia.verify(protocol, search="hunt", max_states=300)
     assert result.verdict == "incomplete" and f"{protocol}/wide" in result.report and "made progress" in result.report
 
 
@@ -136,10 +136,7 @@ def test_an_unchanged_core_survives_a_few_walks(protocol):
 @pytest.mark.parametrize("seed", range(6))
 @pytest.mark.parametrize("protocol", PROTOCOLS)
 def test_an_unchanged_core_survives_in_each_variant(protocol, seed):
-    verdict = comitia.verify(protocol, search="hunt", seed=seed, max_states=1_500).verdict
-    if (protocol, verdict) == ("hotstuff", "deadlock"):
-        pytest.xfail("a replica waits for ever for a block that the others have pruned: see docs/systems.md")
-    assert verdict == "incomplete"
+    assert comitia.verify(protocol, search="hunt", seed=seed, max_states=1_500).verdict == "incomplete"
 
 
 @pytest.mark.slow

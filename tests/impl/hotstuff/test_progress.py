@@ -87,6 +87,23 @@ def test_a_missing_block_is_still_fetched_after_a_restart() -> None:
     assert restarted.position.high.vote == vote_for(ONE)
 
 
+@pytest.mark.parametrize("make_core", [HotStuffCore, BasicHotStuffCore])
+@pytest.mark.parametrize("views", [(3, 3, 2), (2, 3, 2), (2, 3, 4), (4, 3, 2)])
+def test_a_certified_block_that_nobody_has_kept_does_not_stop_the_votes(views: tuple[int, ...], make_core: Any) -> None:
+    """The replicas are on different branches. The faulty one shows a higher certificate late, and then falls silent."""
+    cluster = type("Cluster", (Cluster,), {"make_core": make_core})(QUICK, faulty="b")
+    for name, view in zip(cluster.names, views, strict=True):
+        cluster.give(name, certified(vote_for(tip := child(view, b"y", ONE))))
+        cluster.give(name, Chain((ONE, tip)))
+        cluster.give(name, certified(Timeout(5)))
+        cluster.give(name, certified(vote_for(child(5, b"lost", ONE))))
+    cluster.queue.clear()
+    for _ in range(30):
+        if not all(cluster.decided()):
+            cluster.run(10)
+    assert [decided[:1] for decided in cluster.decided()] == [[ONE.value]] * 3
+
+
 def test_a_peer_that_repeats_a_partial_answer_loses_its_turn() -> None:
     core, asked = alone(), set[str]()
     core.step(certified(vote_for(THREE)))
