@@ -16,8 +16,8 @@ from ...model.semantics import ir
 from ...model.values import Value, is_function
 from ...model.values.order import NewString, frozen_strings
 from ...model.values.persistent_sets import written_out
+from ...model.values.steps import DeadlineExceeded, deadline
 from ..analysis.reachable import nodes_of
-from ..interpreted.deadline import DeadlineExceeded, deadline
 from ..interpreted.program import Program, State
 from ..interpreted.simulation import SplitMix
 from .evaluator import FAILURES, BudgetExhausted

@@ -10,8 +10,8 @@ from ...model.properties import called_definition
 from ...model.semantics import ir
 from ...model.source import Span
 from ...model.structs import replace
+from ...model.values.steps import DeadlineExceeded, deadline
 from ...model.verifying import is_verifying
-from ..interpreted.deadline import DeadlineExceeded, deadline
 from ..interpreted.failures import prepared_interpreter
 from ..interpreted.program import Program, State
 from ..results.check_result import CheckResult, Step, Verdict, Violation

@@ -39,6 +39,17 @@ def prepared_interpreter() -> Iterator[None]:
         sys.setrecursionlimit(limit)
 
 
+@contextmanager
+def deeper_stack() -> Iterator[None]:
+    """Give a block room on the stack, however deep the evaluation is that it interrupts."""
+    limit = sys.getrecursionlimit()
+    sys.setrecursionlimit(limit + RECURSION_LIMIT // 10)
+    try:
+        yield
+    finally:
+        sys.setrecursionlimit(limit)
+
+
 def checked_program(program: Program) -> Program:
     """Return a `Program` for the same model whose generated code checks every operation, to locate an error."""
     return Program(program.problem, checked=True, registers=program.registers)

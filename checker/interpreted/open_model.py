@@ -9,7 +9,7 @@ from ...model.diagnostics import ConfigError, SpecError
 from ...model.problem import Problem
 from ...model.structs import replace
 from ...model.values.order import StringOrder, set_string_order
-from .deadline import DeadlineExceeded, deadline
+from ...model.values.steps import DeadlineExceeded, deadline
 from .failures import false_assumption, prepared_interpreter
 from .program import Program
 from .startup import create_startup_strings

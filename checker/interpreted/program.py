@@ -15,7 +15,7 @@ import warnings
 import weakref
 from collections import Counter
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
-from contextlib import contextmanager, suppress
+from contextlib import contextmanager, nullcontext, suppress
 from functools import cache, cached_property
 from itertools import product
 from types import CodeType, TracebackType
@@ -32,6 +32,7 @@ from ...model.values.core import LazyFunction, Value, boolean
 from ...model.values.enumeration import announce_enumeration
 from ...model.values.order import NewString, frozen_strings, ordered, string_count
 from ...model.values.set_operators import candidate_count
+from ...model.values.steps import TooCostly, step_limit
 from ...model.values.text import brief
 from ...model.verifying import is_verifying
 from ..analysis.guards import may_be_costly, unguarded
@@ -46,7 +47,6 @@ from ..codegen.optimisations import Optimisations
 from ..codegen.tree import Name, Role, call, printed
 from ..operators import row_of
 from . import library
-from .deadline import allows_handover
 from .generate import builtins
 from .generate.actions import PythonWalk, finish_state
 from .generate.emitter import PythonEmitter
@@ -56,7 +56,6 @@ from .generate.nesting import compiled
 from .generate.operands import FALSE, FOUND, NEXT, TRUE, Py
 from .generate.printer import Place, lines_of, source_of
 from .runtime import FAILURES, components
-from .speculation import MAX_INNER_STEPS, MAX_STEPS, TooCostly, speculate
 
 __all__ = ["FAILURES", "Found", "Function", "Label", "Program", "State"]
 
@@ -70,6 +69,13 @@ TOO_MANY: Value = object()
 """A marker that is cached in place of the value of a constant set that has too many elements to be built."""
 FEW_CANDIDATES = 10_000
 """A constant filter of at most this many elements is quick to expand."""
+MAX_STEPS = 100_000
+"""The steps for a guarded constant, which a check may never need. They take some tenths of a second.
+
+The limit counts steps and not time, so that a model is always translated to the same code.
+"""
+MAX_INNER_STEPS = 1_000
+"""The same limit for a part of another constant, which gains little from being known in advance."""
 Found = Callable[[tuple[State, int]], None]
 """A callback that receives each generated state, together with the number of the action that produced it."""
 FoundStep = Callable[[tuple[State, int, tuple[Value, ...]]], None]
@@ -91,7 +97,6 @@ class _Deferred(Struct):
     value: Callable[[], Value]
 
 
-@allows_handover(False)
 class Program(Namespace):
     """Compiles expressions on demand, and maps failures of the generated code back to the specification."""
 
@@ -132,6 +137,8 @@ class Program(Namespace):
         """True if slow constants may be evaluated by compiled code."""
         self._oversized = 0
         """How many times constant folding has met a set that is too large to build."""
+        self.open_functions = 0
+        """The number of functions that are being written. Until they are done, the program's tables are incomplete."""
 
     # --- constants ----------------------------------------------------------------------------------------------------
 
@@ -255,8 +262,8 @@ class Program(Namespace):
         try:
             if may_create_strings or not may_be_costly(self, node) or self._unguarded.get(key, True):
                 return self.run_constant(node, evaluate, may_create_strings=may_create_strings)
-            with frozen_strings():
-                return speculate(evaluate, steps)
+            with frozen_strings(), step_limit(steps):
+                return evaluate()
         except TooCostly:
             self._deferred[key] = _Deferred(steps, cache(evaluate))
             raise
@@ -317,19 +324,13 @@ class Program(Namespace):
         except (SpecError, RecursionError, NameError, *FAILURES):
             return [None] * len(arguments)
         found: list[Value | None] = []
-
-        def tabulate() -> None:
+        limit = step_limit(MAX_STEPS) if may_be_costly(self, node) else nullcontext()
+        with frozen_strings(), suppress(TooCostly), limit:
             for argument in arguments:
                 try:
                     found.append(function(argument))
                 except (SpecError, RecursionError, NameError, NewString, *FAILURES):
                     found.append(None)
-
-        with frozen_strings(), suppress(TooCostly):
-            if may_be_costly(self, node):
-                speculate(tabulate, MAX_STEPS)
-            else:
-                tabulate()
         return found + [None] * (len(arguments) - len(found))
 
     # --- functions ----------------------------------------------------------------------------------------------------
@@ -349,6 +350,7 @@ class Program(Namespace):
         translated.
         """
         emitter.writer.span = body.span
+        self.open_functions += 1
         try:
             with emitter.writer.function(name, *parameters):
                 yield
@@ -357,6 +359,8 @@ class Program(Namespace):
             raise
         except RecursionError:
             raise UnsupportedError(TOO_DEEP, emitter.writer.span) from None
+        finally:
+            self.open_functions -= 1
 
     def install(self, emitter: Emitter, name: Name) -> Callable[..., Any]:
         """Execute the Python source that `emitter` has generated, and return the function `name` that it defines."""

@@ -40,6 +40,7 @@ from ...model.values.sets import (
     not_member,
     spelled,
 )
+from ...model.values.steps import limited
 from ...model.values.text import brief
 
 T = TypeVar("T")
@@ -348,10 +349,10 @@ def iterate(values: Value) -> Iterable[Value]:
     if type(values) is frozenset or is_filter(values):
         return ordered(values)
     if type(values) is Interval:
-        return range(values.low, values.high + 1)
+        return limited(range(values.low, values.high + 1))
     if is_finite(values):
         announce_enumeration(values.known_size)
-        return values.loop_elements()
+        return limited(values.loop_elements())
     raise not_enumerable(values)
 
 

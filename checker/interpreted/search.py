@@ -21,9 +21,9 @@ from typing import Protocol
 
 from ...model.problem import NamedExpr, Problem
 from ...model.structs import Struct, field
+from ...model.values.steps import watched_by
 from ..engine.interface import InitialObserver, Limits, Observer
 from ..results.check_result import UNNAMED_ACTION, Counterexample, Stats, Step, Verdict, Violation
-from .deadline import allows_handover
 from .predicates import Predicates, compile_predicates
 from .program import Program, State
 from .reduction import Exact, Identity
@@ -102,7 +102,11 @@ class Handover(Protocol):
         ...
 
     def poll(self) -> None:
-        """Raise an exception that abandons the search if the other engine is ready. Call this often."""
+        """Raise an exception that abandons the search if the other engine is ready. Call this between states."""
+        ...
+
+    def watching(self) -> AbstractContextManager[None]:
+        """Return a context in which that also happens within a long evaluation."""
         ...
 
 
@@ -263,26 +267,26 @@ class Search(SearchRecord, frozen=False):
         self.program.registers.begin_attempt()
         if self.handover is not None:
             self.handover.search_starts()
+        watching = nullcontext if self.handover is None else self.handover.watching
         if self.checkpoints is None or not self.checkpoints.restore(self):
             try:
-                self._initial_states(enumerate_init)
+                with watching():
+                    self._initial_states(enumerate_init)
             except Cut:
-                if self.checkpoints is not None:
-                    self.checkpoints.save(self, is_last=True)
+                self._save(is_last=True)
                 return False
             if isinstance(self.observer, InitialObserver):
                 self.observer.initial_states(self.stats.generated, len(self.states))
         self.has_all_initial = True
         self.level = self.stats.depth
-        with self.checkpoints.polled() if self.checkpoints is not None else nullcontext():
+        with self.checkpoints.polled() if self.checkpoints is not None else nullcontext(), watching():
             return self._expand_all(successors)
 
     def _expand_all(self, successors: Callable[..., None]) -> bool:
         """Expand states until the queue is empty. Return False if the search was stopped before that."""
         while self.position < len(self.states) and not self.program.registers.must_exit():
             if self._is_stopped():
-                if self.checkpoints is not None:
-                    self.checkpoints.save(self, is_last=True)
+                self._save(is_last=True)
                 return False
             if self.position == self.level_end:
                 if self.position > 0 and not self.goes_on(len(self.states)):
@@ -313,7 +317,6 @@ class Search(SearchRecord, frozen=False):
             and self.stats.depth + 1 >= limits.max_depth
         )
 
-    @allows_handover(True)
     def _initial_states(self, enumerate_init: Callable[..., None]) -> None:
         examine_each(enumerate_init, self._examine_initial)
         self.program.registers.begin_worker(0)
@@ -389,7 +392,6 @@ class Search(SearchRecord, frozen=False):
         self.labels.append(label)
         self.stats.distinct = len(self.states)
 
-    @allows_handover(True)
     def _expand(self, index: int, successors: Callable[..., None]) -> None:
         state = self.states[index]
         self.current, self.pending = index, None
@@ -423,7 +425,6 @@ class Search(SearchRecord, frozen=False):
         if self.stats.generated == generated and self.problem.check_deadlock:
             raise Stop(Finding(Verdict.DEADLOCK, None, state, self.parents[index], self.labels[index]))
 
-    @allows_handover(False)
     def _tick_initially(self) -> None:
         """Report progress between batches of initial states. Raise Cut if the user has interrupted the search."""
         self._report_progress(time.monotonic())
@@ -438,14 +439,20 @@ class Search(SearchRecord, frozen=False):
             self._reported = now
             self.stats.queue = len(self.states) - self.position
             self.stats.seconds = now - self.started
-            self.observer.progress(self.stats)
+            with watched_by(None):  # the observer may evaluate, in order to give a hint
+                self.observer.progress(self.stats)
 
     def _tick(self) -> None:
         """Report progress, and write a checkpoint if one is due."""
         now = time.monotonic()
         self._report_progress(now)
         if self.checkpoints is not None and self.checkpoints.is_due(now):
-            self.checkpoints.save(self)
+            self._save(is_last=False)
+
+    def _save(self, *, is_last: bool) -> None:
+        if self.checkpoints is not None:
+            with watched_by(None):  # saving expands lazy sets, and a hand-over would leave half a file
+                self.checkpoints.save(self, is_last=is_last)
 
     def _actions(self) -> dict[str, tuple[int, int]]:
         """Return, for each action, the number of states generated and of distinct states found."""

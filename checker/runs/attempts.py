@@ -86,8 +86,7 @@ class Attempts(EngineSearch):
                 return InterpretedSearch(run, handover).simulate(task)
             if handover.is_expected and not run.options.coverage and Folding(run.program).has_large_constant():
                 handover.compile_now()
-            with handover.watching():
-                return InterpretedSearch(run, handover).check(task)
+            return InterpretedSearch(run, handover).check(task)
         finally:
             handover.stop_compiler()
             self._built = handover.built

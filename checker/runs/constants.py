@@ -1,8 +1,7 @@
 """Moves slow constants and assumptions from the interpreter to compiled code.
 
 The interpreter begins each evaluation. If it runs out of time, compiled code starts again, and if that fails, so does
-the interpreter. The journal keeps effects from being repeated. Time in the library's operators does not count,
-because compiled code would call back for them, or use their slower TLA+ definitions.
+the interpreter. The journal keeps effects from being repeated.
 """
 
 from __future__ import annotations
@@ -14,8 +13,8 @@ from itertools import takewhile
 from ...model.semantics import ir
 from ...model.semantics.operators import LANGUAGE
 from ...model.values.core import Value
+from ...model.values.steps import Budget, DeadlineExceeded
 from ..analysis.reachable import nodes_of, searched
-from ..interpreted.deadline import Budget, DeadlineExceeded
 from ..interpreted.failures import false_assumption
 from ..interpreted.program import Program
 
@@ -25,6 +24,11 @@ ASSUMPTION_SECONDS = 0.1
 """How long the interpreter evaluates assumptions, all together, before the remaining ones are compiled."""
 RUNTIME_SECONDS = 5.0
 """The additional time for the interpreter if the shared runtime would have to be compiled first."""
+STEP_SECONDS = 50e-6
+"""The most time that counts for one step.
+
+A slower step is busy in a library operator. Compiled code would call back for that, or use its slower TLA+ definition.
+"""
 NOT = next(operator for operator in LANGUAGE if operator.name == r"\lnot")
 
 
@@ -64,7 +68,7 @@ class Offloading:
         registers = program.registers
         with registers.journal.restartable():
             registers.begin_attempt()
-            with suppress(DeadlineExceeded), Budget(self._seconds, self._extension).spending():
+            with suppress(DeadlineExceeded), Budget(self._seconds, self._extension, STEP_SECONDS).spending():
                 return evaluate()
             from ..compiled.driver.constants import compiled_value
 
@@ -94,7 +98,7 @@ class Offloading:
         return None
 
     def _false_in(self, batch: Sequence[ir.Assumption]) -> ir.Assumption | None:
-        program, budget = self._program, Budget(ASSUMPTION_SECONDS, self._extension)
+        program, budget = self._program, Budget(ASSUMPTION_SECONDS, self._extension, STEP_SECONDS)
         for index, assumption in enumerate(batch):
             with program.registers.journal.restartable():
                 try:

@@ -12,13 +12,12 @@ from contextlib import AbstractContextManager, nullcontext
 from math import inf
 from pathlib import Path
 from threading import Thread
-from types import FrameType
 from typing import TYPE_CHECKING
 
+from ...model.values.steps import watched_by
 from ..compiled.driver.budget import resident_bytes
 from ..engine.notices import warn
-from ..interpreted.deadline import may_hand_over
-from ..interpreted.sampling import sampling
+from ..interpreted.failures import deeper_stack
 from ..interpreted.search import Search
 from .forecast import compile_seconds, interpreter_seconds
 from .plan import HandedOver, Plan
@@ -37,9 +36,8 @@ It pauses because searching at the same time would double the compile time.
 PAUSE_STEP_SECONDS = 0.05
 FORECAST_SECONDS = 0.005
 """The time between two forecasts."""
-SAMPLE_SECONDS = 0.01
 STALL_SECONDS = 0.1
-"""If the search does not poll for this long, a timer polls in its place."""
+"""If the search does not poll for this long, the step counter polls in its place."""
 MEMORY_SHARE = 0.25
 """The share of `--memory` from which the interpreter waits for the compiled search, which needs the rest."""
 ENDING_RATIO = 8
@@ -98,10 +96,11 @@ class CompilerHandover:
 
     def watching(self) -> AbstractContextManager[None]:
         """Return a context in which the handover also happens during a long evaluation."""
-        return sampling(SAMPLE_SECONDS, self._poll_if_stalled) if self._is_early else nullcontext()
+        return watched_by(self._poll_if_stalled) if self._is_early else nullcontext()
 
-    def _poll_if_stalled(self, frame: FrameType) -> None:
-        if (now := time.monotonic()) >= self._polled_at + STALL_SECONDS and may_hand_over(frame):
+    def _poll_if_stalled(self) -> None:
+        # The C++ generator shares the program's tables, so it cannot run while the program is translating something.
+        if (now := time.monotonic()) >= self._polled_at + STALL_SECONDS and not self._run.program.open_functions:
             self._advance(now)
 
     def _advance(self, now: float) -> None:
@@ -176,7 +175,8 @@ class CompilerHandover:
         try:
             compilation.require_restartable()
             compiler = compilation.compiler
-            unit, translation = compilation.generate(will_build=True)
+            with watched_by(None), deeper_stack():  # this may run at the bottom of a recursion in the specification
+                unit, translation = compilation.generate(will_build=True)
         except (NotCompilable, build.CompilerMissing) as reason:
             compilation.close()
             span = reason.span if isinstance(reason, NotCompilable) else None

@@ -28,6 +28,7 @@ from .enumeration import announce_enumeration
 from .notation import shortened
 from .order import Order, display_order, not_a_set, ordered, ranked, remember_order, require_comparable, united
 from .set_errors import ill_typed_member, no_union
+from .steps import counted
 from .text import brief, show
 
 SET_LIMIT: Final = 1_000_000
@@ -110,7 +111,7 @@ class LazySet(LazySetBase):
             too_large = type(self).size is not LazySet.size and is_larger(self, SET_LIMIT)
             if not too_large:
                 announce_enumeration(self.known_size)
-            in_order = () if too_large else tuple(itertools.islice(self.elements(), SET_LIMIT + 1))
+            in_order = () if too_large else tuple(itertools.islice(counted(self.elements()), SET_LIMIT + 1))
             elements = frozenset(in_order)
             if too_large or len(elements) > SET_LIMIT:
                 raise TooManyElements(

@@ -74,7 +74,7 @@ class PythonWalk(Walk):
                     self.leave()
             self.call(call(name))
             return
-        with self.emitter.writer.loop(UNUSED, ONCE), self.path():
+        with self.emitter.writer.once(UNUSED, ONCE), self.path():
             emit()
 
     def last(self, emit: Callable[[], None]) -> None:

@@ -12,7 +12,7 @@ from ....model.problem import Problem
 from ....model.semantics import ir
 from ....model.source import Span
 from ....model.structs import Struct
-from ....model.values import core, set_operators, sets
+from ....model.values import core, set_operators, sets, steps
 from ....model.values.core import Value
 from ...analysis.problem import AnalysedProblem
 from ...codegen.coverage import Coverage
@@ -21,7 +21,6 @@ from ...codegen.tree import Const, Name, Role, call
 from .. import library, runtime
 from ..choices import choice_of, subset_choice, tentatively
 from ..closures import detached
-from ..deadline import GENERATED
 from ..interning import InternTable
 from .operands import FALSE_VALUE, TRUE_VALUE, Py, literal
 
@@ -110,7 +109,8 @@ class Namespace(AnalysedProblem):
             **{name: getattr(runtime, name) for name in dir(runtime) if not name.startswith("_")},
             **{name: getattr(sets, name) for name in dir(sets) if not name.startswith("_")},
             **{name: getattr(set_operators, name) for name in dir(set_operators) if not name.startswith("_")},
-            GENERATED: True,
+            "DUE": steps.DUE,
+            "poll": steps.poll,
             "TRUE": core.TRUE,
             "FALSE": core.FALSE,
             "BOOLEANS": core.BOOLEANS,

@@ -9,6 +9,8 @@ from ....model.source import Span
 from ...codegen.tree import Block, Do, Expr, Func, If, Let, Loop, Return, Set, Statement, printed
 
 INDENT = " "
+STEP = "if next(DUE): poll()"
+"""The first line of each loop and function, which counts a step (see `model.values.steps`)."""
 MAX_BRACKETS = 60
 """An expression with more opening brackets than this is assigned to a variable.
 
@@ -23,6 +25,12 @@ Line = tuple[int, str, Place]
 
 This is a plain tuple because that is much faster to create than a named one.
 """
+
+
+class Once(Loop):
+    """A loop of one round, which `continue` can leave. It is no step, because it cannot make an evaluation long."""
+
+    __slots__ = ()
 
 
 class When(Statement):
@@ -59,6 +67,8 @@ def lines_of(statements: Sequence[Statement]) -> list[Line]:
         for statement in stack[-1]:
             if isinstance(statement, Block):
                 lines.append((indent, _header(statement), statement.place))
+                if type(statement) in (Loop, Func):
+                    lines.append((indent + 1, STEP, statement.place))
                 if statement.statements:
                     stack.append(iter(statement.statements))
                     break
@@ -74,7 +84,7 @@ def source_of(lines: Sequence[Line]) -> str:
     return "\n".join([INDENT * indent + text for indent, text, _ in lines]) + "\n"
 
 
-_KEYWORDS: dict[type[Block], str] = {Block: "", If: "if ", Loop: "for ", Func: "def "}
+_KEYWORDS: dict[type[Block], str] = {Block: "", If: "if ", Loop: "for ", Once: "for ", Func: "def "}
 
 
 def _header(block: Block) -> str:

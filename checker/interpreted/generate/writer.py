@@ -9,7 +9,7 @@ from ....model.semantics import ir
 from ....model.source import Span
 from ...codegen.tree import Block, Do, Expr, Func, Loop, Name, Role, Statement, call, has_role, join, prim
 from ...codegen.writer import BaseWriter
-from .printer import When
+from .printer import Once, When
 
 BREAK = prim("break")
 CONTINUE = prim("continue")
@@ -51,6 +51,9 @@ class Writer(BaseWriter):
 
     def loop(self, name: Name, iterable: Expr) -> AbstractContextManager[None]:
         return self._open(Loop(prim("{} in {}", name, iterable), (name,)), self.loops + 1)
+
+    def once(self, name: Name, single: Expr) -> AbstractContextManager[None]:
+        return self._open(Once(prim("{} in {}", name, single), (name,)), self.loops + 1)
 
     def count(self, index: Name, limit: Expr) -> AbstractContextManager[None]:
         """Open a loop in which `index` runs from 0 to just below `limit`."""

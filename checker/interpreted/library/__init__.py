@@ -8,7 +8,6 @@ from operator import attrgetter
 
 from ....model.values.core import Value
 from ...operators import Row
-from ..deadline import LIBRARY_OPERATORS
 from .registers import Registers
 from .tlc import AssertionViolated, check_assert, fails
 
@@ -19,9 +18,7 @@ def function_of(row: Row, registers: Registers) -> Callable[..., Value]:
     Its module is imported on first use, which keeps start-up fast.
     """
     name = row.python.partition(".")[2]
-    function = attrgetter(name)(registers if row.home == "registers" else import_module(f"{__name__}.{row.home}"))
-    LIBRARY_OPERATORS.add(getattr(function, "__code__", None))
-    return function
+    return attrgetter(name)(registers if row.home == "registers" else import_module(f"{__name__}.{row.home}"))
 
 
 __all__ = ["AssertionViolated", "Registers", "check_assert", "fails", "function_of"]

@@ -15,6 +15,7 @@ from ....model.diagnostics import EvaluationError
 from ....model.values.core import EMPTY_SEQUENCE, Value, boolean, expanded, function, is_function, kind_of
 from ....model.values.order import ordered
 from ....model.values.sets import as_frozenset, not_member
+from ....model.values.steps import limited
 from ....model.values.text import brief
 from ..runtime import as_function, pairs_of
 
@@ -110,10 +111,8 @@ def sub_bag_of(a: Value, b: Value) -> Value:
 
 def sub_bags(bag: Value) -> Value:
     counts = _counts("SubBag", bag, least=1)
-    choices = [range(count + 1) for count in counts.values()]
-    return frozenset(
-        function({key: n for key, n in zip(counts, chosen, strict=True) if n}) for chosen in product(*choices)
-    )
+    choices = limited(product(*[range(count + 1) for count in counts.values()]))
+    return frozenset(function({key: n for key, n in zip(counts, chosen, strict=True) if n}) for chosen in choices)
 
 
 def bag_of_all(rule: Callable[[Value], Value], bag: Value) -> Value:

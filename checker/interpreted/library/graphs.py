@@ -8,6 +8,7 @@ from ....model.diagnostics import EvaluationError
 from ....model.values.core import FALSE, TRUE, Value, boolean, expanded, function, is_function, kind_of, sequence
 from ....model.values.order import ordered, ranked
 from ....model.values.sets import as_frozenset, is_member, is_set
+from ....model.values.steps import limited
 from ....model.values.text import brief, show
 from ..runtime import apply, as_function, as_sequence, iterate, pairs_of, truth
 from .tlc import fingerprint
@@ -129,7 +130,7 @@ def warshall(relation: Value) -> Value:
 
 
 def directed_simple_path(graph: Value) -> Value:
-    return frozenset(map(sequence, _simple_paths(_arcs("SimplePath", graph, _of_pair))))
+    return frozenset(map(sequence, limited(_simple_paths(_arcs("SimplePath", graph, _of_pair)))))
 
 
 def directed_are_connected(m: Value, n: Value, graph: Value) -> Value:
@@ -179,7 +180,7 @@ def _require_node(operator: str, node: Value, nodes: Iterable[Value]) -> None:
 
 
 def simple_path(graph: Value) -> Value:
-    return frozenset(map(sequence, _simple_paths(_arcs("SimplePath", graph, _of_set, both_ways=True))))
+    return frozenset(map(sequence, limited(_simple_paths(_arcs("SimplePath", graph, _of_set, both_ways=True)))))
 
 
 def are_connected(m: Value, n: Value, graph: Value) -> Value:

@@ -15,7 +15,7 @@ from collections.abc import Callable, Hashable, Iterator, Sequence
 from contextlib import contextmanager
 
 from ....model.values.core import Value
-from ..deadline import allows_handover
+from ....model.values.steps import watched_by
 
 CATCH_UP_SECONDS = 10.0
 """The longest time for which the clock stands still while an attempt passes earlier output."""
@@ -36,7 +36,6 @@ class _Record:
         """The answers that the current attempt has not asked for yet, latest first."""
 
 
-@allows_handover(False)
 class Journal:
     """The passage for all input and output of a specification. Outside an attempt, it records nothing."""
 
@@ -119,7 +118,8 @@ class Journal:
         if waiting := record.to_replay.get(question):
             self.replayed += 1
             return waiting.pop()
-        value, answers = answer(), record.inputs[question]
+        with watched_by(None):  # an attempt must not end between running a program and recording its answer
+            value, answers = answer(), record.inputs[question]
         # A file that is read in every step must not stay in memory once for each.
         answers.append(answers[-1] if answers and answers[-1] == value else value)
         return answers[-1]

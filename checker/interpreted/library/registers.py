@@ -32,7 +32,6 @@ from ....model.values.order import ordered
 from ....model.values.sets import FunctionSet, Interval, LazySet, Product, RecordSet, cardinality, is_finite, is_set
 from ....model.values.text import brief, show
 from ...results.check_result import Counterexample, Step
-from ..deadline import allows_handover
 from ..runtime import as_function, pairs_of, truth
 from .journal import Journal
 from .queries import Queries, Traversal, described
@@ -65,7 +64,6 @@ JVM_PROPERTIES = (
 MAX_INT = 2**31 - 1
 
 
-@allows_handover(False)
 class Registers:
     """The mutable state behind TLCGet, TLCSet and the random operators during one check.
 

@@ -12,6 +12,7 @@ from ....model.diagnostics import EvaluationError
 from ....model.values.core import EMPTY_SEQUENCE, ModelValue, Value, boolean, function, sequence
 from ....model.values.order import ordered, ranked
 from ....model.values.sets import LazySet, cardinality, is_finite, is_member, power_size
+from ....model.values.steps import limited
 from ....model.values.text import brief, show
 from ..runtime import apply, as_function, as_sequence, concatenate, equal, head, iterate, length, tail, truth
 from .tlc import sort_sequence
@@ -50,12 +51,13 @@ def set_to_sort_seq(values: Value, before: Binary) -> Value:
 
 
 def set_to_seqs(values: Value) -> Value:
-    return frozenset(map(sequence, permutations(ordered(values))))
+    return frozenset(map(sequence, limited(permutations(ordered(values)))))
 
 
 def set_to_all_k_permutations(values: Value) -> Value:
     items = ordered(values)
-    return frozenset(sequence(chosen) for size in range(len(items) + 1) for chosen in permutations(items, size))
+    choices = (chosen for size in range(len(items) + 1) for chosen in permutations(items, size))
+    return frozenset(map(sequence, limited(choices)))
 
 
 class ShortSequences(LazySet):
@@ -298,7 +300,7 @@ def sub_seqs(value: Value) -> Value:
 
 def all_sub_seqs(value: Value) -> Value:
     items = _items("AllSubSeqs", value)
-    return frozenset(sequence(part) for size in range(len(items) + 1) for part in combinations(items, size))
+    return frozenset(sequence(part) for size in range(len(items) + 1) for part in limited(combinations(items, size)))
 
 
 def replace_first_sub_seq(new: Value, old: Value, value: Value) -> Value:

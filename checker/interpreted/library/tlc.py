@@ -24,6 +24,7 @@ from ....model.values.core import (
 )
 from ....model.values.order import ordered, ranked
 from ....model.values.sets import LazySet, as_frozenset, is_finite, spelled
+from ....model.values.steps import limited
 from ....model.values.text import brief, show
 from ..runtime import FAILURES, as_function, as_sequence, equal, pairs_of, truth
 
@@ -50,7 +51,7 @@ def merge(a: Value, b: Value) -> Value:
 
 def permutations(values: Value) -> Value:
     domain = domain_of(as_frozenset(values))
-    return frozenset((domain, *image) for image in all_orders(domain.keys_in_order))
+    return frozenset((domain, *image) for image in limited(all_orders(domain.keys_in_order)))
 
 
 def sort_sequence(value: Value, before: Callable[[Value, Value], Value]) -> Value:

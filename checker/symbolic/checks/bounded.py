@@ -17,10 +17,10 @@ from ....model.diagnostics import EvaluationError, SpecError, UnsupportedError
 from ....model.problem import NamedExpr, Possible, Problem
 from ....model.semantics import ir
 from ....model.structs import replace
+from ....model.values.steps import DeadlineExceeded, deadline
 from ...engine.interface import Interrupted, Limits, Observer, Options, Simulation
 from ...explain.evaluator import MAX_SECONDS, Scope
 from ...explain.temporal import Behaviour
-from ...interpreted.deadline import DeadlineExceeded, deadline
 from ...interpreted.program import NO_VALUES, Program, Values
 from ...liveness.formula import Atom, Formula
 from ...results.check_result import CheckResult, Counterexample, Stats, Step, Verdict, Violation

@@ -11,7 +11,7 @@ from dataclasses import replace
 from ....model.diagnostics import EvaluationError, InfiniteSetError, SpecError, UnsupportedError
 from ....model.problem import Problem
 from ....model.values.sets import TooManyElements
-from ...interpreted.deadline import DeadlineExceeded, deadline
+from ....model.values.steps import DeadlineExceeded, deadline
 from ..assumptions import check_assumptions
 from ..finite import Bounds, prepared
 from ..induction import model_assumptions

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import signal
 from concurrent.futures import ThreadPoolExecutor
 from functools import partial
 from pathlib import Path
@@ -253,13 +252,3 @@ def test_the_compiler_starts_during_a_long_evaluation(in_thread, last, more, eng
     with ThreadPoolExecutor() as pool:
         result = pool.submit(run).result() if in_thread else run()
     assert (result.engine, result.stats.generated, len(result.warnings)) == (engine, 1003, bool(more))
-    assert (signal.getsignal(signal.SIGVTALRM), signal.getitimer(signal.ITIMER_VIRTUAL)) == (signal.SIG_DFL, (0, 0))
-
-
-def test_a_timer_of_the_caller_keeps_running(tmp_path):
-    signal.setitimer(signal.ITIMER_VIRTUAL, 3600)
-    try:
-        check(tmp_path, patience_seconds=3600)
-    finally:
-        left, _ = signal.setitimer(signal.ITIMER_VIRTUAL, 0)
-    assert left > 0

@@ -3,20 +3,19 @@
 from __future__ import annotations
 
 import shutil
-import sys
-from contextlib import chdir, contextmanager, nullcontext
-from itertools import count
+from contextlib import chdir, nullcontext
+from itertools import count, repeat
 
 import pytest
 from comitia.checker.compiled.driver.callbacks import HostCallbacks
 from comitia.checker.engine.interface import Options, Simulation
-from comitia.checker.interpreted.deadline import may_hand_over
 from comitia.checker.results.check_result import Verdict
 from comitia.checker.runs import constants
 from comitia.checker.runs.auto import AutoEngine
 from comitia.checker.runs.compiled import CompiledEngine, translation
 from comitia.checker.runs.handover import CompilerHandover
 from comitia.checker.runs.interpreted import InterpretedEngine
+from comitia.model.values import steps
 
 from ...differential.generator.effects import CONFIG, LOG, effects_module
 from ..interpreted.models import behaviour, problem
@@ -51,26 +50,18 @@ def hand_over_after(monkeypatch, polls):
     monkeypatch.setattr(CompilerHandover, "poll", lambda self: next(counter) == polls and self.compile_now())
 
 
-def hand_over_within_an_evaluation(monkeypatch, lines):
-    """Hand over after so many lines of generated code, in place of the timer."""
+def hand_over_within_an_evaluation(monkeypatch, step_count):
+    """Hand over after so many steps of the search."""
     counter = count()
 
-    @contextmanager
     def watching(handover):
-        def trace(frame, _event, _argument):
-            if not may_hand_over(frame):
-                return None
-            if next(counter) == lines:
+        def watch():
+            if not handover._run.program.open_functions and next(counter) == step_count:
                 handover.compile_now()
-            return trace
 
-        before = sys.gettrace()
-        sys.settrace(trace)
-        try:
-            yield
-        finally:
-            sys.settrace(before)
+        return steps.watched_by(watch)
 
+    monkeypatch.setattr(steps, "DUE", repeat(True))
     monkeypatch.setattr(CompilerHandover, "poll", lambda _: None)
     monkeypatch.setattr(CompilerHandover, "watching", watching)
 
@@ -92,7 +83,7 @@ def test_generated_specs_have_the_same_effects(tmp_path, monkeypatch, observed, 
     model = problem(tmp_path, CONFIG, effects_module(seed, simulation is not None))
     interpreted, expected = observed(InterpretedEngine(), model, simulation)
     if simulation is None and seed % 7 < 4:
-        hand_over_within_an_evaluation(monkeypatch, 13 * seed % 300)
+        hand_over_within_an_evaluation(monkeypatch, 13 * seed % 30)
     else:
         may_end_early = simulation is not None and interpreted.verdict is Verdict.INVARIANT
         hand_over_after(monkeypatch, seed % (2 if may_end_early else 4))

@@ -1,61 +1,99 @@
-"""A deadline also ends an evaluation that spends its time in expanding or sorting one set."""
+"""The step counter ends any long evaluation, in any thread, and leaves nothing broken behind."""
 
-import sys
 from concurrent.futures import ThreadPoolExecutor
-from itertools import count
+from itertools import repeat
 
 import pytest
-from comitia.checker.interpreted.deadline import Budget, DeadlineExceeded
 from comitia.checker.interpreted.program import Program
-from comitia.checker.interpreted.sampling import sampling
-from comitia.model.values import show
+from comitia.model.values import show, steps
+from comitia.model.values.steps import Budget, DeadlineExceeded, TooCostly, deadline, step_limit, watched_by
 
 from .test_library import expressions_of, value_of
 
+ENDLESS = [
+    r"\A i \in 1..n : i > 0",
+    r"\A s \in SUBSET (1..n % 100) : s = s",
+    r"LET RECURSIVE F(_) F(i) == IF i = 0 THEN 1 ELSE F(i - 1) + F(i - 1) IN F(n % 100)",
+    r"FoldSet(LAMBDA a, b : a, 0, 1..n)",
+]
+ENDLESS_IN_THE_LIBRARY = [
+    "Permutations(1..n % 100)",
+    "SetToSeqs(1..n % 100)",
+    "SetToAllKPermutations(1..n % 100)",
+    r"AllSubSeqs([i \in 1..n % 100 |-> i])",
+    r"SubBag([i \in 1..n % 100 |-> 1])",
+    r"SimplePath([node |-> 1..n % 20, edge |-> (1..n % 20) \X (1..n % 20)])",
+    "SumSet(1..n)",
+]
 
-@pytest.mark.parametrize("function", ["elements", "sort_key"])
+
+def evaluation(text, n=10**12 + 59):
+    """Translate an expression. It depends on `n`, so that the translation does not evaluate it."""
+    problem, (expr,) = expressions_of("Bags, Graphs, SequencesExt, FiniteSetsExt", [rf"\A n \in {{}} : {text}"])
+    function = Program(problem).compile_value(expr.body, state=False, parameters=expr.bounds[0].locals)
+    return lambda: function(n)
+
+
+@pytest.mark.parametrize("text", ENDLESS + ENDLESS_IN_THE_LIBRARY)
+def test_a_step_limit_ends_an_evaluation(text):
+    evaluate = evaluation(text)
+    with pytest.raises(TooCostly), step_limit(1_000):
+        evaluate()
+
+
+@pytest.mark.parametrize("text", ENDLESS)
+def test_a_deadline_ends_an_evaluation_in_another_thread(text):
+    evaluate = evaluation(text)
+
+    def work():
+        with pytest.raises(DeadlineExceeded), deadline(0.001):
+            evaluate()
+
+    with ThreadPoolExecutor() as pool:
+        pool.submit(work).result()
+
+
+def test_a_budget_does_not_end_a_library_operator():
+    evaluate = evaluation("Cardinality(SetToSeqs(1..n))", 7)
+    with Budget(0).spending():
+        assert evaluate() == 5040
+
+
+@pytest.mark.parametrize("earlier", [0, 1, 57, 99])
+def test_a_step_limit_does_not_depend_on_earlier_steps(earlier):
+    list(steps.counted(range(earlier)))
+    taken = []
+    with pytest.raises(TooCostly), step_limit(300):
+        taken.extend(steps.counted(range(1_000)))
+    assert len(taken) == 399
+
+
+def test_only_the_innermost_watcher_is_called():
+    calls = []
+    with watched_by(lambda: calls.append("outer")):
+        with watched_by(None):
+            list(steps.counted(range(1_000)))
+        with step_limit(1_000):
+            list(steps.counted(range(500)))
+        assert calls == []
+        list(steps.counted(range(200)))
+    assert calls == ["outer", "outer"]
+
+
 @pytest.mark.parametrize("moment", [1, 8, 20])
 @pytest.mark.parametrize("part", ["[1..n -> 1..3]", "SUBSET (1..2 * n)", r"(1..n) \X (1..4)"])
-def test_an_interrupted_evaluation_can_be_repeated(part, moment, function):
+def test_an_abandoned_evaluation_can_be_repeated(part, moment, monkeypatch):
+    monkeypatch.setattr(steps, "DUE", repeat(True))
     text = rf"[k \in {{3}} |-> {{x \in UNION {{{part} : n \in 0..k}} : x = x}}]"
     problem, (expr,) = expressions_of("Folds", [text])
-    program, events = Program(problem), count()
+    program, left = Program(problem), iter(range(moment))
 
-    def trace(frame, _event, _argument):  # takes the place of the timer
-        if frame.f_code.co_name == function and next(events) >= moment:
-            Budget(0)._sample(frame)
-        return trace
+    def watch():
+        if next(left, None) is None:
+            raise DeadlineExceeded
 
-    before = sys.gettrace()
-    sys.settrace(trace)
-    try:
-        with pytest.raises(DeadlineExceeded):
-            program.evaluate(expr)
-    finally:
-        sys.settrace(before)
+    with pytest.raises(DeadlineExceeded), watched_by(watch):
+        program.evaluate(expr)
     repeated = show(program.evaluate(expr))
     problem, (expr,) = expressions_of("Folds", [text])
     assert repeated == value_of(problem, expr)
-
-
-@pytest.mark.parametrize("in_thread", [False, True])
-def test_a_budget_ends_a_loop_without_calls_inside_other_sampling(in_thread):
-    problem, _ = expressions_of("Folds", ["1"])
-    spin = compile("while True:\n    x = 1", "any name", "exec")
-    namespace, samples = Program(problem).globals, []
-
-    def exceed(frame=None):
-        with pytest.raises(DeadlineExceeded), Budget(0.005).spending():
-            exec(spin, namespace)
-        samples.append(frame)
-
-    def work():
-        before = sys.gettrace()
-        with sampling(0.001, exceed):
-            exceed()
-            while len(samples) < 3:
-                pass
-        assert sys.gettrace() is before
-
-    with ThreadPoolExecutor() as pool:
-        pool.submit(work).result() if in_thread else work()
