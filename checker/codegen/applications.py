@@ -13,7 +13,8 @@ from ..operators import native_of
 from .bindings import Binder
 from .context import Context, Deferred, Evaluated
 from .paths import Continuation, PathWriter
-from .reentry import call_function, walk_body
+from .reentry import call_function
+from .single_entry import bind_argument
 
 
 def walk_application(walk: PathWriter, node: ir.FunctionApplication, context: Context, then: Continuation) -> None:
@@ -30,7 +31,7 @@ def walk_application(walk: PathWriter, node: ir.FunctionApplication, context: Co
     if constructor.this is not None:
         call_function(walk, constructor, inner, argument.boxed, then)
     else:
-        walk_body(walk, constructor, inner, argument, then)
+        walk.walk(constructor.body, bind_argument(walk.emitter, constructor, argument, inner), then)
 
 
 def _resolve_parameters(function: ir.Expr, context: Context) -> tuple[ir.Expr, Context]:

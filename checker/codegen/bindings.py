@@ -356,7 +356,7 @@ class Binder(ABC, Generic[T]):
         binding = context.env.get(node.target)
         if isinstance(binding, LocalFunction):
             return binding.definition, binding.context.primed_if(context.primed)
-        applied = self._applied(node, context)
+        applied = self.called(node, context)
         if not isinstance(applied, ir.Definition) or not applied.is_recursive or native_of(applied) is not None:
             return None
         return applied, Context({}, context.primed)
@@ -460,7 +460,7 @@ class Binder(ABC, Generic[T]):
         A call is inlined if that is faster, or if no function can be generated for it. Code that uses this method must
         handle both results. To get the body even if inlining does not pay, use the method `entered`.
         """
-        definition = self._applied(node, context)
+        definition = self.called(node, context)
         if isinstance(definition, ir.Definition) and not self._is_inlined(definition, node.args, context):
             pairs = zip(definition.params, node.args, strict=True)
             if not any(self.is_enabled_action(definition, param, arg, context) for param, arg in pairs):
@@ -488,7 +488,7 @@ class Binder(ABC, Generic[T]):
 
     def entered(self, node: ir.Call, context: Context) -> tuple[ir.Expr, Context] | None:
         """Return the body of a call and its context, or None if the operator is recursive or not defined in TLA+."""
-        applied = self._applied(node, context)
+        applied = self.called(node, context)
         if isinstance(applied, InlineOperator):
             env = {**applied.context.env, **self.arguments(applied.params, node.args, context)}
             return applied.body, context.primed_if(applied.context.primed).entering(node, env)
@@ -496,7 +496,7 @@ class Binder(ABC, Generic[T]):
             return None
         return applied.body, context.entering(node, self.arguments(applied.params, node.args, context))
 
-    def _applied(self, node: ir.Call, context: Context) -> ir.Definition | InlineOperator | None:
+    def called(self, node: ir.Call, context: Context) -> ir.Definition | InlineOperator | None:
         """Return the definition or inline operator that is called, or None for any other operator."""
         target: object = node.target
         binding = context.env.get(target)
@@ -515,7 +515,7 @@ class Binder(ABC, Generic[T]):
         An action that uses it sees only its value, and does not expand its body. TLC does expand a definition that it
         reaches through a replacement in the configuration.
         """
-        definition, module = self._applied(node, context), self.program.problem.module
+        definition, module = self.called(node, context), self.program.problem.module
         if not isinstance(definition, ir.Definition) or definition is not node.target:
             return False
         if definition.name not in module.startup_values:
@@ -531,10 +531,61 @@ class Binder(ABC, Generic[T]):
         is_by_name = facts.primed or any(param.arity or facts.primes(param) for param in definition.params)
         if is_by_name or self.is_small(facts):
             return True
+        if any(self.is_unbuilt_function(arg, context) for arg in args):
+            return True  # a generated function would get the whole function, though it may need only some entries
         # Inline the call if an argument may create a string. Strings compare in the order of their creation, so timing
         # matters. TLC evaluates an argument at its first use, but a generated function would get it evaluated in
         # advance.
         return any(Traits.CREATION in self.program.strings.traits(part) for part, _ in self.parts(args, context))
+
+    def is_unbuilt_function(self, node: ir.Node, context: Context) -> bool:
+        """Test whether an expression may stand for a function constructor that has not been evaluated.
+
+        A constant function is built once, during translation, unless that fails.
+        """
+        seen: set[ir.Definition] = set()
+
+        def is_unbuilt(part: ir.Node, within: Context, applications: int, *, in_constant: bool = False) -> bool:
+            is_constant = in_constant or self.analysis.is_closed(part)
+            if isinstance(part, ir.FunctionConstructor):
+                if part.this is not None:  # a recursive function evaluates its entries on demand anyway
+                    return False
+                found = not applications or is_unbuilt(part.body, within, applications - 1, in_constant=is_constant)
+            else:
+                applications += 1 if isinstance(part, ir.FunctionApplication) else 0
+                sources = self._sources(part, within, seen)
+                found = any(is_unbuilt(*source, applications, in_constant=is_constant) for source in sources)
+            if found and is_constant and not in_constant:
+                return self.program.constant_value(part) is None
+            return found
+
+        return not isinstance(node, ir.VariableRef) and is_unbuilt(node, context, 0)
+
+    def _sources(self, node: ir.Node, context: Context, seen: set[ir.Definition]) -> list[Part]:
+        """List the expressions from which `node` takes its value. `seen` collects the recursive operators entered."""
+        match node:
+            case ir.If():
+                return [(node.then, context), (node.otherwise, context)]
+            case ir.Case():
+                values = [*(value for _, value in node.arms), node.other]
+                return [(value, context) for value in values if value is not None]
+            case ir.Let():
+                return [(node.body, self.bind_let(node, context))]
+            case ir.Prime(expr=inner) | ir.FunctionApplication(function=inner):
+                return [(inner, context)]
+            case ir.LocalRef(local=name) | ir.Call(target=name) if isinstance(found := context.env.get(name), Deferred):
+                return [(found.expr, found.context)]
+            case ir.Call():
+                called = self.called(node, context)
+                if isinstance(called, ir.Definition) and called.is_recursive:
+                    if called in seen or native_of(called) is not None:
+                        return []
+                    seen.add(called)
+                    return [(called.body, Context({}))]
+                entered = self.entered(node, context)
+                return [] if entered is None else [entered]
+            case _:
+                return []
 
     def is_lazy_set(self, node: ir.Expr, context: Context) -> bool:
         """Test whether TLC represents a set lazily, and so also filters it lazily (SetPredValue.java)."""

@@ -48,6 +48,10 @@ class BaseEmitter(Binder[T]):
     def embed(self, value: Value) -> T:
         """Return the code for a value that is known at translation time."""
 
+    @abstractmethod
+    def require_member(self, argument: Expr, domain: T) -> None:
+        """Write a check that fails if an argument is outside the domain of a function."""
+
     def state(self, *, primed: bool) -> State:
         """Return the state from which a primed or unprimed variable is read. Init reads the state being built."""
         return self.next_state if primed or self.is_init else self.current_state
@@ -122,7 +126,7 @@ class BaseEmitter(Binder[T]):
 
     def call(self, node: ir.Call, context: Context) -> T:
         """Return the code for the value of an operator call, whatever the kind of operator."""
-        applied = self._applied(node, context) if context.primed else None
+        applied = self.called(node, context) if context.primed else None
         if isinstance(applied, ir.Definition) and self.program.reads_level(applied):
             # A generated function does not know that its call is primed, so it would read the current state's level.
             entered = self.entered(node, context)

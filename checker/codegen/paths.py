@@ -298,10 +298,6 @@ class PathWriter(ABC):
         """
 
     @abstractmethod
-    def require_member(self, argument: Expr, domain: Any) -> None:
-        """Write a check that fails if an argument is outside the domain of a function."""
-
-    @abstractmethod
     def reentrant(self, entry: Entry) -> AbstractContextManager[None]:
         """Start the generated function for the body of a recursive operator or function that is part of an action."""
 

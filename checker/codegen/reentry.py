@@ -13,8 +13,9 @@ from collections.abc import Callable, Sequence
 
 from ...model.diagnostics import UnsupportedError
 from ...model.semantics import ir
-from .context import Binding, Context, Deferred, Evaluated, Named, Operand, OperatorParameter
+from .context import Binding, Context, Deferred, Evaluated, Named, OperatorParameter
 from .paths import Continuation, Entry, Outcome, PathWriter
+from .single_entry import bind_argument
 from .tree import Expr, Name, NextValue
 
 WriteBody = Callable[[Sequence[Name], Continuation], None]
@@ -181,7 +182,7 @@ def call_function(
 
     def write(names: Sequence[Name], on: Continuation) -> None:
         walk.functions, saved = {**walk.functions, identity: (function, inner)}, walk.functions
-        walk_body(walk, function, inner, emitter.operand(names[0]), on)
+        walk.walk(function.body, bind_argument(emitter, function, emitter.operand(names[0]), inner), on)
         walk.functions = saved
 
     inner = context
@@ -191,26 +192,3 @@ def call_function(
     assert isinstance(own, Evaluated)
     identity = own.value.boxed
     reenter(walk, identity, [(emitter.VALUE_TYPE, "a")], [argument], write, then)
-
-
-def walk_body(
-    walk: PathWriter, function: ir.FunctionConstructor, context: Context, argument: Operand, then: Continuation
-) -> None:
-    """Write a check that `argument` is in a function's domain, then translate the function's body as an action."""
-    span, key = function.span, ir.Local("argument")
-    given = Context({key: Evaluated(argument)})
-    factors = [(bound, local) for bound in function.bounds for local in ([None] if bound.is_tuple else bound.locals)]
-    domain = factors[0][0].set if len(factors) == 1 else ir.Times(span, tuple(bound.set for bound, _ in factors))
-    walk.require_member(argument.boxed, walk.emitter.value(domain, context))
-
-    def component(of: ir.Expr, position: int) -> ir.Expr:
-        return ir.FunctionApplication(span, of, ir.Literal(span, position))
-
-    env: dict[object, Binding] = {}
-    for position, (bound, local) in enumerate(factors, 1):
-        part = ir.LocalRef(span, key) if len(factors) == 1 else component(ir.LocalRef(span, key), position)
-        if local is not None:
-            env[local] = given.env[key] if len(factors) == 1 else Deferred(part, given)
-        else:
-            env.update({one: Deferred(component(part, place), given) for place, one in enumerate(bound.locals, 1)})
-    walk.walk(function.body, context.bind(env), then)

@@ -412,8 +412,44 @@ P == []<>(1 \notin x)""",
     ),
 }
 
+PARTIAL = r"[i \in 0..2 |-> 6 \div (i - x)]"
+"""A function that has no value for the argument x."""
+
+APPLICATIONS = {
+    "a function that is applied only where it has a value": Corner(
+        COUNT
+        + rf"""F[i \in 0..2] == 6 \div (i - x)
+Large[i \in 0..2] == {BIG} + (6 \div (i - x))
+Op(k) == IF k = 0 THEN F ELSE CASE k = 1 -> {PARTIAL} [] OTHER -> LET g == F IN g
+Get(f, k) == {BIG} + f[k]
+Pair[i \in 0..2, <<j, k>> \in {{<<1, 2>>}}] == (6 * (k - j)) \div (i - x)
+Curried == [j \in 0..1 |-> {PARTIAL}]
+Constant[i \in 0..2] == 6 \div i
+Huge == [i \in 0..1000000000 |-> i + x]
+RECURSIVE Again(_)
+Again(n) == IF n = 0 THEN F ELSE [i \in 0..2 |-> Again(n - 1)[i]]
+Inv == \A a \in (x + 1)..2 : LET v == 6 \div (a - x) f == {PARTIAL} row == Curried[1] IN
+    /\ F[a] = v /\ Large[a] = v /\ f[a] = v /\ Op(y)[a] = v /\ Get(F, a) = v /\ Get(f, a) = v
+    /\ Pair[a, <<1, 2>>] = v /\ Curried[0][a] = v /\ row[a] = v /\ Again(y)[a] = v
+    /\ Constant[a] = 6 \div a /\ Huge[a] = a + x""",
+        INVARIANT,
+        "pass 13 9 5",
+    ),
+    "the argument of a primed function is not primed": Corner(
+        COUNT + f"F == {PARTIAL}\nP == [][x' < x + 1 \\/ x' = 2 \\/ F'[x + 2] = 6]_<<x, y>>", PROPERTY, "pass 13 9 5"
+    ),
+    "a function that has been built keeps its random entries": Corner(
+        START
+        + r"""Next == y = 0 /\ x' = (LET f == [i \in 1..2 |-> RandomElement(1..1000)] IN <<f, f[1]>>) /\ y' = 1
+Inv == y = 1 => x[2] = x[1][1]""",
+        INVARIANT,
+        "pass 2 2 2",
+    ),
+}
+
 CORNERS = (
     BINDERS
+    | APPLICATIONS
     | {f"ENABLED {name}": one for name, one in ENABLED.items()}
     | ASSIGNMENTS
     | REPLACEMENTS

@@ -16,7 +16,7 @@ from comitia.checker.commands.cli import main
 from comitia.checker.targets.catalog import find_target
 from comitia.checker.targets.loading import load_problem
 
-from .corner_cases import CORNERS, BeyondTlc, Corner
+from .corner_cases import CORNERS, COUNT, INVARIANT, BeyondTlc, Corner
 
 FOLDER = Path(__file__).parent.parent / "testdata" / "verdicts"
 ROWS = {
@@ -70,6 +70,15 @@ def test_a_lazy_element_that_cannot_be_expanded_is_a_located_error(engine, place
     module = Corner(body, "INIT Init NEXT Next INVARIANT Inv", "").write(tmp_path)
     error = engine.check(load_problem(find_target(str(module)))).error
     assert (error.message, error.exit_code) == ("Head of the empty sequence", 75)
+    assert error.span is not None
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(("argument", "message"), [("x + 3", "outside of its domain"), ("x", "zero")])
+def test_a_single_entry_fails_where_it_has_no_value(engine, argument, message, tmp_path):
+    body = COUNT + f"F[i \\in 0..2] == 6 \\div (i - x)\nInv == F[{argument}] > 0"
+    error = engine.check(load_problem(find_target(str(Corner(body, INVARIANT, "").write(tmp_path))))).error
+    assert message in error.message
     assert error.span is not None
 
 

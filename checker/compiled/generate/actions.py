@@ -174,9 +174,6 @@ class CppWalk(Walk):
         layout = self.emitter.unit.layout(index)
         return value.boxed if layout is None else component(layout, encoded(layout, value))
 
-    def require_member(self, argument: Expr, domain: Cpp) -> None:
-        self.emitter.writer.when(prim("!{}", call("member", argument, domain.boxed)), Do(call("outside_domain")))
-
     def count_composed(self) -> None:
         self.statement(prim("composed++"))
 

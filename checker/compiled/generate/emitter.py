@@ -19,7 +19,7 @@ from ...codegen.bindings import State
 from ...codegen.context import Binding, Context
 from ...codegen.coverage import Point
 from ...codegen.emitter import BaseEmitter
-from ...codegen.tree import Expr, Name, Role, Statement, StateWord, call, prim
+from ...codegen.tree import Do, Expr, Name, Role, Statement, StateWord, call, prim
 from ..interface import NotCompilable
 from ..optimise.layouts import Layout
 from ..optimise.prefilter_plans import Prefilter
@@ -139,6 +139,9 @@ class Emitter(BaseEmitter[Cpp]):
         if cpp.simple:
             return cpp
         return Cpp(self.writer.let(self.name(hint, cpp.type), cpp.expr), cpp.kind, True)
+
+    def require_member(self, argument: Expr, domain: Cpp) -> None:
+        self.writer.when(prim("!{}", call("member", argument, domain.boxed)), Do(call("outside_domain")))
 
     def in_order(self, cpp: Cpp) -> Cpp:
         """Return an operand, stored in a C++ variable first if this search must keep the order of evaluation.

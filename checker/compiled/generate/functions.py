@@ -6,6 +6,7 @@ from collections.abc import Sequence
 
 from ....model.semantics import ir
 from ...codegen.context import Binding, Context
+from ...codegen.single_entry import single_entry
 from ...codegen.tree import Const, Expr, Name, Prim, Role, StateWord, call, prim
 from ..optimise.expression_layouts import known_value, layout_of
 from ..optimise.layouts import Array, Enumeration
@@ -134,6 +135,8 @@ def _is_memoised(emitter: Emitter, node: ir.Tuple, context: Context) -> bool:
 
 @emits_value(ir.FunctionApplication)
 def function_application(emitter: Emitter, node: ir.FunctionApplication, context: Context) -> Cpp:
+    if (entry := single_entry(emitter, node, context)) is not None:
+        return entry
     known = known_value(emitter, node.function, context)
     if known is not None and isinstance(layout_of(emitter, node.arg, context), Enumeration):
         argument = emitter.keep(emitter.value(node.arg, context))

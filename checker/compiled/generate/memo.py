@@ -378,6 +378,8 @@ def memoised_search(emitter: Emitter, node: ir.Choose | ir.SetFilter, context: C
         binding = context.env.get(name)
         is_needed = not emitter.unit.orders_operands and analysis.is_strict(node.bound.set, name)
         if isinstance(binding, Deferred) and is_needed:
+            if emitter.is_unbuilt_function(binding.expr, binding.context):
+                return emit()  # the key would need the whole function, whose other entries may have no value
             values.append(partial(emitter.deferred, binding, primed=context.primed))
         elif isinstance(binding, Evaluated) or (isinstance(binding, ThunkParameter) and is_needed):
             assert isinstance(name, ir.Local)

@@ -148,9 +148,6 @@ class PythonWalk(Walk):
     def begin_iteration(self) -> None:
         """Write nothing. This hook lets the compiled engine skip loop iterations, which the interpreter never does."""
 
-    def require_member(self, argument: Expr, domain: Py) -> None:
-        self.statement(call("require_member", argument, domain.code))
-
     def reentrant(self, entry: Entry) -> AbstractContextManager[None]:
         return self.function(entry.name, [*entry.parameters, *entry.next_values, entry.then])
 

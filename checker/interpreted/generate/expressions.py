@@ -99,6 +99,9 @@ class Emitter(BaseEmitter[Py]):
     def constant(self, node: ir.Expr) -> Py | None:
         return self.program.constant(node)
 
+    def require_member(self, argument: Expr, domain: Py) -> None:
+        self.writer.do(call("require_member", argument, domain.code))
+
     def codes(self, nodes: Sequence[ir.Argument], context: Context) -> list[Expr]:
         """Return the Python expressions of the values of `nodes`."""
         return [self.value(node, context).code for node in nodes]

@@ -10,6 +10,7 @@ from ....model.values.core import boolean, domain_of, sequence_domain
 from ....model.values.set_operators import union_of_each
 from ...codegen.action_tests import composition_test, enabled_test
 from ...codegen.context import Binding, Context, Evaluated
+from ...codegen.single_entry import single_entry
 from ...codegen.tree import Do, Expr, Name, call, join, prim
 from . import builtins, membership
 from .actions import PythonWalk
@@ -292,6 +293,8 @@ def times(emitter: Emitter, node: ir.Times, context: Context) -> Py:
 
 @emits_value(ir.FunctionApplication)
 def function_application(emitter: Emitter, node: ir.FunctionApplication, context: Context) -> Py:
+    if (entry := single_entry(emitter, node, context)) is not None:
+        return entry
     function = emitter.value(node.function, context)
     argument = emitter.value(node.arg, context)
     if emitter.checked:
