@@ -115,7 +115,7 @@ class Evaluator:
 
     def __init__(self, program: Program, problem: Problem | None = None) -> None:
         self.problem = problem or program.problem
-        self.program = Program(self.problem, checked=True, registers=program.registers)
+        self.program = Program(self.problem, checked=True, beside=program)
         if problem is None:
             self.program.adopt_constants(program)
         self._analysis = LevelAnalysis(self.program.resolve, self.program.problem.module.parameterised)
@@ -174,7 +174,7 @@ class Evaluator:
         function, names = self._functions[closed]
         if function is None:
             return None
-        with self.program.registers.along(scope.steps):
+        with self.program.progress.along(scope.steps):
             return attempt(lambda: function(scope.current, scope.next, *[scope.values[local] for local in names]))
 
     def truth(self, expr: ir.Expr, scope: Scope) -> bool | None:

@@ -145,7 +145,7 @@ class Session(OpenModel):
 
     def _call(self, function: Callable[..., T], states: Sequence[Prefix]) -> T:
         """Call compiled code. As in a search, TLCGet describes the first of the states."""
-        with self.program.registers.along(states[0] if states else None):
+        with self.program.progress.along(states[0] if states else None):
             return function(*(one.state for one in states))
 
     def predicate(self, text: str, origin: str = EXPRESSION) -> Callable[[Prefix], bool]:

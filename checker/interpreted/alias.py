@@ -37,7 +37,7 @@ class Alias:
         last = -1 if counterexample.loop is None else counterexample.loop
         steps: list[Step] = []
         for step, (state, successor) in zip(counterexample.steps, pairwise([*states, states[last]]), strict=True):
-            with self.program.registers.along(counterexample.steps[: len(steps) + 1]):
+            with self.program.progress.along(counterexample.steps[: len(steps) + 1]):
                 steps.append(replace(step, state=self._fields(step, state, successor)))
         return replace(counterexample, steps=tuple(steps))
 

@@ -83,7 +83,7 @@ def with_edge_arguments(program: Program, result: CheckResult, identity: Identit
 
 def _separate(program: Program) -> Program:
     """Create another program for the same check. It keeps the values of constants, which may be random."""
-    separate = Program(program.problem, registers=program.registers)
+    separate = Program(program.problem, beside=program)
     separate.adopt_constants(program)
     return separate
 

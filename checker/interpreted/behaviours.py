@@ -242,7 +242,7 @@ class Behaviours:
                 self._levels.append(1 if parent < 0 else self._levels[parent] + 1)
         found = int(np.searchsorted(self.graph.parents, state, side="right"))
         self.program.registers.set_late.clear()
-        self.program.registers.found_then = *self.counts.get(state, (found, found - state - 1)), self._levels[state]
+        self.program.progress.found_then = *self.counts.get(state, (found, found - state - 1)), self._levels[state]
 
     def _explained(
         self, failure: Exception, checked: Program, expr: ir.Expr, values: Values, items: Numbers, on_steps: bool

@@ -27,7 +27,7 @@ class DepthFirstSearch(Search, frozen=False):
         super()._store(state, parent, label)
 
     def _expand_all(self, successors: Callable[..., None]) -> bool:
-        while self._stack and not self.program.registers.must_exit():
+        while self._stack and not self.program.progress.must_exit():
             if self._is_stopped() or not self.goes_on(len(self.states)):
                 return False
             index, self.level = self._stack.pop()

@@ -52,7 +52,7 @@ def deeper_stack() -> Iterator[None]:
 
 def checked_program(program: Program) -> Program:
     """Return a `Program` for the same model whose generated code checks every operation, to locate an error."""
-    return Program(program.problem, checked=True, registers=program.registers)
+    return Program(program.problem, checked=True, beside=program)
 
 
 def reproduced(

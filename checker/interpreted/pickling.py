@@ -70,7 +70,7 @@ def stored_registers(registers: Registers) -> dict[str, Any]:
 def restore_registers(registers: Registers, contents: dict[str, Any]) -> None:
     """Restore the TLCSet registers, properties and random generator from the output of `stored_registers`."""
     registers.values = dict(contents["registers"])
-    count = registers.problem.workers if registers.problem else 1
+    count = registers.progress.problem.workers
     registers.workers = [dict(values) for values in contents.get("workers") or [{}]] * count
     registers.properties |= contents["properties"]
     registers.random.setstate(contents["random"])

@@ -22,7 +22,7 @@ from .program import Program, State, state_parameters
 MEMO_LIMIT = 1_000_000
 """The cache of a conjunct is cleared when it has this many entries."""
 KEY, RESULT = Name("k"), Name("r")
-IN_STEP = prim("registers.in_step")
+IN_STEP = prim("progress.in_step")
 
 StateTest = Callable[[State], int]
 """A function that tests a list of predicates on a state, and returns the index of the first FALSE one, or -1."""

@@ -46,7 +46,6 @@ from ..codegen.coverage import Coverage
 from ..codegen.optimisations import Optimisations
 from ..codegen.tree import Name, Role, call, printed
 from ..operators import row_of
-from . import library
 from .generate import builtins
 from .generate.actions import PythonWalk, finish_state
 from .generate.emitter import PythonEmitter
@@ -105,13 +104,13 @@ class Program(Namespace):
         problem: Problem,
         *,
         checked: bool = False,
-        registers: library.Registers | None = None,
+        beside: Namespace | None = None,
         probe: Probe | None = None,
         coverage: Coverage | None = None,
         optimisations: Optimisations | None = None,
     ) -> None:
         super().__init__(
-            problem, checked=checked, registers=registers, probe=probe, coverage=coverage, optimisations=optimisations
+            problem, checked=checked, beside=beside, probe=probe, coverage=coverage, optimisations=optimisations
         )
         self._files: dict[str, list[Place]] = {}
         weakref.finalize(self, _forget_sources, self._files).atexit = False
@@ -210,9 +209,8 @@ class Program(Namespace):
             finally:
                 self._in_progress.discard(id(key))
             found = self._constants[id(key)] = (key, value)
-            shared = self.registers.constants if self._shares_constants else None
-            if shared is not None and value is not None and value is not TOO_MANY:
-                shared.setdefault(id(key), found)
+            if self.shared and self._shares_constants and value is not None and value is not TOO_MANY:
+                self.shared.values.setdefault(id(key), found)
         if found[1] is TOO_MANY:
             self._oversized += 1
             return None
@@ -221,7 +219,7 @@ class Program(Namespace):
     @property
     def _shares_constants(self) -> bool:
         """Test whether the constants are those of the check. An explanation also evaluates the model with others."""
-        return self.registers.problem is None or self.registers.problem.constants is self.problem.constants
+        return self.progress.problem.constants is self.problem.constants
 
     def constant_key(self, node: ir.Node) -> object:
         """Return the definition or value that a name without arguments stands for. Return any other node itself."""
@@ -239,8 +237,10 @@ class Program(Namespace):
 
         Checked code takes no lazy value, because that may run unchecked code.
         """
-        _, value = (self.registers.constants or {}).get(id(key), (None, None))
-        return None if value is None or (self.checked and _has_lazy_part(value)) else value
+        if self.shared is None or id(key) not in self.shared.values:
+            return None
+        _, value = self.shared.values[id(key)]
+        return None if self.checked and _has_lazy_part(value) else value
 
     def adopt_constants(self, other: Program) -> None:
         """Copy the cached values of constant definitions from another `Program` of the same check."""
@@ -277,7 +277,7 @@ class Program(Namespace):
             with frozen_strings(not may_create_strings):
                 return evaluate()
 
-        offload = self.registers.offload if self.offloads else None
+        offload = self.shared.offload if self.shared and self.offloads else None
         return run() if offload is None else offload(self, node, run, may_create_strings)
 
     def prepare_set(self, node: ir.Expr, value: Value) -> bool:
@@ -465,7 +465,7 @@ class Program(Namespace):
 
     def compile_sampled(self, node: ir.Expr) -> Callable[[State, Found], None]:
         """Compile Next like `compile_next`. If a simulation tries one action at a time, evaluate only that one."""
-        schedule = self.registers.schedule
+        schedule = self.progress.schedule
         if schedule.split is None:
             return self.compile_next(node)
         self.globals |= {"selected_action": lambda: schedule.taken[-1] + 1, "shuffled": schedule.shuffled}
@@ -475,7 +475,7 @@ class Program(Namespace):
         return self.install(walk.emitter, name)
 
     def split_next(self) -> SplitNext | None:
-        scratch = Program(self.problem, registers=self.registers)  # it has no coverage counters
+        scratch = Program(self.problem, beside=self)  # it has no coverage counters
         code = cache(lambda node, names: scratch.compile_value(node, state=False, parameters=names))
 
         def evaluate(node: ir.Expr | ir.Bound, values: Values) -> Value | None:

@@ -241,13 +241,13 @@ class Search(SearchRecord, frozen=False):
     def run(self) -> Verdict:
         """Search until the end, a violation or a limit. Return the verdict; the violations are in `findings`."""
         try:
-            with self.program.registers.searching(self):
+            with self.program.progress.searching(self):
                 self.is_complete = self._explore()
         except Stop as stop:
             self.findings.append(stop.finding)
         finally:
             self.stats.seconds = time.monotonic() - self.started
-            self.stats.generated += self.program.registers.take_composed()
+            self.stats.generated += self.program.progress.take_composed()
             # Count the next breadth-first level in the depth if one of its states has been found. The depth is at least
             # 1 if any state was generated, because TLC reports 1 even if the constraints exclude every initial state.
             self.stats.depth = max(int(self.stats.generated > 0), self.stats.depth + self.is_filling)
@@ -284,7 +284,7 @@ class Search(SearchRecord, frozen=False):
 
     def _expand_all(self, successors: Callable[..., None]) -> bool:
         """Expand states until the queue is empty. Return False if the search was stopped before that."""
-        while self.position < len(self.states) and not self.program.registers.must_exit():
+        while self.position < len(self.states) and not self.program.progress.must_exit():
             if self._is_stopped():
                 self._save(is_last=True)
                 return False
@@ -421,7 +421,7 @@ class Search(SearchRecord, frozen=False):
             self.examining = self.is_held = False
 
         examine_each(successors, examine, state)
-        self.stats.generated += self.program.registers.take_composed()
+        self.stats.generated += self.program.progress.take_composed()
         if self.stats.generated == generated and self.problem.check_deadlock:
             raise Stop(Finding(Verdict.DEADLOCK, None, state, self.parents[index], self.labels[index]))
 

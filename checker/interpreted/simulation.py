@@ -124,7 +124,7 @@ class RandomBehaviours(Struct, frozen=False):
         successors = self.program.compile_sampled(problem.next)
         self.program.registers.begin_attempt()
         try:
-            with self.program.registers.searching(self):
+            with self.program.progress.searching(self):
                 return self._behaviours(self._initial_states(enumerate_init), successors)
         except _Violated as found:
             shown = self.so_far()
@@ -135,14 +135,14 @@ class RandomBehaviours(Struct, frozen=False):
 
     def _behaviours(self, initial: list[State], successors: Callable[..., None]) -> Violation | None:
         """Generate the behaviours, and return the first violation of a temporal property."""
-        registers, temporal = self.program.registers, self.temporal
+        progress, temporal = self.program.progress, self.temporal
         for number in range(self.simulation.behaviours):
-            if registers.is_exiting:
+            if progress.is_exiting:
                 break
             if number % self.simulation.share == 0:
-                registers.begin_worker(number // self.simulation.share)
-            registers.schedule.numbers = SplitMix(self.simulation.seed, number)
-            self._simulate(registers.schedule.numbers.choice(initial), successors)
+                self.program.registers.begin_worker(number // self.simulation.share)
+            progress.schedule.numbers = SplitMix(self.simulation.seed, number)
+            self._simulate(progress.schedule.numbers.choice(initial), successors)
             if self.simulation.record is not None:
                 self.simulation.record(behaviour(self.program, self.behaviour))
             # The liveness check compares values by identity, so a batch must end before the interned values go.
@@ -192,9 +192,9 @@ class RandomBehaviours(Struct, frozen=False):
         self.stats.behaviours += 1
         self.stats.depth = max(self.stats.depth, 1)
         self.behaviour = [(initial, None)]
-        registers, schedule = self.program.registers, self.program.registers.schedule
+        progress, schedule = self.program.progress, self.program.progress.schedule
         schedule.taken, order = [], list(range(self.simulation.actions))
-        while len(self.behaviour) <= self.simulation.depth and not registers.must_exit():
+        while len(self.behaviour) <= self.simulation.depth and not progress.must_exit():
             by_label = self._successors(self.behaviour[-1][0], successors, order)
             if not by_label:
                 break
@@ -205,27 +205,27 @@ class RandomBehaviours(Struct, frozen=False):
                 self._run_deferred(deferred)
             self.behaviour.append((successor, label))
             self._tick()
-        if not registers.is_exiting:
+        if not progress.is_exiting:
             length = min(len(self.behaviour), self.simulation.depth)
             schedule.add_lengths((1, length, length * length))
 
     def _run_deferred(self, deferred: Deferred) -> None:
-        registers = self.program.registers
-        effect, self.examining, registers.in_step = deferred
+        progress = self.program.progress
+        effect, self.examining, progress.in_step = deferred
         try:
             effect()
         except FAILURES as failure:
             span = self.program.locate(failure.__traceback__)
             raise EvaluationError("the argument of TLCDefer has no value", span) from failure
         finally:
-            self.examining = registers.in_step = False
+            self.examining = progress.in_step = False
 
     def _successors(self, state: State, successors: Callable[..., None], order: list[int]) -> Candidates:
         """Check the successors of a state, and return those that satisfy the constraints.
 
         `order` holds the numbers of the actions, if they are tried one at a time.
         """
-        problem, predicates, schedule = self.problem, self.predicates, self.program.registers.schedule
+        problem, predicates, schedule = self.problem, self.predicates, self.program.progress.schedule
         found: Candidates = {}
         stats, generated = self.stats, self.stats.generated
 

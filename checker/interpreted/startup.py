@@ -27,7 +27,7 @@ def create_startup_strings(program: Program) -> None:
     """
     problem, module = program.problem, program.problem.module
     # Evaluate in a separate `Program`, so that definitions that the model never uses stay out of the coverage report.
-    scratch = Program(problem, registers=program.registers)
+    scratch = Program(problem, beside=program)
     may_have_written = False
     for name in module.startup_values:
         definition = program.resolve(module.constants.get(name) or module.definitions.get(name))

@@ -34,7 +34,7 @@ def _column(checked: Program, expr: ir.Expr, steps: Sequence[Step], closing: Ste
         so_far.append(steps[index - is_action])
         try:
             evaluate = evaluate or checked.compile_value(expr, action=is_action)
-            with checked.registers.along(so_far):
+            with checked.progress.along(so_far):
                 values[index] = written_out(evaluate(*states[index - is_action : index + 1]))
         except SpecError as error:
             values[index] = f"error: {error.message}"

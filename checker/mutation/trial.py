@@ -79,7 +79,7 @@ class Trial:
     def __init__(self, schema: Schema, simulation: Simulation | None, resources: Resources) -> None:
         self._schema, self._simulation, self._resources = schema, simulation, resources
         self._run = Run(schema.problem, None, Options(vacuity=False), InterpretedSearch)
-        self._run.program.registers.simulation = simulation
+        self._run.program.progress.simulation = simulation
         self._built: Built | None = None
         self.warnings = [
             f"{name} may miss mutants, since its ENABLED, WF or SF refers to the original action"

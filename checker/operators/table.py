@@ -78,7 +78,7 @@ _MODULES: Final[dict[str | None, dict[str, Row]]] = {
         "BagOfAll": Row("bags.bag_of_all", cpp="bag_of_all"),
     },
     "TLC": {
-        "JavaTime": Row("registers.java_time", "int", effect=Effect.ONCE, traits=Trait.QUERY),
+        "JavaTime": Row("registers.progress.java_time", "int", effect=Effect.ONCE, traits=Trait.QUERY),
         "Any": Row(INLINE, "set", cpp=INLINE),
         "PrintT": Row(
             "registers.print_value",
@@ -101,8 +101,8 @@ _MODULES: Final[dict[str | None, dict[str, Row]]] = {
         "SortSeq": Row("tlc.sort_sequence", "seq", cpp="sort_sequence"),
     },
     "TLCExt": {
-        "Trace": Row("registers.trace", effect=Effect.FULL),
-        "CounterExample": Row("registers.counterexample_value", effect=Effect.FULL),
+        "Trace": Row("registers.progress.trace", effect=Effect.FULL),
+        "CounterExample": Row("registers.progress.counterexample_value", effect=Effect.FULL),
         "TLCModelValue": Row("tlc.model_value_of"),
         "TLCDefer": Row(INLINE, "bool", cpp=INLINE, effect=Effect.FULL, traits=Trait.OUTPUT),
         "TLCNoOp": Row("tlc.evaluated", cpp="evaluated"),

@@ -182,7 +182,7 @@ class Compilation:
             optimisations=optimisations,
             # Labelling steps by fairness condition can give one action several numbers, but a checkpoint needs exactly
             # one number for each action. So do the random choices of a simulation, which also lacks most steps.
-            labels_fairness=run.checkpointing is None and not run.program.registers.is_simulation,
+            labels_fairness=run.checkpointing is None and not run.program.progress.is_simulation,
             layouts=packed,
             dependence=dependence,
             creates_strings=self.plan.creates_strings,
@@ -191,7 +191,7 @@ class Compilation:
 
     def _obligations(self) -> Sequence[Obligation]:
         run = self._run
-        return () if run.program.registers.is_simulation and not run.samples_temporal else run.obligations()
+        return () if run.program.progress.is_simulation and not run.samples_temporal else run.obligations()
 
     def _evaluate_constants_in_order(self) -> None:
         """Evaluate the model's constants in the same order as the interpreter, so that random ones get the same values.

@@ -61,7 +61,7 @@ VERDICTS = {"pass": Verdict.PASS, "incomplete": Verdict.INCOMPLETE}
 
 
 class Finished(Struct, frozen=False):
-    """The final counts of a compiled search, for TLCGet in a postcondition. It implements `queries.Traversal`."""
+    """The final counts of a compiled search, for TLCGet in a postcondition. It implements `progress.Traversal`."""
 
     stats: Stats
     initial_count: int
@@ -106,7 +106,7 @@ class CompiledSearch:
         with spilling.explaining(), closing(walks), ExitStack() as stack:
             child, answer = None, None
             polled = nullcontext() if run.checkpointing is None else run.checkpointing.interruption.polled()
-            with registers.searching(callbacks), polled:
+            with run.program.progress.searching(callbacks), polled:
                 if not spilling.starts_on_disk:
                     child = self._start_process(unit, executable, limits, callbacks, saving, spilling.memory())
                     answer = self._in_memory(stack.enter_context(child), search, unit, temporal, spilling, walks)
@@ -117,13 +117,13 @@ class CompiledSearch:
                     workers = self._worker_count(unit)
                     answer = spilling.search(executable, workers, search, limits, callbacks.answer, outgrown)
             if answer.queue:
-                registers.must_exit()
+                run.program.progress.must_exit()
             self._require_consistent(answer, search.stats)
             not_saved = [*(child.not_saved if child else ()), *spilling.not_saved]
             search.stats = self._stats(unit, answer, time.monotonic() - search.started)
             search.is_complete = answer.verdict == "pass"
             violations = self._replay(search, answer, callbacks) or temporal.early_violations()
-            registers.run = Finished(search.stats, answer.initial)
+            run.program.progress.run = Finished(search.stats, answer.initial)
             self._report_checkpoint_failures(not_saved, is_last=answer.verdict == "incomplete")
             self._add_hits(unit, answer.hits)
             if temporal.is_needed_at_end(violations):
@@ -198,7 +198,7 @@ class CompiledSearch:
             records_graph=run.records_graph,
             keeps_all_steps=run.needs_all_states or not is_pure,
             keeps_going=options.keep_going,
-            seconds_left=run.program.registers.seconds_left,
+            seconds_left=run.program.progress.seconds_left,
             fingerprint=options.fingerprint,
             memory=memory,
             answering=callbacks.answer,
@@ -213,7 +213,7 @@ class CompiledSearch:
         known = Known(
             least_distinct=max(self._least_distinct, last_progress.distinct),
             has_constraints=bool(problem.constraints or problem.action_constraints),
-            may_leave_states=self._run.program.registers.is_exiting,
+            may_leave_states=self._run.program.progress.is_exiting,
         )
         reason = contradiction(answer, known)
         if reason is not None:
@@ -349,12 +349,14 @@ class CompiledSearch:
         while True:
             sampling = process.Sampling(batch * run.samples_temporal, run.problem.view is not None, check_batch)
             search.stats = total
-            lengths = registers.schedule.lengths
-            with registers.searching(callbacks):
+            lengths = run.program.progress.schedule.lengths
+            with run.program.progress.searching(callbacks):
                 share = (_started(total), simulation, run.problem.check_deadlock)
                 if spread is None:
                     hooks = (progress, callbacks.answer, sampling)
-                    answer = process.simulate(executable, workers, *share, *hooks, seconds_left=registers.seconds_left)
+                    answer = process.simulate(
+                        executable, workers, *share, *hooks, seconds_left=run.program.progress.seconds_left
+                    )
                 else:
                     answer = spread.round(*share)
                     progress(answer.generated, answer.behaviours, answer.depth, 0)
@@ -362,16 +364,16 @@ class CompiledSearch:
             total = search.stats = _added(total, answer.generated, answer.behaviours, answer.depth, seconds)
             if run.program.coverage is not None:
                 unit.add_hits(run.program.coverage.hits, answer.hits)
-            registers.schedule.lengths = lengths
-            registers.schedule.add_lengths(answer.lengths)
+            run.program.progress.schedule.lengths = lengths
+            run.program.progress.schedule.add_lengths(answer.lengths)
             is_done = _started(total) >= simulation.behaviours or not batch
-            if answer.verdict != "incomplete" or is_done or registers.must_exit():
+            if answer.verdict != "incomplete" or is_done or run.program.progress.must_exit():
                 break
         if answer.verdict == "nothing":
             raise nothing_to_simulate(run.problem)
         sampled.stats, run.traversal = total, sampled
         violations = self._replay(sampled, answer, callbacks) or temporal.early_violations()
-        registers.run = Finished(total, 0)
+        run.program.progress.run = Finished(total, 0)
         return run.result(Verdict.INCOMPLETE, total, violations)
 
     # --- hunting ------------------------------------------------------------------------------------------------------
@@ -395,7 +397,7 @@ class CompiledSearch:
 
         hunt = Hunt(settings, callbacks.answer, finding)
         run.program.registers.begin_attempt()
-        with run.program.registers.searching(callbacks), closing(hunt):
+        with run.program.progress.searching(callbacks), closing(hunt):
             answer = hunt.answer(progress=progress)
         assert answer is not None
         progress(answer.generated, answer.behaviours, answer.depth, 0)

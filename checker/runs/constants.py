@@ -43,7 +43,8 @@ class Offloading:
         self._assumptions: Budget | None = None
         """The budget of the assumption being evaluated, if it can be compiled together with the following ones."""
         self.has_compiled = False
-        program.registers.offload = self._evaluate
+        assert program.shared is not None
+        program.shared.offload = self._evaluate
 
     def _extension(self) -> float:
         """Return how much longer the interpreter should go on, because compiling would be slow or impossible."""

@@ -37,8 +37,8 @@ def locate_failure(
     checked = checked_program(program)
     if traversal is None:
         return reproduced(failure, program, compile_predicates, checked)
-    program.registers.in_step = False
-    with program.registers.searching(traversal):
+    program.progress.in_step = False
+    with program.progress.searching(traversal):
         if traversal.pending is None or not traversal.examining:
             return reproduced(failure, program, lambda _: _enumerate(checked, traversal.current_state), checked)
         return _locate_in_predicates(failure, program, checked, traversal, traversal.pending[0])
@@ -72,7 +72,7 @@ def _locate_in_predicates(
             if predicates.constraints(successor) < 0 and state is not None:
                 predicates.step_constraints(state, successor)
 
-        if not program.registers.is_simulation:
+        if not program.progress.is_simulation:
             constraints()
         if view is not None and isinstance(traversal, SearchRecord):
             view_of = checked.compile_value(view.expr)
@@ -84,7 +84,7 @@ def _locate_in_predicates(
             predicates.initial(successor)
         else:
             predicates.steps(state, successor)
-        if program.registers.is_simulation:
+        if program.progress.is_simulation:
             in_property = False
             constraints()
 

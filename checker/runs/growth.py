@@ -44,7 +44,7 @@ class GrowthWatch:
         from .symmetry_hint import symmetry_hint
 
         self._suggests_symmetry = False
-        return symmetry_hint(Program(self._program.problem, registers=self._program.registers))
+        return symmetry_hint(Program(self._program.problem, beside=self._program))
 
     def found(self, result: CheckResult) -> None:
         if isinstance(self._observer, HuntObserver):

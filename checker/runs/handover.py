@@ -107,7 +107,7 @@ class CompilerHandover:
         if self._builder is not None:
             while self._builder.is_alive() and self._should_pause():
                 self._builder.join(PAUSE_STEP_SECONDS)
-            if not self._builder.is_alive() and self._run.program.registers.seconds_left:
+            if not self._builder.is_alive() and self._run.program.progress.seconds_left:
                 self._finish()
         elif now >= self._forecast_at and self._run.traversal is not None:
             self._forecast_at = now + FORECAST_SECONDS
@@ -156,7 +156,7 @@ class CompilerHandover:
         A search that is nearly finished does not pause, unless memory is short.
         """
         search = self._run.traversal
-        if not isinstance(search, Search) or self._run.is_interrupted or not search.program.registers.seconds_left:
+        if not isinstance(search, Search) or self._run.is_interrupted or not search.program.progress.seconds_left:
             return False
         if self._is_short_of_memory():
             return True

@@ -48,7 +48,7 @@ def with_postconditions(program: Program, result: CheckResult) -> CheckResult:
     is_violated = result.verdict not in (Verdict.PASS, Verdict.INCOMPLETE)
     if result.verdict is Verdict.INCOMPLETE and result.stats.behaviours is None:
         return result
-    program.registers.counterexample = result.counterexample
+    program.progress.counterexample = result.counterexample
     for postcondition in program.problem.postconditions:
         try:
             if _holds(program, postcondition):
@@ -90,7 +90,7 @@ def action_report(name: str, search: SearchRecord) -> ActionReport:
     generated, distinct = search.stats.actions[name]
     labels = [program.labels[index] for index in program.action_labels]
     span = next((label.span for label in labels if label.name == name), None)
-    separate = Program(program.problem, registers=program.registers)
+    separate = Program(program.problem, beside=program)
     return ActionReport(name, span, generated, distinct, guards(separate, name, search.states))
 
 

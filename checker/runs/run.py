@@ -31,7 +31,7 @@ from ..codegen.coverage import Coverage
 from ..engine.interface import HUNT, Interrupted, Limits, Observer, Options, Simulation
 from ..engine.notices import listening
 from ..interpreted.failures import false_assumption
-from ..interpreted.library import Registers
+from ..interpreted.generate.namespace import SharedConstants
 from ..interpreted.open_model import OpenModel
 from ..interpreted.program import Program
 from ..interpreted.quantifiers import constant_truth, instances
@@ -139,10 +139,8 @@ class Run(OpenModel):
         self.options = options
         self.checkpointing = options.checkpointing
         self._implications: list[Implication] = []
-        super().__init__(
-            problem, lambda _: Program(problem, coverage=self._make_coverage(), registers=Registers(problem.seed or 0))
-        )
-        self.program.registers.constants = {}
+        super().__init__(problem, lambda _: Program(problem, coverage=self._make_coverage()))
+        self.program.shared = SharedConstants()
         self._growth = GrowthWatch(
             self.program, observer, suggests_symmetry=options.is_assisted and not problem.bundled
         )
@@ -181,7 +179,7 @@ class Run(OpenModel):
 
     def check(self, limits: Limits) -> CheckResult:
         """Check the assumptions, then all behaviours. Raise SpecError for an error in the specification."""
-        self.program.registers.will_search = True
+        self.program.progress.will_search = True
         violated = self.check_assumptions()
         if violated is not None:
             return violated
@@ -213,9 +211,8 @@ class Run(OpenModel):
 
     def simulate(self, simulation: Simulation) -> CheckResult:
         """Check the assumptions, then random behaviours. Raise SpecError for an error in the specification."""
-        registers = self.program.registers
-        registers.simulation, registers.seed = simulation, simulation.seed
-        registers.random.seed(simulation.seed)
+        self.program.progress.simulation, self.program.progress.seed = simulation, simulation.seed
+        self.program.registers.random.seed(simulation.seed)
         is_compiled = self.search.name == "compiled"  # the default engine may take that name for the assumptions
         violated = self.check_assumptions()
         if violated is not None:
@@ -246,7 +243,7 @@ class Run(OpenModel):
         has_effects = dependence_of_search(self.program) is Dependence.ORDER
         if not (has_effects or simulation.draws_instances):
             return simulation
-        split, schedule = self.program.split_next(), self.program.registers.schedule
+        split, schedule = self.program.split_next(), self.program.progress.schedule
         if split is None or not split.actions:
             return simulation
         schedule.split, schedule.generates = split, simulation.generates
@@ -330,7 +327,7 @@ class Run(OpenModel):
         if "TLCExt" in self.problem.module.module_names:
             from ..analysis.extensions import check_extensions
 
-            self.warnings += check_extensions(self.program, caches_in_states=self.program.registers.is_simulation)
+            self.warnings += check_extensions(self.program, caches_in_states=self.program.progress.is_simulation)
         self.start()
         self._require_known_action()
         try:
@@ -354,7 +351,7 @@ class Run(OpenModel):
             return
         # To list the actions, compile Next in a separate Program. Compiling Next this early in the search's own Program
         # would change the numbers of its actions and coverage counters, which checkpoints depend on.
-        program = Program(self.problem, registers=self.program.registers)
+        program = Program(self.problem, beside=self.program)
         program.compile_next(self.problem.next)
         actions = [program.labels[index].name or UNNAMED_ACTION for index in program.action_labels]
         if why not in actions:
@@ -388,7 +385,7 @@ class Run(OpenModel):
         if self._initial_warnings is None:
             self._initial_warnings = list(self.warnings)
         else:
-            self.program.registers.composed, self.program.registers.in_step = 0, False
+            self.program.progress.composed, self.program.progress.in_step = 0, False
         skipped = [one for one in self._unchecked if one not in self._initial_warnings]
         self.warnings, self.traversal = [*plan.warnings, *self._initial_warnings, *skipped], None
         if self.checkpointing is not None:
@@ -482,18 +479,18 @@ class Run(OpenModel):
         """
         result = self._base_result(verdict, stats, violations)
         result = with_possible(self.program, result, is_symmetric=lambda: bool(self.symmetry_group()))
-        registers = self.program.registers
-        is_cut = registers.is_exiting and (stats.queue > 0 or registers.is_simulation)
-        registers.begin_worker(0)
+        progress = self.program.progress
+        is_cut = progress.is_exiting and (stats.queue > 0 or progress.is_simulation)
+        self.program.registers.begin_worker(0)
         result = with_postconditions(self.program, result)
         if is_cut and not violations:
             left = f"search with {stats.queue:,} of its states unexplored" if stats.queue else "simulation"
-            cause = "the time limit" if registers.is_overdue else 'TLCSet("exit", TRUE)'
+            cause = "the time limit" if progress.is_overdue else 'TLCSet("exit", TRUE)'
             warnings = (*result.warnings, f"{cause} stopped the {left}")
-            has_exited = result.verdict is Verdict.PASS and not registers.is_overdue
+            has_exited = result.verdict is Verdict.PASS and not progress.is_overdue
             result = replace(result, warnings=warnings, has_exited=has_exited)
         # A trace specification exits at the end of its log, and its postcondition says whether that is a success.
-        is_undecided = is_cut and (registers.is_simulation or registers.is_overdue or not self.problem.postconditions)
+        is_undecided = is_cut and (progress.is_simulation or progress.is_overdue or not self.problem.postconditions)
         is_unfinished = result.verdict is Verdict.PASS and (result.unchecked or is_undecided)
         return replace(result, verdict=Verdict.INCOMPLETE) if is_unfinished else result
 
@@ -508,7 +505,7 @@ class Run(OpenModel):
             result = replace(result, coverage=coverage.counts())
         if coverage is not None and options.vacuity and has_all_hits:
             warnings = [*result.warnings, *missing_arguments(coverage)]
-            is_complete = result.verdict is Verdict.PASS and not self.program.registers.is_exiting
+            is_complete = result.verdict is Verdict.PASS and not self.program.progress.is_exiting
             if is_complete and search.stats.distinct > 0:  # a model without states gets a different warning
                 warnings.extend(vacuity_warnings(search, self._implications, is_all=options.all_warnings))
             if is_complete and self.problem.seed is None and self.program.registers.has_drawn:
@@ -538,7 +535,7 @@ class Run(OpenModel):
 
     def partial_result(self) -> CheckResult:
         """Build the result of an interrupted run, with the violations found so far."""
-        if not self.program.registers.is_simulation and self._obligations:
+        if not self.program.progress.is_simulation and self._obligations:
             self.note_interruption()
         return self._base_result(Verdict.INCOMPLETE, self._stats(), self._violations())
 

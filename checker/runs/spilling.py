@@ -201,7 +201,7 @@ def require_distributable(run: Run, unit: Interface, obstacle: str | None = None
     site = unit.sites[0] if unit.sites else None
     if site is not None:
         obstacle = f"Python evaluates `{site.key[1]}`"
-    elif unit.is_ordered or run.program.registers.is_exiting:
+    elif unit.is_ordered or run.program.progress.is_exiting:
         obstacle = "it depends on evaluation order"
     if obstacle is not None:
         raise UnsupportedModelError(f"--distributed cannot check this model, since {obstacle}", site and site.span)
@@ -214,7 +214,7 @@ def _obstacle(run: Run, unit: Interface, records_graph: bool) -> str | None:
         "a depth-first search cannot move to disk": run.options.search == DEPTH_FIRST,
         "temporal properties, --why and --dump keep the state graph in memory": records_graph,
         "a model that depends on evaluation order keeps all states in memory": (
-            unit.is_ordered or run.program.registers.is_exiting
+            unit.is_ordered or run.program.progress.is_exiting
         ),
         "--fingerprint exact keeps all states in memory": fingerprint == "exact",
         "--fingerprint 128 keeps all values of the VIEW in memory": fingerprint == "128"

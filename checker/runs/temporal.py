@@ -71,7 +71,7 @@ class TemporalCheck:
     def check_at_end(self, graph: GraphQueries) -> tuple[Violation, ...]:
         """Check the properties after the search has ended. Warn if it was incomplete, or if they hold vacuously."""
         run = self._run
-        is_complete = self._search.is_complete and not run.program.registers.is_exiting
+        is_complete = self._search.is_complete and not run.program.progress.is_exiting
         if run.is_interrupted:
             if is_complete:
                 raise KeyboardInterrupt  # the request to stop arrived just as the search ended
@@ -113,7 +113,7 @@ class TemporalCheck:
         """Return the first violated property, or with `--continue` all of them."""
         run, search = self._run, self._search
         try:
-            with run.program.registers.temporal():
+            with run.program.progress.temporal():
                 violations = temporal_violations(behaviours_for, search, run.obligations())
                 found = tuple(violations if run.options.keep_going else itertools.islice(violations, 1))
         except EvaluationError as error:

@@ -39,15 +39,15 @@ class TranslationCache:
 
     def __init__(self, run: Run, plan: Plan, lineage: str, obligations: Sequence[Obligation]) -> None:
         self._run, self._obligations = run, obligations
-        self._choices = f"{plan.packs} {plan.creates_strings} {run.program.registers.is_simulation}"
+        self._choices = f"{plan.packs} {plan.creates_strings} {run.program.progress.is_simulation}"
         self._name = caching.entry_name("model", f"{lineage} {self._choices}")
 
     @cached_property
     def _graph(self) -> ObjectGraph | None:
         """The input of the translator, or None if the run needs more of a translation than its `Interface`."""
         run, program, module = self._run, self._run.program, self._run.problem.module
-        simulation = program.registers.simulation
-        is_scheduled = program.registers.schedule.split is not None or (simulation and simulation.generates)
+        simulation = program.progress.simulation
+        is_scheduled = program.progress.schedule.split is not None or (simulation and simulation.generates)
         if run.options.coverage or is_scheduled:
             return None
         model = {name: value for name, value in values_of(run.problem).items() if name not in UNREAD}

@@ -14,7 +14,7 @@ from comitia.checker.interpreted import (
 )
 from comitia.checker.interpreted.generate import builtins
 from comitia.checker.interpreted.generate.nodes import VALUES as PYTHON_NODES
-from comitia.checker.interpreted.library import Registers, function_of
+from comitia.checker.interpreted.library import function_of
 from comitia.checker.operators import INLINE, ROWS
 from comitia.model.files import read_source
 from comitia.model.modules.library import STANDARD_FOLDER
@@ -22,6 +22,8 @@ from comitia.model.semantics.operators import all_operators
 from comitia.model.syntax import tree
 from comitia.model.syntax.parser import parse_module
 from comitia.model.values import set_operators, sets
+
+from .interpreted.test_registers import new_registers
 
 BUILT_IN = {(operator.module, operator.name): operator for operator in all_operators()}
 ONLY_IN_USERS_FILES = {("TransitiveClosure", "Warshall"), ("Bitwise", "And"), ("Bitwise", "Or"), ("Bitwise", "Xor")}
@@ -53,7 +55,7 @@ def test_python_functions_exist_and_have_the_right_arity():
         if row.home == "runtime":
             function = {**vars(set_operators), **vars(sets), **vars(runtime)}[row.python.removeprefix("runtime.")]
         else:
-            function = function_of(row, Registers())
+            function = function_of(row, new_registers())
         assert len(inspect.signature(function).parameters) == arity(key), key
 
 

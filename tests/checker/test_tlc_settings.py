@@ -9,8 +9,9 @@ from pathlib import Path
 import pytest
 from comitia.checker import api
 from comitia.checker.commands.compat import flags, jvm
-from comitia.checker.interpreted.library import Registers
 from comitia.model.diagnostics import InputError
+
+from .interpreted.test_registers import new_registers
 
 PAGE = (Path(__file__).parents[2] / "docs/tlc-settings.md").read_text(encoding="utf-8")
 ROWS = [
@@ -54,7 +55,7 @@ def test_properties_of_the_environment(monkeypatch):
 
 @pytest.mark.parametrize(("run", "other"), [(api.check, "simulation"), (api.simulate, "search")])
 def test_registers(tmp_path, run, other):
-    assert listed(r'TLCGet\("(.*)"\)') == {*Registers().queries.answers, "s:name", "-Dname"}
+    assert listed(r'TLCGet\("(.*)"\)') == {*new_registers().answers, "s:name", "-Dname"}
     lines = ["---- MODULE M ----", "EXTENDS TLC", "VARIABLE x", "Init == x = 0", "Next == x = 0 /\\ x' = 1", "Inv =="]
     for name, _, notes in ROWS:
         if name.startswith("TLC") and not re.match(f" (only in a {other}|in a {other}:)", notes):

@@ -54,7 +54,7 @@ class Validity(StrEnum):
 class HostCallbacks:
     """Answers the child process's requests to evaluate operators in Python.
 
-    It also implements `queries.Traversal`, through which TLCGet reads the depth and counts of the child's search.
+    It also implements `progress.Traversal`, through which TLCGet reads the depth and counts of the child's search.
     `labels` maps the child's action label numbers to the interpreter's.
     """
 
@@ -159,7 +159,7 @@ class HostCallbacks:
             self.failure = self._located(error, self.sites[number])
             return b"!evaluation\n"
         finally:
-            registers.in_step = False
+            self.program.progress.in_step = False
         try:
             text = self._text(value)
         except NotEncodable:
@@ -167,7 +167,7 @@ class HostCallbacks:
         created = self._text(sequence(strings_since(count)))
         self._has_replied = True
         validity = self._validity(self.sites[number], arguments, is_replayed=registers.journal.replayed > replayed)
-        return f"{'*' if registers.is_exiting else '='}{validity}{created}{text}\n".encode()
+        return f"{'*' if self.program.progress.is_exiting else '='}{validity}{created}{text}\n".encode()
 
     def _registers(self, stored: str) -> bytes:
         """Restore or save the TLCSet registers for a checkpoint.
@@ -197,14 +197,14 @@ class HostCallbacks:
         if "level" not in request:
             return
         self.level, self.examining = request["level"], bool(request["examining"])
-        self.program.registers.in_step = bool(request["in_step"])
+        self.program.progress.in_step = bool(request["in_step"])
         self.waiting, self.initial_count = request["waiting"], request["initial"]
         self.is_filling = bool(request["filling"])
         behaviours = None if self.behaviours is None else request["behaviours"]
         self.stats = Stats(request["generated"], request["distinct"], request["longest"], behaviours=behaviours)
         self._path = request.get("path", ())
         if "lengths" in request:
-            schedule = self.program.registers.schedule
+            schedule = self.program.progress.schedule
             schedule.lengths, schedule.taken = request["lengths"], request.get("taken", [])
 
     def _function(self, number: int) -> Callable[..., Value]:

@@ -62,8 +62,8 @@ def replay(search: SearchRecord, answer: Answer, unrepeatable: Unrepeatable | No
     If the child met an evaluation error, raise the interpreter's exception for it. The current state of `search` is
     then the state in which the error occurred.
     """
-    search.program.registers.schedule.taken = list(answer.taken)
-    with search.program.registers.searching(search), search.program.registers.journal.silenced():
+    search.program.progress.schedule.taken = list(answer.taken)
+    with search.program.progress.searching(search), search.program.registers.journal.silenced():
         _replay(search, answer, unrepeatable)
 
 
@@ -138,7 +138,7 @@ def _labels_found(search: SearchRecord, states: Sequence[State], ordinals: Seque
     problem = search.problem
     assert problem.init is not None and problem.next is not None
     labels: list[int] = []
-    successors, schedule = search.program.compile_sampled(problem.next), search.program.registers.schedule
+    successors, schedule = search.program.compile_sampled(problem.next), search.program.progress.schedule
     taken = schedule.taken
     for position, (state, ordinal) in enumerate(zip(states, ordinals, strict=True)):
         search.level = position
@@ -163,7 +163,7 @@ def _satisfies(program: Program, init: ir.Expr, state: State) -> bool:
     """
     if program.analysis.facts(init).impure:
         return False
-    scratch = Program(program.problem, registers=program.registers)  # it has no coverage counters
+    scratch = Program(program.problem, beside=program)  # it has no coverage counters
     try:
         return scratch.compile_test(init)(state)
     except (SpecError, *EVALUATION_FAILURES):
@@ -209,7 +209,7 @@ def _end_of_enumeration(search: SearchRecord, answer: Answer, unrepeatable: Unre
     found = _enumerated(search, is_sampled=answer.found == "enumeration") if unrepeatable is None else []
     if answer.found == "enumeration":
         raise _failure(answer, unrepeatable)
-    simulation, state, tests = search.program.registers.simulation, search.current_state, search.predicates
+    simulation, state, tests = search.program.progress.simulation, search.current_state, search.predicates
     if simulation is not None and simulation.needs_inside and state is not None:
         search.examining = True
         found = [one for one in found if tests.constraints(one[0]) < 0 and tests.step_constraints(state, one[0]) < 0]

@@ -40,7 +40,7 @@ def _needs_trace(emitter: Emitter, key: Key, args: Args) -> bool:
     """Test whether the answer may depend on the behaviour that leads to the current state."""
     if key == GET:
         register = args[0].value if isinstance(args[0], ir.Literal) else None
-        return register in (None, "action") or (register == "stats" and emitter.unit.program.registers.is_simulation)
+        return register in (None, "action") or (register == "stats" and emitter.unit.program.progress.is_simulation)
     return key == ("TLCExt", "Trace")
 
 

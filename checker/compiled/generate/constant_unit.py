@@ -38,7 +38,7 @@ class _LooplessProgram(Program):
         problem = Problem(
             model.module, model.constants, model.overrides, init=expr, levels=model.levels, strings=model.strings
         )
-        super().__init__(problem, registers=main.registers, optimisations=main.optimisations)
+        super().__init__(problem, beside=main, optimisations=main.optimisations)
         self._folding, self._needed_later = Folding(main), needed_later
         self.offloads = False
 

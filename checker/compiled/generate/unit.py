@@ -250,7 +250,7 @@ class Unit(UnitBase):
         emitter.memoises = self.optimisations.memoisation
         fair = FairActions(self, atoms(self.obligations) if self.optimisations.fairness_labels else ())
         with emitter.writer.func(global_name("next"), "void", [CURRENT_STATE]):
-            walk, schedule = NextWalk(emitter, fair), self.program.registers.schedule
+            walk, schedule = NextWalk(emitter, fair), self.program.progress.schedule
             if schedule.split is None:
                 walk.run(action, Context({}))
             else:

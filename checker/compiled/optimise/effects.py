@@ -99,6 +99,6 @@ def callback_uses(program: Program, roots: Iterable[ir.Node], *, in_constants: b
 
 def dependence_of_search(program: Program) -> Dependence:
     """Return the most that the evaluations of a search depend on."""
-    if (simulation := program.registers.simulation) is not None and simulation.generates:
+    if (simulation := program.progress.simulation) is not None and simulation.generates:
         return Dependence.ORDER  # Next itself draws random numbers
     return max((use.dependence for use in callback_uses(program, searched(program.problem))), default=Dependence.STATE)

@@ -19,7 +19,6 @@ from ....model.values.set_operators import difference, union
 from ....model.values.sets import cardinality, is_member, is_reducible, spelled
 from ...codegen.coverage import Coverage
 from ...interpreted.interning import InternTable
-from ...interpreted.library import Registers
 from ...interpreted.program import Program
 from ...interpreted.runtime import (
     EVALUATION_FAILURES,
@@ -327,8 +326,8 @@ class TraceProgram(Program):
     keeps_unchanged = True
     runs_in_any_order = True
 
-    def __init__(self, problem: Problem, registers: Registers | None = None, coverage: Coverage | None = None) -> None:
-        super().__init__(problem, registers=registers, coverage=coverage)
+    def __init__(self, problem: Problem, beside: Program | None = None, coverage: Coverage | None = None) -> None:
+        super().__init__(problem, beside=beside, coverage=coverage)
         self.interned = states = _States()
         self.globals.update(
             INTERNED=states,

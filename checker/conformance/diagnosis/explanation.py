@@ -192,7 +192,7 @@ class Explainer:
 
     def __post_init__(self) -> None:
         subject = self.search.subject
-        self.program = Program(subject.problem, checked=True, registers=subject.program.registers, probe=self._missed)
+        self.program = Program(subject.problem, checked=True, beside=subject.program, probe=self._missed)
 
     def _missed(self, node: ir.Expr, bindings: dict[str, Value], operands: tuple[Value, ...]) -> None:
         self._misses.append(_Miss(node, bindings, operands))

@@ -57,12 +57,11 @@ class Recorder:
         """Counts of how often each expression was TRUE and FALSE, from evaluating all of Next in every trace state."""
         self.taken = Coverage(everything=True)
         """How often each expression was TRUE and FALSE in the steps that the trace took."""
-        registers = subject.program.registers
-        self._evaluated = _Exhaustive(problem, registers, self.evaluated)
+        self._evaluated = _Exhaustive(problem, subject.program, self.evaluated)
         self._next = self._evaluated.compile_next(problem.next)
         self._names = [self._evaluated.labels[index].name for index in self._evaluated.action_labels]
-        self._compile = partial(subject.compiled, _Exhaustive(problem, registers, self.taken))
-        self._compile_indexed = partial(subject.indexed, TraceProgram(problem, registers, self.taken))
+        self._compile = partial(subject.compiled, _Exhaustive(problem, subject.program, self.taken))
+        self._compile_indexed = partial(subject.indexed, TraceProgram(problem, subject.program, self.taken))
         self._steps: dict[tuple[ir.Definition | None, Given, bool], Successors] = {}
         self._calls: dict[tuple[ir.Definition, Given], list[Callable[..., None]]] = {}
         self.actions: Counter[str] = Counter()

@@ -183,7 +183,7 @@ class PythonWalk(Walk):
         self.call(call(name, index))
 
     def count_composed(self) -> None:
-        self.statement(prim("registers.composed += 1"))
+        self.statement(prim("progress.composed += 1"))
 
 
 def finish_state(walk: PythonWalk, *, with_arguments: bool = False) -> None:

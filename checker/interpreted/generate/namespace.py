@@ -11,7 +11,7 @@ from ....model.diagnostics import EvaluationError, UnsupportedError
 from ....model.problem import Problem
 from ....model.semantics import ir
 from ....model.source import Span
-from ....model.structs import Struct
+from ....model.structs import Struct, field
 from ....model.values import core, set_operators, sets, steps
 from ....model.values.core import Value
 from ...analysis.problem import AnalysedProblem
@@ -60,12 +60,21 @@ class Label(Struct, eq=True):
         return Label(action.name, action.span, tuple(one.name for one in action.params if not one.arity))
 
 
+class SharedConstants(Struct, frozen=False):
+    """The constants of one check, which all its programs share so that each is evaluated once."""
+
+    values: dict[int, tuple[object, Value]] = field(default_factory=dict)
+    """The values, by the `id` of their `Program.constant_key`."""
+    offload: Callable[..., Value] | None = None
+    """Runs the evaluation of a constant, and compiles it if it is slow. See `runs.constants`."""
+
+
 class Namespace(AnalysedProblem):
     """Holds the globals of generated code, and hands out names. `Program` adds the compilation of functions.
 
-    With `checked`, the code tests every operation, to locate errors (see `expressions`). `registers` hold the values of
-    TLCSet and TLCGet, which all programs of one check share. With `coverage`, the code records which conjuncts held and
-    which failed.
+    With `checked`, the code tests every operation, to locate errors (see `expressions`). With `coverage`, it records
+    which conjuncts held and which failed. A program that is created `beside` another belongs to the same run, and
+    shares its registers and constants.
     """
 
     keeps_unchanged = False
@@ -84,7 +93,7 @@ class Namespace(AnalysedProblem):
         problem: Problem,
         *,
         checked: bool = False,
-        registers: library.Registers | None = None,
+        beside: Namespace | None = None,
         probe: Probe | None = None,
         coverage: Coverage | None = None,
         optimisations: Optimisations | None = None,
@@ -94,8 +103,13 @@ class Namespace(AnalysedProblem):
         self.checked = checked
         self.probe = probe
         self.coverage = coverage
-        self.registers = registers or library.Registers()
-        self.registers.describe(problem, self.split_next)
+        if beside is None:
+            journal = library.Journal()
+            self.registers = library.Registers(library.Progress(problem, self.split_next, journal), journal)
+        else:
+            self.registers = beside.registers
+        self.progress = self.registers.progress
+        self.shared: SharedConstants | None = beside and beside.shared
         self._label_indices: dict[Label, int] = {}
         self.labels: list[Label] = []
         self.action_labels: dict[int, None] = {}
@@ -123,6 +137,7 @@ class Namespace(AnalysedProblem):
             "tentatively": tentatively,
             "detached": detached,
             "registers": self.registers,
+            "progress": self.progress,
             "incomplete": self._incomplete,
             "refuse": self._refuse,
             "union_operand": self._union_operand,

@@ -8,6 +8,8 @@ from operator import attrgetter
 
 from ....model.values.core import Value
 from ...operators import Row
+from .journal import Journal
+from .progress import Progress
 from .registers import Registers
 from .tlc import AssertionViolated, check_assert, fails
 
@@ -21,4 +23,4 @@ def function_of(row: Row, registers: Registers) -> Callable[..., Value]:
     return attrgetter(name)(registers if row.home == "registers" else import_module(f"{__name__}.{row.home}"))
 
 
-__all__ = ["AssertionViolated", "Registers", "check_assert", "fails", "function_of"]
+__all__ = ["AssertionViolated", "Journal", "Progress", "Registers", "check_assert", "fails", "function_of"]

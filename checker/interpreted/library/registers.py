@@ -1,18 +1,16 @@
-"""TLC's stateful operators: TLCSet registers, run statistics, random choices and printing.
+"""The state that a specification can change: TLCSet registers, Java properties, the random generator and output.
 
-All code of a run shares one `Registers` object. A search or simulation attaches itself with `searching`, so that TLCGet
-can read its statistics and Trace the current behaviour.
+All programs of a run share one `Registers` object. What a specification can only read, such as the counts of the
+search, is in `progress`.
 """
 
 from __future__ import annotations
 
 import random
 import sys
-import time
 from collections.abc import Callable, Iterator, Sequence
 from contextlib import contextmanager
 from functools import cached_property
-from math import inf
 from pathlib import Path
 from typing import TYPE_CHECKING, cast
 
@@ -25,21 +23,16 @@ from ....model.values.core import (
     Value,
     function,
     kind_of,
-    record,
     sequence,
 )
 from ....model.values.order import ordered
 from ....model.values.sets import FunctionSet, Interval, LazySet, Product, RecordSet, cardinality, is_finite, is_set
 from ....model.values.text import brief, show
-from ...results.check_result import Counterexample, Step
 from ..runtime import as_function, pairs_of, truth
 from .journal import Journal
-from .queries import Queries, Traversal, described
-from .schedule import Schedule
+from .progress import Progress
 
 if TYPE_CHECKING:
-    from ...analysis.instances import SplitNext
-    from ...engine.interface import Simulation
     from .files import Files
 
 NAMED_PREFIX = "s:"
@@ -61,115 +54,53 @@ JVM_PROPERTIES = (
     "path.separator",
 )
 """The beginnings of the properties that Java defines by itself."""
-MAX_INT = 2**31 - 1
 
 
 class Registers:
-    """The mutable state behind TLCGet, TLCSet and the random operators during one check.
+    """The mutable state behind TLCGet, TLCSet and the random operators during one check."""
 
-    The method `describe` sets the attributes `problem` and `split_next`.
-    """
-
-    def __init__(self, seed: int = 0) -> None:
+    def __init__(self, progress: Progress, journal: Journal) -> None:
+        self.progress, self.journal = progress, journal
         self.values: dict[Value, Value] = {}
-        self.properties: dict[str, str] = {"tlc2.tool.impl.Tool.cdot": "true"}
+        """The registers of the current worker."""
+        self.properties: dict[str, str] = {"tlc2.tool.impl.Tool.cdot": "true", **progress.problem.properties}
         r"""The emulated Java system properties. The initial entry tells a specification that `\cdot` is supported."""
-        self.seed = seed
-        self.random = random.Random(seed)
-        self.started = time.monotonic()
-        self._elapsed: float | None = None
-        """The seconds since `started` when the specification last asked for them."""
-        self.journal = Journal()
-        self.constants: dict[int, tuple[object, Value]] | None = None
-        """The values of constant expressions, if the programs of the check share them. See `Program.shared_value`."""
-        self.offload: Callable[..., Value] | None = None
-        """Runs the evaluation of a constant, and compiles it if it is slow. See `runs.constants`."""
-        self.problem: Problem | None = None
-        self.split_next: Callable[[], SplitNext | None] = lambda: None
-        self.run: Traversal | None = None
-        self.will_search = False
-        """True in an exhaustive check, whose assumptions already have statistics."""
-        self.is_searching = False
-        self.simulation: Simulation | None = None
-        self.schedule = Schedule()
-        self.queries = Queries(self)
-        self.worker = 0
-        """The one of TLC's workers that `values` belongs to. The workers run one after another."""
+        self.random = random.Random(progress.seed)
+        self.answers = {**progress.answers, "all": lambda: self._all(int), "all:named": lambda: self._all(str)}
         self.workers: list[dict[Value, Value]] = []
         """The registers of each worker, once the initial states are known. The current worker's entry is stale."""
-        self.in_step = False
-        """True while an action property or action constraint is evaluated.
-
-        TLCGet then describes the state in which the step starts, and not its successor.
-        """
-        self.shown: Sequence[Step] | None = None
-        """Outside a search: the behaviour up to and including the current state. The method `along` sets it."""
         self.is_muted = False
         """True inside the method `muted`."""
-        self.found_then: tuple[int, int, int] | None = None
-        """The values that TLCGet("distinct"), TLCGet("queue") and TLCGet("level") return inside a temporal property.
-
-        The property is evaluated on a state only after the search has moved on. These are the counts from the moment
-        when the search had just expanded that state.
-        """
         self.read_late: dict[Value, None] = {}
         """The keys that temporal properties have read, other than those that the same evaluation had set."""
         self.set_late: set[Value] = set()
         """The keys that the current evaluation of a temporal property has set."""
-        self.composed = 0
-        r"""The number of intermediate states that action composition, `A \cdot B`, has generated.
-
-        The method `take_composed` reads this count and resets it.
-        """
-        self.is_exiting = False
-        """True once the specification has requested the end of the run with TLCSet("exit", TRUE)."""
-        self.is_overdue = False
-        """True if the problem's deadline has set `is_exiting`."""
-        self.counterexample: Counterexample | None = None
-        """The violation that was found, which a POSTCONDITION may read."""
-
-    def describe(self, problem: Problem, split_next: Callable[[], SplitNext | None]) -> None:
-        """Record the model and its actions, for TLCGet("spec"). Only the first call has an effect."""
-        if self.problem is None:
-            self.problem, self.split_next = problem, split_next
-            self.properties |= problem.properties
-
-    @property
-    def is_simulation(self) -> bool:
-        return self.simulation is not None
-
-    @property
-    def seconds_left(self) -> float:
-        """The time until the run must end."""
-        if self.is_exiting:
-            return 0
-        deadline = self.problem and self.problem.deadline
-        return inf if deadline is None else max(0, deadline - time.monotonic())
-
-    def must_exit(self) -> bool:
-        """Set `is_exiting` if the problem's deadline has passed, and return it."""
-        if not (self.is_exiting or self.seconds_left):
-            self.is_exiting = self.is_overdue = True
-        return self.is_exiting
 
     def begin_worker(self, number: int) -> None:
         """Switch to a worker's registers. Each starts with what the assumptions and the initial states have set."""
         if not self.workers:
-            self.workers = [self.values] * (self.problem.workers if self.problem else 1)
-        self.workers[self.worker] = self.values
-        self.worker, self.values = number, dict(self.workers[number])
+            self.workers = [self.values] * self.progress.problem.workers
+        self.workers[self.progress.worker] = self.values
+        self.progress.worker, self.values = number, dict(self.workers[number])
 
-    def of_all_workers(self) -> list[dict[Value, Value]]:
-        workers = self.workers or [self.values] * (self.problem.workers if self.problem else 1)
-        return [self.values if number == self.worker else values for number, values in enumerate(workers)]
+    def _all(self, kind: type) -> Value:
+        """Map each register whose key has this type to its value in each worker."""
+        saved = self.workers or [self.values] * self.progress.problem.workers
+        workers = [self.values if number == self.progress.worker else values for number, values in enumerate(saved)]
+        keys = [key for key in workers[0] if type(key) is kind]
+        for key in keys:
+            if any(key not in values for values in workers):
+                raise EvaluationError(
+                    f"the register {show(key)} has no value in some workers", hint="set it in an ASSUME"
+                )
+        return function({key: sequence(values[key] for values in workers) for key in keys})
 
     @cached_property
     def files(self) -> Files:
         """The operators that read and write files. Few specifications use them, so they load on demand."""
         from .files import Files
 
-        if (problem := self.problem) is None:
-            return Files(journal=self.journal)
+        problem = self.progress.problem
         return Files(root_folder(problem), problem.data_files, self.journal, problem.programs, problem.reads_csv_beside)
 
     def begin_attempt(self) -> None:
@@ -180,47 +111,16 @@ class Registers:
         self.journal.begin_attempt(self._snapshot)
 
     def _snapshot(self) -> Callable[[], None]:
-        values, properties, is_exiting = dict(self.values), dict(self.properties), self.is_exiting
+        values, properties, is_exiting = dict(self.values), dict(self.properties), self.progress.is_exiting
         generator = self.random.getstate()
 
         def reset() -> None:
-            self.values, self.properties, self.is_exiting = dict(values), dict(properties), is_exiting
-            self.worker, self.workers, self.schedule.lengths = 0, [], (0, 0, 0)
+            self.values, self.properties, self.progress.is_exiting = dict(values), dict(properties), is_exiting
+            self.workers = []
             self.random.setstate(generator)
-            if self._elapsed is not None:  # waiting for the compiler must not use up a specification's time limit
-                self.started = time.monotonic() - self._elapsed
+            self.progress.restart()
 
         return reset
-
-    @contextmanager
-    def searching(self, run: Traversal) -> Iterator[None]:
-        """Within a `with` block, make TLCGet report the statistics of `run`, the running search or simulation.
-
-        TLCGet keeps reporting these statistics after the block, because a POSTCONDITION may read them.
-        """
-        self.run = run
-        self.is_searching = True
-        try:
-            yield
-        finally:
-            self.is_searching = False
-
-    @contextmanager
-    def along(self, steps: Sequence[Step] | None) -> Iterator[None]:
-        """Within a `with` block, make TLCGet("level"), TLCGet("action") and Trace describe the last of `steps`."""
-        outer, self.shown = self.shown, steps
-        try:
-            yield
-        finally:
-            self.shown = outer
-
-    @contextmanager
-    def temporal(self) -> Iterator[None]:
-        """Mark the enclosed block as the evaluation of temporal properties."""
-        try:
-            yield
-        finally:
-            self.found_then = None
 
     @contextmanager
     def muted(self) -> Iterator[None]:
@@ -228,35 +128,33 @@ class Registers:
 
         This makes it safe to evaluate an expression again, if `unrepeatable_uses` finds nothing in it.
         """
-        saved = self.is_muted, self.is_exiting, self.values, self.properties
+        saved = self.is_muted, self.progress.is_exiting, self.values, self.properties
         self.is_muted, self.values, self.properties = True, dict(self.values), dict(self.properties)
         try:
             yield
         finally:
-            self.is_muted, self.is_exiting, self.values, self.properties = saved
+            self.is_muted, self.progress.is_exiting, self.values, self.properties = saved
 
     @contextmanager
     def aside(self) -> Iterator[None]:
         """Within a `with` block, evaluate in the middle of a search, without output and without disturbing it."""
-        saved = self.run, self.is_searching
+        saved = self.progress.run, self.progress.is_searching
         try:
             with self.muted(), self.journal.silenced():
                 yield
         finally:
-            self.run, self.is_searching = saved
-
-    def take_composed(self) -> int:
-        r"""Return the number of intermediate states that `A \cdot B` has generated, and reset that count to 0."""
-        composed, self.composed = self.composed, 0
-        return composed
+            self.progress.run, self.progress.is_searching = saved
 
     # --- TLCGet and TLCSet --------------------------------------------------------------------------------------------
 
     def get(self, key: Value) -> Value:
-        if self.found_then is not None and key not in self.set_late:
+        if self.progress.found_then is not None and key not in self.set_late:
             self.read_late[key] = None
         if type(key) is str and not key.startswith((NAMED_PREFIX, PROPERTY_PREFIX)):
-            return self.queries.answer(key)
+            if key not in self.answers:
+                expected = f"one of {', '.join(self.answers)}"
+                raise EvaluationError(f"TLCGet({show(key)}) is not known", expected=expected)
+            return self.answers[key]()
         if type(key) is str and key.startswith(PROPERTY_PREFIX):
             name = key.removeprefix(PROPERTY_PREFIX)
             if name not in self.properties and name.startswith(JVM_PROPERTIES):
@@ -270,18 +168,18 @@ class Registers:
 
     def get_primed(self, key: Value) -> Value:
         """Evaluate a primed TLCGet: "level" refers to the next state, and other keys are unaffected."""
-        return self.level() + 1 if key == "level" else self.get(key)
+        return self.progress.level() + 1 if key == "level" else self.get(key)
 
     def get_or_default(self, key: Value, default: Value) -> Value:
         return self.get(key) if key in self.values else default
 
     def set(self, key: Value, value: Value) -> Value:
-        if self.found_then is not None:
+        if self.progress.found_then is not None:
             self.set_late.add(key)
         if type(key) is str and key.startswith(PROPERTY_PREFIX):
             self.properties[key.removeprefix(PROPERTY_PREFIX)] = show(value)  # a string keeps its quotes, as in TLC
         elif key == "exit":
-            self.is_exiting = self.is_exiting or value is TRUE
+            self.progress.is_exiting = self.progress.is_exiting or value is TRUE
         elif key != "pause":
             _require_index("TLCSet", key)
             self.values[key] = value
@@ -294,8 +192,8 @@ class Registers:
 
     def defer(self, effect: Callable[[], Value]) -> Value:
         """Keep the argument of TLCDefer until a simulation chooses the successor. A search never evaluates it."""
-        if self.is_simulation and self.run is not None and not self.is_muted:
-            self.schedule.deferred = effect, self.run.examining, self.in_step
+        if self.progress.is_simulation and self.progress.run is not None and not self.is_muted:
+            self.progress.schedule.deferred = effect, self.progress.run.examining, self.progress.in_step
         return TRUE
 
     # --- the counts of _POSSIBLE --------------------------------------------------------------------------------------
@@ -322,57 +220,6 @@ class Registers:
     def print_possible(self) -> Value:
         return self.print_value(self.possible_counts())
 
-    # --- run statistics -----------------------------------------------------------------------------------------------
-
-    def level(self) -> int:
-        """Return the length of the behaviour up to the current state, or 0 in constants and in Init."""
-        if self.shown is not None:
-            return len(self.shown)
-        if self.found_then is not None:
-            return self.found_then[2]
-        if self.run is None or not self.is_searching:
-            return 0
-        return self.run.level + (self.run.examining and not self.in_step)
-
-    def duration(self) -> int:
-        elapsed = self._elapsed = time.monotonic() - self.started
-        return self.journal.read_clock("duration", int(elapsed))
-
-    def java_time(self) -> Value:
-        return self.journal.read_clock("time", int(time.time()) & MAX_INT)
-
-    # --- behaviours ---------------------------------------------------------------------------------------------------
-
-    def steps(self) -> Sequence[Step]:
-        """Return the behaviour up to the current state."""
-        if self.shown is not None:
-            return self.shown
-        if self.run is None or not self.is_searching:
-            return ()
-        found = self.run.so_far()
-        steps = () if found is None else found.steps
-        return steps[:-1] if self.in_step and self.run.examining else steps
-
-    def trace(self) -> Value:
-        """Return the states from the initial one to the current one, as a sequence of records."""
-        steps = self.steps()
-        if not steps:
-            raise EvaluationError("Trace outside of a behaviour: there is no current state")
-        return sequence(record(dict(step.state)) for step in steps)
-
-    def counterexample_value(self) -> Value:
-        """Return the counterexample as a graph of numbered states and the actions between them."""
-        found = self.counterexample or Counterexample(())
-        states = [sequence((number, record(dict(step.state)))) for number, step in enumerate(found.steps, 1)]
-        targets = list(zip(found.steps, states, strict=True))[1:]
-        if found.loop is not None and found.closing_step is not None:
-            targets.append((found.closing_step, states[found.loop]))
-        actions = [
-            sequence((before, described(step.action, step.span, step.arguments), after))
-            for before, (step, after) in zip(states, targets, strict=False)
-        ]
-        return record({"state": frozenset(states), "action": frozenset(actions)})
-
     # --- output -------------------------------------------------------------------------------------------------------
 
     def print_lines(self, lines: Sequence[str]) -> None:
@@ -394,7 +241,7 @@ class Registers:
     @property
     def has_drawn(self) -> bool:
         """True once the specification has drawn a random value."""
-        return self.random.getstate() != random.Random(self.seed).getstate()
+        return self.random.getstate() != random.Random(self.progress.seed).getstate()
 
     def random_element(self, values: Value) -> Value:
         """Pick an element uniformly at random, without expanding sets of functions, records or tuples."""

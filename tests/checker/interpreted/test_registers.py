@@ -7,12 +7,15 @@ from pathlib import Path
 import pytest
 from comitia.checker.engine.interface import Simulation
 from comitia.checker.interpreted.library import Registers
+from comitia.checker.interpreted.program import Program
 from comitia.checker.results.check_result import Verdict
 from comitia.checker.runs.interpreted import InterpretedEngine
 from comitia.model.diagnostics import EvaluationError
+from comitia.model.structs import replace
 from comitia.model.values import FALSE, TRUE, Value, function, record, sequence, show
 
 from .harness import assume, check, problem_of
+from .test_library import expressions_of
 
 COUNTER = """EXTENDS Integers, TLC, TLCExt, Sequences
 VARIABLE x
@@ -21,8 +24,13 @@ Next == x' = (x + 1) % 5
 """
 
 
+def new_registers(seed: int = 0) -> Registers:
+    problem, _ = expressions_of("Naturals", ["1"])
+    return Program(replace(problem, seed=seed)).registers
+
+
 def test_registers_by_number_and_name() -> None:
-    registers = Registers()
+    registers = new_registers()
     registers.set(3, "three")
     registers.set("s:name", 4)
     assert registers.get(3) == "three"
@@ -38,16 +46,16 @@ def test_registers_by_number_and_name() -> None:
 @pytest.mark.parametrize("key", [5, "s:none", "no such figure", -1, TRUE, "distinct"])
 def test_an_unset_register_or_unknown_key_is_an_error(key: Value) -> None:
     with pytest.raises(EvaluationError, match="TLCGet"):
-        Registers().get(key)
+        new_registers().get(key)
 
 
 def test_only_registers_can_be_set() -> None:
     with pytest.raises(EvaluationError, match="not a register"):
-        Registers().set("level", 1)
+        new_registers().set("level", 1)
 
 
 def test_properties() -> None:
-    registers = Registers()
+    registers = new_registers()
     assert registers.get("-Dsome.property") == "-Dsome.property"
     registers.set("-Dsome.property", 3)
     assert registers.get("-Dsome.property") == "3"
@@ -214,8 +222,8 @@ def test_random_choices_follow_the_seed(tmp_path: Path) -> None:
             registers.random_set_of_subsets(4, 10, values),
         ]
 
-    assert draws(Registers(1)) == draws(Registers(1))
-    assert draws(Registers(1)) != draws(Registers(2))
+    assert draws(new_registers(1)) == draws(new_registers(1))
+    assert draws(new_registers(1)) != draws(new_registers(2))
 
 
 def test_a_random_constant_is_drawn_once(tmp_path: Path) -> None:
