@@ -133,7 +133,7 @@ class SearchRecord(Struct, frozen=False):
     """The number of the state being expanded. It is used to report a failed evaluation."""
     pending: tuple[State, int] | None = None
     """The successor that was checked last, and the number of its action. It is used to report a failed evaluation."""
-    examining: bool = False
+    is_checking: bool = False
     """True while invariants and other predicates are evaluated on the successor `pending`; False during Init
     or Next.
     """
@@ -184,7 +184,7 @@ class SearchRecord(Struct, frozen=False):
     def so_far(self) -> Counterexample | None:
         """Return the behaviour that leads to the state being expanded or checked, if there is one."""
         parent = -1 if self.current is None else self.current
-        if self.pending is not None and self.examining:
+        if self.pending is not None and self.is_checking:
             return self.path(parent, *self.pending)
         return self.path(parent, None, None) if parent >= 0 else None
 
@@ -328,16 +328,16 @@ class Search(SearchRecord, frozen=False):
             raise Cut
         state, _ = self.pending = found
         self.stats.generated += 1
-        self.examining = True
+        self.is_checking = True
         predicates = self.predicates  # with `--continue`, `self.predicates` changes after each violation
         if predicates.constraints(state) < 0:
             if self.identity.number(state, len(self.states)) != len(self.states):
-                self.examining = False
+                self.is_checking = False
                 return
             self._store(state, -1, -1)
         self._require(predicates.invariants(state), Verdict.INVARIANT, self.problem.invariants, state, -1, None)
         self._require(predicates.initial(state), Verdict.PROPERTY, self.problem.initial_properties, state, -1, None)
-        self.examining = False
+        self.is_checking = False
 
     def _require(
         self,
@@ -402,7 +402,7 @@ class Search(SearchRecord, frozen=False):
             successor, label = self.pending = found
             self.stats.generated += 1
             generated_by[label] += 1
-            self.examining = True
+            self.is_checking = True
             predicates = self.predicates  # with `--continue`, `self.predicates` changes after each violation
             inside = predicates.constraints(successor) < 0 and predicates.step_constraints(state, successor) < 0
             known = number(successor, len(states)) if inside else -1
@@ -418,7 +418,7 @@ class Search(SearchRecord, frozen=False):
             broken = self.predicates.steps(state, successor)
             if broken >= 0:
                 self._require(broken, Verdict.ACTION, self.problem.action_properties, successor, index, label)
-            self.examining = self.is_held = False
+            self.is_checking = self.is_held = False
 
         examine_each(successors, examine, state)
         self.stats.generated += self.program.progress.take_composed()

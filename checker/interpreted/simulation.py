@@ -82,7 +82,7 @@ class RandomBehaviours(Struct, frozen=False):
     behaviour: list[Visit] = field(default_factory=list)
     pending: tuple[State, int] | None = None
     """The successor that was checked last, and the number of its action. It is used to report a failed evaluation."""
-    examining: bool = False
+    is_checking: bool = False
     """True while invariants and other predicates are evaluated on the successor `pending`; False during Init
     or Next.
     """
@@ -171,12 +171,12 @@ class RandomBehaviours(Struct, frozen=False):
         found: dict[State, None] = {}
         for count, self.pending in enumerate(generated, 1):
             state = self.pending[0]
-            self.examining = True
+            self.is_checking = True
             self._require(predicates.invariants(state), Verdict.INVARIANT, problem.invariants)
             self._require(predicates.initial(state), Verdict.PROPERTY, problem.initial_properties)
             if predicates.constraints(state) < 0 and self._is_allowed(state):
                 found[state] = None
-            self.examining = False
+            self.is_checking = False
             if count % INITIAL_TOGETHER == 0:
                 self.poll()
         self.pending = None
@@ -211,14 +211,14 @@ class RandomBehaviours(Struct, frozen=False):
 
     def _run_deferred(self, deferred: Deferred) -> None:
         progress = self.program.progress
-        effect, self.examining, progress.in_step = deferred
+        effect, self.is_checking, progress.in_step = deferred
         try:
             effect()
         except FAILURES as failure:
             span = self.program.locate(failure.__traceback__)
             raise EvaluationError("the argument of TLCDefer has no value", span) from failure
         finally:
-            self.examining = progress.in_step = False
+            self.is_checking = progress.in_step = False
 
     def _successors(self, state: State, successors: Callable[..., None], order: list[int]) -> Candidates:
         """Check the successors of a state, and return those that satisfy the constraints.
@@ -233,13 +233,13 @@ class RandomBehaviours(Struct, frozen=False):
             successor, label = self.pending = one
             stats.generated += 1
             stats.depth = max(stats.depth, len(self.behaviour) + 1)
-            self.examining = True
+            self.is_checking = True
             self._require(predicates.invariants(successor), Verdict.INVARIANT, problem.invariants)
             self._require(predicates.steps(state, successor), Verdict.ACTION, problem.action_properties)
             is_inside = predicates.constraints(successor) < 0 and predicates.step_constraints(state, successor) < 0
             if is_inside and self._is_allowed(successor):
                 found.setdefault(label, []).append((successor, schedule.deferred))
-            self.examining, schedule.deferred = False, None
+            self.is_checking, schedule.deferred = False, None
             if found and schedule.generates:
                 raise _Generated
 
@@ -282,7 +282,7 @@ class RandomBehaviours(Struct, frozen=False):
     def so_far(self) -> Counterexample | None:
         """Return the current behaviour, including the successor that is being checked, if any."""
         visits = list(self.behaviour)
-        if self.pending is not None and self.examining:
+        if self.pending is not None and self.is_checking:
             state, label = self.pending
             visits.append((state, label if visits else None))
         return behaviour(self.program, visits) if visits else None

@@ -65,7 +65,7 @@ class Finished(Struct, frozen=False):
 
     stats: Stats
     initial_count: int
-    examining: bool = False
+    is_checking: bool = False
     is_filling: bool = False
 
     @property

@@ -39,7 +39,7 @@ def locate_failure(
         return reproduced(failure, program, compile_predicates, checked)
     program.progress.in_step = False
     with program.progress.searching(traversal):
-        if traversal.pending is None or not traversal.examining:
+        if traversal.pending is None or not traversal.is_checking:
             return reproduced(failure, program, lambda _: _enumerate(checked, traversal.current_state), checked)
         return _locate_in_predicates(failure, program, checked, traversal, traversal.pending[0])
 

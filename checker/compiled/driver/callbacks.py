@@ -69,7 +69,7 @@ class HostCallbacks:
         self.is_ordered = unit.is_ordered
         self.behaviours: int | None = 0 if is_simulation else None
         self.stats = Stats(behaviours=self.behaviours)
-        self.examining = False
+        self.is_checking = False
         self.level = self.waiting = self.initial_count = 0
         self.is_filling = False
         self.failure: SpecError | None = None
@@ -196,7 +196,7 @@ class HostCallbacks:
         """Update the search's depth, counts and current behaviour, if the request includes them."""
         if "level" not in request:
             return
-        self.level, self.examining = request["level"], bool(request["examining"])
+        self.level, self.is_checking = request["level"], bool(request["examining"])
         self.program.progress.in_step = bool(request["in_step"])
         self.waiting, self.initial_count = request["waiting"], request["initial"]
         self.is_filling = bool(request["filling"])

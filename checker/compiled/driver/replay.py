@@ -71,7 +71,7 @@ def _replay(search: SearchRecord, answer: Answer, unrepeatable: Unrepeatable | N
     for violation in answer.violations:
         _examined(search, violation, unrepeatable)
         search.findings.append(_finding(search, violation, unrepeatable))
-        search.pending, search.examining = None, False
+        search.pending, search.is_checking = None, False
         search.dropped.append(_named(search, violation))
         search.predicates = compile_predicates(search.program, search.dropped)
     if answer.found is None:
@@ -90,7 +90,7 @@ def _replay(search: SearchRecord, answer: Answer, unrepeatable: Unrepeatable | N
             _examine(search)
         raise _failure(answer, unrepeatable)
     search.findings.append(_finding(search, last, unrepeatable))
-    search.examining = False
+    search.is_checking = False
 
 
 def _examined(search: SearchRecord, last: Found, unrepeatable: Unrepeatable | None) -> None:
@@ -101,7 +101,7 @@ def _examined(search: SearchRecord, last: Found, unrepeatable: Unrepeatable | No
     search.level = len(states) - 1
     search.current = len(search.states) - 1 if len(states) > 1 else None
     search.pending = (states[-1], labels[-1])
-    search.examining = True
+    search.is_checking = True
 
 
 def _read(text: str, names: list[str], search: SearchRecord) -> State:
@@ -211,9 +211,9 @@ def _end_of_enumeration(search: SearchRecord, answer: Answer, unrepeatable: Unre
         raise _failure(answer, unrepeatable)
     simulation, state, tests = search.program.progress.simulation, search.current_state, search.predicates
     if simulation is not None and simulation.needs_inside and state is not None:
-        search.examining = True
+        search.is_checking = True
         found = [one for one in found if tests.constraints(one[0]) < 0 and tests.step_constraints(state, one[0]) < 0]
-        search.examining = False
+        search.is_checking = False
     assert not found, "the compiled engine found a deadlock where the interpreter finds successors"
     assert search.current is not None
     index = search.current

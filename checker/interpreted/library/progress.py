@@ -43,7 +43,7 @@ class Traversal(Protocol):
     """The properties of a running search or simulation that TLCGet and TLCExt's Trace read."""
 
     stats: Stats
-    examining: bool
+    is_checking: bool
 
     @property
     def level(self) -> int:
@@ -193,7 +193,7 @@ class Progress:
             return self.found_then[2]
         if self.run is None or not self.is_searching:
             return 0
-        return self.run.level + (self.run.examining and not self.in_step)
+        return self.run.level + (self.run.is_checking and not self.in_step)
 
     def duration(self) -> int:
         elapsed = self._elapsed = time.monotonic() - self._started
@@ -212,7 +212,7 @@ class Progress:
             return ()
         found = self.run.so_far()
         steps = () if found is None else found.steps
-        return steps[:-1] if self.in_step and self.run.examining else steps
+        return steps[:-1] if self.in_step and self.run.is_checking else steps
 
     def trace(self) -> Value:
         """Return the states from the initial one to the current one, as a sequence of records."""

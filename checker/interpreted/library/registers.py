@@ -193,7 +193,7 @@ class Registers:
     def defer(self, effect: Callable[[], Value]) -> Value:
         """Keep the argument of TLCDefer until a simulation chooses the successor. A search never evaluates it."""
         if self.progress.is_simulation and self.progress.run is not None and not self.is_muted:
-            self.progress.schedule.deferred = effect, self.progress.run.examining, self.progress.in_step
+            self.progress.schedule.deferred = effect, self.progress.run.is_checking, self.progress.in_step
         return TRUE
 
     # --- the counts of _POSSIBLE --------------------------------------------------------------------------------------
