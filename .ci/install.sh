@@ -11,7 +11,9 @@ step() {
     "$@"
 }
 
-step "$bin/pip" install --quiet --no-compile --disable-pip-version-check -e '.[dev]'
+# uv unpacks the large wheels in parallel, where pip takes minutes.
+step "$bin/pip" install --quiet --disable-pip-version-check uv
+step "$bin/uv" pip install --quiet --python "$bin/python" -e '.[dev]'
 # The tests of the HTML page drive the system's browser.
 if ! command -v chromium google-chrome >/dev/null && [ ! -d '/Applications/Google Chrome.app' ]; then
     sudo=$([ "$(id -u)" = 0 ] || echo sudo)

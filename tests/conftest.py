@@ -17,7 +17,7 @@ from comitia.checker.runs.run import Engine
 from comitia.model.caching import CACHE_VARIABLE
 from comitia.model.verifying import VERIFY_VARIABLE
 
-pytest_plugins = [f"tests.plugins.{name}" for name in ("tiers", "shards", "skips", "time_limit")]
+pytest_plugins = [f"tests.plugins.{name}" for name in ("tiers", "shards", "skips", "time_limit", "garbage")]
 
 # Turn on the consistency checks of the intermediate representation (IR). An environment variable is used so that
 # subprocesses of the tests inherit the setting.

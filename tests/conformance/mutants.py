@@ -69,6 +69,7 @@ def apply(mutant: Mutant) -> None:
     module = compile(ast.fix_missing_locations(Replace().visit(tree)), mutant.path, "exec", dont_inherit=True)
     place = (function.name, min(one.lineno for one in (function, *function.decorator_list)))
     code = next(one for one in code_objects(module) if (one.co_name, one.co_firstlineno) == place)
+    gc.unfreeze()  # `get_objects` leaves out frozen objects
     (target,) = (
         one
         for one in gc.get_objects()

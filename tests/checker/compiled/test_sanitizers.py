@@ -73,6 +73,7 @@ def check(target: object, options: str = "", code: int = 0) -> None:
     assert result.exit_code == code, result.output
 
 
+@pytest.mark.full
 def test_every_kind_of_search(sanitizer: str, tmp_path: Path) -> None:
     """The searches are one test, so that only one of pytest's workers compiles the runtime."""
     file = write_model(tmp_path, CONFIG + "INVARIANT Early Shown", MODULE)
