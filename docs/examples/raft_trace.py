@@ -1,4 +1,4 @@
-"""Turns the events of raft_driver.py into a trace for `comitia validate`. docs/checking-a-driver.md uses it."""
+"""Turns the events of raft_driver.py into a trace for `comitia validate`."""
 
 import json
 

@@ -9,6 +9,7 @@ from contextlib import contextmanager
 from importlib import import_module
 from pathlib import Path
 
+import comitia
 import pytest
 from comitia.impl.runtime.processes import free_addresses
 
@@ -59,7 +60,10 @@ def test_the_raft_driver_survives_kills_and_catches_up_from_a_snapshot(tmp_path)
         assert call("set", "z", "Z") == "ok"
         keep("ac")
         assert [call("get", key) for key in "xz"] == ["X", "Z"]
-    assert '"HandleSnapshotRequest"' in (tmp_path / "events.ndjson").read_text()
+    trace = subprocess.check_output([sys.executable, DOCS / "examples/raft_trace.py"], cwd=tmp_path)
+    assert b'"HandleSnapshotRequest"' in trace
+    (tmp_path / "run.ndjson").write_bytes(trace)
+    assert comitia.validate(tmp_path / "run.ndjson", spec="raft")
 
 
 @pytest.mark.slow
