@@ -19,7 +19,7 @@ from typing import Any
 
 from ...model.diagnostics import ConfigError, InputError
 from ..conformance.batch import Judge
-from .plan import CRASH, KINDS, Command, Fault, Plan, Record, draw_faults
+from .plan import CRASH, KINDS, Command, Fault, Plan, draw_faults
 from .runs import UNSIMULATED, Finding, Run, Runner, States
 
 RAFT = "raft/RaftGeneral"
@@ -91,6 +91,7 @@ class Hosts:
         yield self.spec in (None, RAFT) or self.events, "your own `spec` needs `events`, where the programs log them"
         yield self.state or not self._is_raft, "Raft's spec needs `node` and `state`, or else `events`"
         yield self.progress or self._is_raft, "`progress` must say what each run has to achieve, such as a commit"
+        yield callable(self.progress) or isinstance(self.progress, str | None), "`progress` is no function or text"
         yield self.events or not isinstance(self.progress, str), "a text in `progress` needs `events`"
 
     @property
@@ -136,7 +137,7 @@ class Hosts:
         if self.spec is not None:
             judge = Judge(os.fspath(self.spec), mapping, is_strict=True, hint_seconds=0, waivers=dict(self.waivers))
         with tempfile.TemporaryDirectory(prefix="comitia-") as folder:
-            yield Runner(Path(folder).resolve(), list(self.programs), judge, self.invariants, self.progress)
+            yield Runner(Path(folder).resolve(), list(self.programs), judge, self.invariants)
 
     def _plan(self, seed: int) -> Plan:
         if missing := [name for name in ("cloudpickle", "greenlet") if importlib.util.find_spec(name) is None]:
@@ -150,8 +151,9 @@ class Hosts:
             programs=programs,
             node=self.node.__name__ if isinstance(self.node, type) else self.node,
             node_module=self.node.__module__ if isinstance(self.node, type) else None,
-            functions=_pickled(self.state, self.propose),
+            functions=_pickled(self.state, self.propose, self.progress if callable(self.progress) else None),
             events=self.events,
+            progress=self.progress if isinstance(self.progress, str) else None,
             is_raft=self._is_raft,
             keeps_states=self._keeps_states,
             own=(*self.own, *(name.partition(".")[0] for name in own)),
@@ -174,11 +176,6 @@ class Hosts:
             *_exceptions(runs),
             *(f"warning: {text}" for text in dict.fromkeys(t for run in runs for t in run.warnings)),
         ]
-        if stalled := [str(run.plan.seed) for run in runs if _has_stalled(run.record)]:
-            notes.append(
-                f"warning: nothing was committed after the last fault of these seeds: {', '.join(stalled)}."
-                " The program may be stuck, so that later faults tested nothing, or it needs more `seconds`."
-            )
         if notes:
             warnings.warn("\n".join(notes), stacklevel=3)
         lines = [title, f"  checked: {' and '.join(checks)}", f"  faults: {faults}", *notes]
@@ -209,10 +206,6 @@ class Hosts:
         lines += [*_exceptions([run]), f"Repeat it with replay(seed={seed}, faults={numbers})."]
         lines.append(f"The folder {folder} has {', '.join(runner.keep(run, folder))}.")
         return RunFailed("\n".join(lines), run.finding.rule, seed, numbers)
-
-
-def _has_stalled(record: Record) -> bool:
-    return record.committed_at is not None and any(at > record.committed_at for at, _ in record.faults.values())
 
 
 def _repeated(runner: Runner, run: Run) -> Run:

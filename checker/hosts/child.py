@@ -20,7 +20,7 @@ from ..virtual.loop import BusyLoop
 from .guard import replace_world
 from .network import HostNetwork
 from .observer import Observer
-from .plan import CRASH, PARTITION, PLAN, RECORD, Fault, Plan, Record
+from .plan import CRASH, FAULTY_SHARE, PARTITION, PLAN, RECORD, Fault, Plan, Record
 from .processes import HostLoop
 
 COMMANDS = 60
@@ -45,6 +45,8 @@ class Play:
         self._partition: Fault | None = None
         self._waiting: dict[Fault, int] = {}
         """The faults that wait for a send, each with the number of changes of its host before it."""
+        self._calm_at = self._plan.seconds * FAULTY_SHARE
+        """The time from which there is no fault."""
         self._caught: dict[BaseException, str] = {}
 
     def run(self) -> None:
@@ -68,17 +70,18 @@ class Play:
             loop.call_at(fault.at, self._arm, fault)
         if plan.until < plan.seconds:
             loop.call_at(plan.until, self._finish)
-        draw = random.Random(f"{plan.seed} commands")
+        draw, observer = random.Random(f"{plan.seed} commands"), self._observer
         for number in itertools.count(1):
-            await asyncio.sleep(min(draw.expovariate(COMMANDS / plan.seconds), plan.seconds - loop.now))
-            if loop.now >= plan.seconds:
+            await asyncio.sleep(draw.expovariate(COMMANDS / plan.seconds))
+            # Hosts that have not recovered yet get as long again, so that slow ones are not taken for stuck.
+            if loop.now >= plan.seconds * (2 if observer.is_stalled(self._calm_at) else 1):
                 break
             chance = draw.random()
-            if takers := self._observer.takers():
+            if takers := observer.takers():
                 process = takers[int(chance * len(takers))]
                 loop.switch(process)
-                loop.spawn(process, self._observer.propose(process, number))
-        self._record.gap = self._observer.gap()
+                loop.spawn(process, observer.propose(process, number))
+        self._record.gap = observer.gap(self._calm_at)
         self._finish()
 
     def _finish(self) -> NoReturn:
@@ -128,6 +131,7 @@ class Play:
         else:
             return
         self._record.faults[fault.number] = loop.now, text
+        self._calm_at = max(self._calm_at, loop.now + fault.seconds)
 
     # --- diagnosis ----------------------------------------------------------------------------------------------------
 

@@ -7,6 +7,7 @@ import gc
 import hashlib
 import inspect
 import io
+import math
 import os
 import pickle
 import sys
@@ -21,6 +22,8 @@ from .plan import OUTPUT, TRACE
 from .processes import HostLoop, Program
 
 COMMAND = "command-"
+STUCK = """the hosts seem stuck: {what} after {at:.2f} s, even without faults from {calm_at:.2f} s to {end:g} s
+hint: if they have only run out of work, give them more until the end; if they are very slow, raise `seconds`"""
 
 
 class _Lines(io.RawIOBase):
@@ -62,6 +65,7 @@ class _Node:
     instance: Any
     state: Callable[[Any], Any] | None
     propose: Callable[[Any, str], Any] | None
+    progress: Callable[[dict[str, Any]], object] | None
     last: Any = None
     """The latest state, or None before the first."""
     pickled: bytes | None = None
@@ -81,7 +85,11 @@ class Observer:
         self._other_kinds: set[type] = set()
         self._trace, self._output = (open(folder / name, "ab", buffering=0) for name in (TRACE, OUTPUT))  # noqa: SIM115
         self._watcher = RaftWatcher(_Lines(loop, self._write_event).as_text(), lambda state: state, loop.plan.programs)
-        self._first_command, self._has_committed, self._commit = float("inf"), False, 0
+        self._first_command, self._commit = math.inf, 0
+        self._states: dict[str, Any] = {}
+        # The last time of each kind of progress that the plan asks for. It is infinite while a function is true.
+        self._committed_at: float | None = None
+        self._progress_at: float | None = None
         for name in ("stdout", "stderr"):
             setattr(sys, name, _Lines(loop, self._write_event if name == loop.plan.events else self._print).as_text())
         self._open = io.open
@@ -98,6 +106,8 @@ class Observer:
         self._writers.add(self._loop.active.host)
         self._record.times.append(self._loop.now)
         self._note(line)
+        if self._plan.progress is not None and self._plan.progress in line.decode(errors="replace"):
+            self._progress_at = self._loop.now
 
     def _note(self, change: bytes) -> None:
         self.digest.update(change)
@@ -149,7 +159,7 @@ class Observer:
             return False
         return kind.__module__ not in sys.modules or self._loop.is_own(sys.modules[kind.__module__])
 
-    def _functions(self) -> tuple[Any, Any]:
+    def _functions(self) -> tuple[Any, Any, Any]:
         """Unpickle the test's functions. They may name classes of the module that runs as `__main__`."""
         name = _main_name()
         if is_added := bool(name) and name not in sys.modules:
@@ -157,7 +167,7 @@ class Observer:
         try:
             return pickle.loads(self._plan.functions)
         except Exception as error:
-            self._loop.refuse(f"cannot load `state` and `propose`: {self._loop.describe(error)}")
+            self._loop.refuse(f"cannot load the test's functions: {self._loop.describe(error)}")
         finally:
             if is_added:
                 del sys.modules[name]
@@ -176,17 +186,30 @@ class Observer:
             if (pickled := buffer.getvalue()) != node.pickled:
                 self._record.states.append((self._loop.now, host, pickled))
                 self._note(pickled)
-                node.pickled = pickled
+                node.pickled, self._states[host] = pickled, pickle.loads(pickled)
+                self._note_progress(node.progress)
         node.last = state
         self._seen.add(host)
 
     def _note_commit(self, state: RaftState, wanted: str) -> None:
-        if state.commit > self._commit:
-            self._commit, self._record.committed_at = state.commit, self._loop.now
-        if not self._has_committed:
+        if self._committed_at is None:
             indexes = (at for at, entry in enumerate(state.log, state.snapshot[0] + 1) if wanted in repr(entry[1]))
             self._first_command = min(self._first_command, next(indexes, self._first_command))
-            self._has_committed = state.commit >= self._first_command
+        if state.commit > self._commit and state.commit >= self._first_command:
+            self._commit, self._committed_at = state.commit, self._loop.now
+
+    def _note_progress(self, progress: Callable[[dict[str, Any]], object] | None) -> None:
+        """Evaluate `progress` if all hosts run. Otherwise "all agree" would hold as soon as the first has started."""
+        holds: object = False
+        try:
+            if progress is not None and len(self._states) == len(self._plan.programs):
+                holds = progress(dict(sorted(self._states.items())))
+        except Exception as error:
+            self._loop.refuse(f"has a state on which `progress` raises {self._loop.describe(error)}")
+        if type(holds) is not bool:
+            self._loop.refuse(f"has a state on which `progress` returns {holds!r:.60}", "return True or False")
+        if holds or self._progress_at == math.inf:
+            self._progress_at = math.inf if holds else self._loop.now
 
     def count(self, host: str, only_votes: bool) -> int:
         """Return the number of a host's changes so far, or only of those of a Raft's term, vote or role."""
@@ -195,9 +218,15 @@ class Observer:
     def crashed(self, host: str) -> None:
         if self._plan.keeps_states:
             self._record.states.append((self._loop.now, host, None))
+            self._states.pop(host, None)
+            self._note_progress(None)
 
-    def gap(self) -> str | None:
-        """Say why the finished run has checked too little, if it has."""
+    def is_stalled(self, since: float) -> bool:
+        """Return True if the hosts have made progress, but not after the time `since`."""
+        return any(at is not None and at <= since for at in (self._committed_at, self._progress_at))
+
+    def gap(self, calm_at: float) -> str | None:
+        """Say why the finished run has checked too little, if it has. Its last fault has ended at `calm_at`."""
         for host, process in self._loop.running.items():
             node = self._nodes.get(process)
             if self._plan.events is not None and host not in self._writers:
@@ -208,9 +237,16 @@ class Observer:
             if node is not None and node.state is not None and node.last is None:
                 why = "`state` has returned only None" if process.has_network else "it has not used the network"
                 return f"{host} was never observed: {node.failure or why}"
-        if self._plan.is_raft and not self._has_committed:
+        if self._plan.is_raft and self._committed_at is None:
             hint = "check `propose`, and that `state` shows the commands; with slow timeouts, raise `seconds`"
             return f"no proposed command was committed in {self._plan.seconds:g} s\nhint: {hint}"
+        if self._plan.progress is not None and self._progress_at is None:
+            return f"the run has made no progress: no event contains `{self._plan.progress}`"
+        if any(node.progress for node in self._nodes.values()) and self._progress_at is None:
+            return "the run has made no progress: `progress` was never true while all hosts were running"
+        for what, at in (("nothing was committed", self._committed_at), ("`progress` never held", self._progress_at)):
+            if at is not None and at <= calm_at:
+                return STUCK.format(what=what, at=at, calm_at=calm_at, end=2 * self._plan.seconds)
         return None
 
     # --- commands -----------------------------------------------------------------------------------------------------

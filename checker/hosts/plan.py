@@ -59,8 +59,10 @@ class Plan:
     node: str | None
     node_module: str | None
     functions: bytes
-    """The functions `state` and `propose`."""
+    """The functions `state`, `propose` and `progress`."""
     events: str | None
+    progress: str | None
+    """The text that an event must contain."""
     is_raft: bool
     """True if the trace is derived from the states."""
     keeps_states: bool
@@ -92,8 +94,6 @@ class Record:
     """The time, the host and the pickled state of each change. A crash has no state."""
     faults: dict[int, tuple[float, str]] = field(default_factory=dict)
     """The time and the description of each fault that has struck, by its number."""
-    committed_at: float | None = None
-    """The time of a Raft's last new commit."""
     exceptions: Counter[str] = field(default_factory=Counter)
     shared: set[str] = field(default_factory=set)
     """The installed packages that the programs have imported."""

@@ -52,7 +52,6 @@ class Runner:
     hosts: Sequence[str]
     judge: Judge | None
     invariants: Sequence[Callable[[States], bool]]
-    progress: Callable[[States], bool] | str | None
 
     def record(self, plan: Plan) -> Record:
         shutil.rmtree(self.folder)
@@ -82,8 +81,8 @@ class Runner:
                 findings.append(Finding(next(iter(judgement.rules), judgement.verdict), text, at))
             elif judgement.exit_code and not (record.gap and judgement.verdict == "checks too little"):
                 findings.append(Finding(judgement.verdict, text))
-        if gap := record.gap or self._lack_of_progress(record):
-            findings.append(Finding("checks too little", gap))
+        if record.gap:
+            findings.append(Finding("checks too little", record.gap))
         return Run(plan, record, min(filter(None, findings), key=lambda one: one.at, default=None), warnings)
 
     def _false_invariant(self, record: Record) -> Finding | None:
@@ -98,19 +97,6 @@ class Runner:
                     lines = [f"  {host}: {text:.300}" for host, text in shown.items()]
                     return Finding(name, "\n".join([f"invariant {name} {verdict} after {at:.2f} s", *lines]), at)
         return None
-
-    def _lack_of_progress(self, record: Record) -> str | None:
-        progress = self.progress
-        if self.judge is not None and not record.times:
-            return "no host has written an event, so nothing was compared with the specification"
-        if isinstance(progress, str):
-            is_shown = progress in (self.folder / TRACE).read_text("utf-8", "replace")
-            return None if is_shown else f"the run has made no progress: no event contains `{progress}`"
-        # With hosts missing, "all agree" would hold as soon as the first one has started.
-        complete = (states for *_, states in _states(record) if len(states) == len(self.hosts))
-        if progress is None or any(truth("`progress`", progress, progress(states)) for states in complete):
-            return None
-        return f"the run has made no progress: {_name(progress)} was never true while all hosts were running"
 
     def keep(self, run: Run, folder: Path) -> list[str]:
         """Copy the files of the latest run, which must be `run`, with its page. Return their names."""

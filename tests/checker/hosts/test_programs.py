@@ -200,7 +200,7 @@ def test_events_are_validated_and_a_crash_strikes_between_a_send_and_a_write():
     Path("counter.py").write_text(COUNTER)
     Path("Count.tla").write_text(SPEC)
     Path("Count.trace.toml").write_text(MAPPING)
-    hosts = comitia.Hosts({"a": "python counter.py"}, spec="Count.tla", events="events.ndjson", progress='"n": 9')
+    hosts = comitia.Hosts({"a": "python counter.py"}, spec="Count.tla", events="events.ndjson", progress="Announce")
     assert "no error found in 1 run" in hosts.check(1)
     with pytest.raises(comitia.RunFailed, match=r"(?s)does not conform.*needs 1 of.*right after a send") as caught:
         dataclasses.replace(hosts, programs={"a": "EARLY=1 python counter.py"}, faults=["crash"], seconds=3).check(1)
@@ -250,6 +250,24 @@ def test_progress_needs_all_hosts_and_each_must_write_events():
     Path("Count.trace.toml").write_text(MAPPING)
     with pytest.raises(comitia.RunFailed, match="b was never observed: it has written nothing"):
         comitia.Hosts(programs, spec="Count.tla", events="events.ndjson", progress="Announce", **fields).replay(1)
+
+
+@pytest.mark.parametrize(
+    ("progress", "message"),
+    [
+        (lambda states: states["a"] == 3, r"seem stuck: `progress` never held after 0.4\d s"),
+        ('"n": 3}', r"seem stuck: `progress` never held after 0.3\d s"),
+        (lambda states: states["a"], "`progress` returns 0"),
+        (lambda states: states["b"], "`progress` raises KeyError"),
+    ],
+)
+def test_progress_must_hold_after_the_faults(progress, message):
+    Path("counter.py").write_text(COUNTER)
+    Path("Count.tla").write_text(SPEC)
+    Path("Count.trace.toml").write_text(MAPPING)
+    fields = {"spec": "Count.tla", "events": "events.ndjson", "node": "Counter", "state": lambda one: one.count}
+    with pytest.raises(comitia.RunFailed, match=message):
+        comitia.Hosts({"a": "python counter.py"}, progress=progress, seconds=1, **fields).replay(1, [])
 
 
 def test_swallowed_exceptions_are_shown():

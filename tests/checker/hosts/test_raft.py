@@ -67,10 +67,17 @@ def test_a_seeded_bug_is_found_and_each_fault_is_needed(bug):
 
 
 @pytest.mark.slow
-def test_a_cluster_that_never_recovers_gets_a_warning():
-    deaf = EXAMPLE.replace("self.log = json.load(file)", "self.log = json.load(file)\n            self.receive = dict")
-    with pytest.warns(match="nothing was committed after the last fault of these seeds: 2"):
-        hosts_of(deaf, faults=["crash"]).replay(2, [6, 7, 8, 9, 10, 11, 12, 13])
+def test_a_cluster_that_never_recovers_fails_and_a_slow_one_gets_more_time():
+    restart = "self.log = json.load(file)"
+    deaf = EXAMPLE.replace(restart, f"{restart}\n            self.receive = dict")
+    with pytest.raises(comitia.RunFailed, match=r"seem stuck: nothing was committed after .* to 8 s"):
+        hosts_of(deaf, faults=["crash"], seconds=4).replay(2, range(6, 14))
+    slow = deaf.replace(
+        "        server = await",
+        "        if self.receive is dict:\n"
+        "            asyncio.get_running_loop().call_later(3, delattr, self, 'receive')\n        server = await",
+    )
+    assert "no error found" in hosts_of(slow, faults=["crash"], seconds=4).replay(2, range(6, 14))
 
 
 @pytest.mark.slow
