@@ -21,10 +21,12 @@ from .guard import replace_world
 from .network import HostNetwork
 from .observer import Observer
 from .plan import CRASH, FAULTY_SHARE, PARTITION, PLAN, RECORD, Fault, Plan, Record
-from .processes import HostLoop
+from .processes import HostLoop, Program
 
 COMMANDS = 60
 """The mean number of commands that are proposed in a run."""
+BURSTS = 0, 0, 1, 3, 6
+"""A new leader gets one of these numbers of further commands."""
 HANG_SECONDS = 60
 """A single callback may take this long, in real time."""
 MISTAKES = NameError, TypeError, AttributeError, AssertionError, ZeroDivisionError
@@ -45,6 +47,8 @@ class Play:
         self._partition: Fault | None = None
         self._waiting: dict[Fault, int] = {}
         """The faults that wait for a send, each with the number of changes of its host before it."""
+        self._draw, self._numbers = random.Random(f"{self._plan.seed} commands"), itertools.count(1)
+        self._greeted: dict[str, int] = {}
         self._calm_at = self._plan.seconds * FAULTY_SHARE
         """The time from which there is no fault."""
         self._caught: dict[BaseException, str] = {}
@@ -70,19 +74,33 @@ class Play:
             loop.call_at(fault.at, self._arm, fault)
         if plan.until < plan.seconds:
             loop.call_at(plan.until, self._finish)
-        draw, observer = random.Random(f"{plan.seed} commands"), self._observer
-        for number in itertools.count(1):
+        draw, observer = self._draw, self._observer
+        while True:
             await asyncio.sleep(draw.expovariate(COMMANDS / plan.seconds))
             # Hosts that have not recovered yet get as long again, so that slow ones are not taken for stuck.
             if loop.now >= plan.seconds * (2 if observer.is_stalled(self._calm_at) else 1):
                 break
             chance = draw.random()
             if takers := observer.takers():
-                process = takers[int(chance * len(takers))]
-                loop.switch(process)
-                loop.spawn(process, observer.propose(process, number))
+                self._propose(takers[int(chance * len(takers))])
         self._record.gap = observer.gap(self._calm_at)
         self._finish()
+
+    def _propose(self, process: Program) -> None:
+        if process in self._observer.takers():
+            self._loop.switch(process)
+            self._loop.spawn(process, self._observer.propose(process, next(self._numbers)))
+
+    def _greet_leader(self, process: Program) -> None:
+        """Give a new leader some commands during its first round trips, as clients do that have waited for it.
+
+        Its log then grows before it knows those of its followers, which commands at a steady pace hardly ever cause.
+        """
+        elections, loop = self._observer.count(process.host, True), self._loop
+        if elections != self._greeted.get(process.host) and process in self._observer.takers():
+            self._greeted[process.host], delay = elections, self._draw.uniform(0, 2.5) * self._network.delay()
+            for _ in range(self._draw.choice(BURSTS)):
+                loop.call_later(delay, self._propose, process, context=loop.kernel.context)
 
     def _finish(self) -> NoReturn:
         sys.settrace(None)
@@ -105,6 +123,8 @@ class Play:
         observer.observe(self._loop.active)
         observer.digest.update(f"{self._loop.now} {host}".encode() + data)
         transmit(data)
+        if self._plan.is_raft:
+            self._greet_leader(self._loop.active)
         for fault, before in list(self._waiting.items()):
             if fault.hosts[0] == host and observer.count(host, fault.awaits_vote) > before:
                 self._loop.kernel.context.copy().run(self._strike, fault, " right after a send")

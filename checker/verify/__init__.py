@@ -1,8 +1,40 @@
-"""Model-checks Python nodes: `comitia verify`. docs/verify.md is the manual.
+"""Model-checks Python nodes: `comitia verify`. docs/verify.md is the guide, and docs/systems.md the reference.
 
-`system` describes what to check. `hosts` runs one handler, and `rules` says which steps the network and the bounds
-allow. `run` takes steps on live objects. `transitions` numbers the states of each node and memoises its steps, so that
-`search` needs only table look-ups. Every verdict other than a pass comes from a `Run` on fresh objects.
+Theory of operation
+===================
 
-`hunt` is the search for systems that are too large for that. It takes random runs, which `walk` makes.
+A user's `System` names some nodes, which are plain objects with handlers, and bounds the faults. A *host* is a node
+with its disk and its timers. A *move* is one input of a host: a message, a timer, a request or a crash. `hosts` gives a
+move to a host and collects what the handler sends and saves. `rules` says which moves the network and the bounds allow.
+
+Running Python for every step of every state would be far too slow. But a step reads and changes only one host, and each
+host has few states compared with the system, whose states are their combinations. So the search works in three layers:
+
+  freeze     `freezing` turns a node's objects into an interned value, and back. Equal nodes get the same value.
+  memoise    `transitions` numbers the states of hosts, of the network, and of the *world*, which is all else: the
+             remaining faults, the history, and the position in the specification. A handler runs only for a pair of a
+             host's state and a move that it has not met before.
+  join       `search` holds a state as a column of those numbers. It finds the successors of thousands of states at
+             once, by looking them up in the arrays of `tables`, and recognises a state by a 64-bit fingerprint.
+
+This is sound only if a handler depends on nothing but its node and its move, and has done all its work when it returns.
+Otherwise the search would explore a program other than the user's, and could pass falsely. Python enforces none of it,
+so each new step is tested, and code that fails is refused:
+
+  `monitor`      sees calls of clocks and files, changes of shared data, and work that is scheduled for later;
+  `orders`       runs the handler again with its sets in other orders;
+  `transitions`  runs it twice, and compares a copied node with one that was never copied.
+
+These are tests and no proof. So no verdict rests on the tables alone: `run` takes the path to a violation again, on
+objects that are never copied, and `replay` writes the report from that run. After a pass it does so with the path to
+the last state. A `trusted` system, such as one of `cores`, skips the tests of each step but not this one.
+
+With a specification, the handlers emit the events of a trace. Events need not determine the specification's state, so
+`specification` keeps the set of all states that it may be in. A step is refused when that set becomes empty.
+
+`hunt` is for systems with too many states. Its random walks (`walk`) hardly ever meet a state twice, so they skip the
+tables and run on live objects. A walk cannot show that something never happens, so a hunt never passes. It can suspect
+a stall, though: after each walk the faults end, and `progress` must then become true.
+
+`verification` chooses among search, hunt and replay, and reports the result.
 """

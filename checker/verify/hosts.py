@@ -258,6 +258,8 @@ class Driver:
         """Change `host` by one move. `choices` also decides where handlers are cut short by a crash."""
         output, given, chosen = Output(), move, len(choices.taken)
         self.host, self.output, self.choices = host, output, choices
+        # A handler always runs to its end, since it could catch an exception that stood for a crash. A crash within it
+        # drops the later effects instead, and the loop goes on with the restart.
         while move.kind is not LOSE:
             disk, first = host.disk, len(output.effects)
             try:
@@ -317,6 +319,8 @@ class Driver:
         """
         kinds, points = [kind for kind, _ in effects], dict[int, str]()
         for at, kind in enumerate(kinds):
+            # Crashing before some sends equals crashing after them and losing the messages, unless a save lies between.
+            # Crashing before the first effect equals losing the input and crashing between two steps.
             can_wait = set(takewhile(SAVE.__ne__, kinds[at:])) == {SEND} and (may_finish or SAVE in kinds[at:])
             is_redundant = can_wait or (at == 0 and move.kind is not START)
             if kind in (SEND, SAVE) and not (self._may_lose_all and is_redundant):

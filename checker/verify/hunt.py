@@ -98,6 +98,7 @@ def _shortened(found: Found, finding: object, new_walk: Callable[[], Walk], prog
     steps, spent = list(found.steps), 0
 
     def candidates() -> Iterator[list[Step]]:
+        # Try the largest cuts first: a message that stays in flight is as good as lost, and a whole node is often idle.
         yield [step for step in steps if step.move.kind is not LOSE]
         yield from ([step for step in steps if step.move.node != name] for name in new_walk().hosts)
         size = len(steps)

@@ -237,6 +237,7 @@ class Monitor:
             while self._frames:  # A finished frame refers to its function.
                 referents = gc.get_referents(self._frames.pop())
                 self.orders.functions.update(one for one in referents if type(one) is FunctionType)
+            # The hooks only note a refusal. If they raised it, the handler could catch it.
             if self._scheduling is not None:
                 raise self._scheduling
             if self.shared.native_loop is not None:
@@ -320,6 +321,7 @@ class Monitor:
             if frame.f_lineno in lines and event == "line":
                 lines.remove(frame.f_lineno)
                 self.reached.add((code.co_filename, frame.f_lineno))
+                # Tracing is slow, so it ends for a function once all its lines have run.
                 if not lines:
                     self._tracers[id(code)] = None
             return on_line

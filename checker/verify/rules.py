@@ -83,6 +83,7 @@ class Rules:
         for at, number in enumerate(network):
             queue = self.link(number) if self.system.ordered else number
             rest = network if self._keeps_messages else network[:at] + network[at + 1 :]
+            # Only the first message of an ordered link can arrive. Otherwise this skips the copies of an equal message.
             if queue != previous:
                 yield number, rest
                 if may_copy and not self._keeps_messages:
@@ -97,6 +98,7 @@ class Rules:
         return self.joined((), tuple([self.moves[one] for one in sent if one.node in nodes and one.node not in paused]))
 
     def joined(self, network: Network, sent: Network) -> Network:
+        # Sorting gives equal networks one form. It is stable, so it keeps the order within each link.
         if self.system.ordered:
             return tuple(sorted(network + sent, key=self.link))
         return tuple(sorted({*network, *sent} if self._keeps_messages else network + sent))

@@ -25,7 +25,9 @@ from .tables import Array, Codes, KeySet, Relation
 from .transitions import FAILED, Row, Transitions, collect_young
 
 BATCH = 8192
+"""The number of states that are expanded together: enough to outweigh the cost of each call of numpy."""
 WORLD, NETWORK = -2, -1
+"""The rows after those of the hosts. A level has a further row for the parents, which shifts both by one."""
 
 
 class Successors(NamedTuple):
@@ -89,6 +91,7 @@ class Search:
         distinct, index = np.unique(level[WORLD - 1], return_inverse=True)
         groups = np.array([numbers[worlds[one].budgets, worlds[one].history] for one in distinct.tolist()])[index]
         weights = np.mean([_shares(hosts) for hosts in level[: WORLD - 1]], axis=0) + _shares(groups)
+        # Taking the least of exponential draws, each divided by its weight, is a weighted sample without replacement.
         return level[:, np.argsort(draw.exponential(size=len(weights)) / weights)[:width]]
 
     def stats(self) -> Stats:
@@ -100,6 +103,7 @@ class Search:
     def run(self) -> Path:
         """Search until a violation, a limit or the end. Return a shortest path to the violation or the last state."""
         for states in self._discover():
+            # All levels are kept, to find the path back. They take most of the memory, hence 32 bits.
             self._levels[-1].append(states.astype(np.int32))
             if (bad := self._first_violation(states[:-1])) is not None:
                 self._levels[-1][-1], self.is_violated = states[:, [bad]], True
@@ -145,6 +149,8 @@ class Search:
 
     def _expand(self, states: Array) -> Successors:
         count, hosts = states.shape[1], states[:WORLD].ravel()
+        # Each join has a row for each result, and `at` says from which input it came. Messages come first, then the
+        # moves that need none; both then change the world and the network.
         _, menu, faults = self._offers.join(states[WORLD])
         parent, column, move, rest = self._deliveries.join(states[NETWORK], faults)
         at, *results = self._receipts.join(hosts.take(column * count + parent), move)
@@ -155,8 +161,10 @@ class Search:
         own = parent, column, states[NETWORK].take(parent), *results
         parent, column, rest, host, change, sent, label = map(np.concatenate, zip(received, own, strict=True))
         at, world = self._worlds.join(states[WORLD].take(parent), change)
+        # A step has one next world, or none if its crashes exceed the budget.
         if len(at) < len(parent):
             parent, column, rest, host, sent, label = (one[at] for one in (parent, column, rest, host, sent, label))
+        # XOR takes the old host's code out and puts the new one in. So only the new successors are ever built in full.
         codes = self._of_hosts(states).take(parent) ^ self._world_codes.of(world)
         codes ^= self._host_codes.of(hosts).take(column * count + parent) ^ self._host_codes.of(host)
         step, network = self._networks.join(rest, sent)
@@ -169,6 +177,7 @@ class Search:
         steps: list[Step] = []
         for level in reversed(levels):
             parent = level[:, state[-1]].astype(np.int64)
+            # A state stores only its parent. Finding the step again is cheaper than storing one for every state.
             found = self._expand(parent[:-1])
             at = np.flatnonzero(found.fingerprint == self._fingerprints(state[:-1]))[0]
             label = self._transitions.labels.listed[found.label[found.step[at]]]
@@ -187,6 +196,7 @@ class Search:
             group = [one for one in self._transitions.properties if one.reads == reads and self.is_open(one)]
             if not group:
                 continue
+            # Properties run in Python. States that differ only in parts that a property does not read share one call.
             keys = hosts * ("nodes" in reads or "disks" in reads)
             if "history" in reads:
                 keys ^= self._world_codes.of(histories)

@@ -39,6 +39,7 @@ class Specification:
         self._header = {"kind": "header", "format": 1, "spec": self.name, "constants": as_json(spec.constants)}
         self._positions = Numbering[frozenset[tuple[State, BudgetsLeft]]]()
         self._taken: set[str] = set()
+        # Many steps of the code have the same event at the same position, and the specification is the slower part.
         self._search_for, self._step = cache(self._new_search), cache(self._new_step)
         self._position(())
         trace = self._trace(["{}"])

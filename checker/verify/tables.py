@@ -84,6 +84,7 @@ class Relation:
 
     def join(self, first: Array, second: Array | int = 0) -> tuple[Array, ...]:
         """Look up pairs of arguments. Return the index of the pair for each row found, and then the columns."""
+        # The complement is never 0, which marks a free slot.
         keys = ~(first << 32 | second)
         numbers, new = self._keys.number(keys)
         if len(new):

@@ -124,6 +124,7 @@ class Transitions:
                 title, span = blame()
                 hint = "give each node its own copy in `__init__`; use the system's `history` to observe all nodes"
                 raise CodeError(f"`{name}` is shared between nodes or runs, and changes when {title}", span, hint=hint)
+            # Both dictionaries keep their objects alive, so an equal address means the same object.
             common = [pair for address, pair in first.items() if address in second]
             for owner, value in common:
                 self.freezer.pin(value)
@@ -227,6 +228,7 @@ class Transitions:
         if move.kind is LOSE:
             return {(before, (), _NO_CHANGE): ()}
         found = self._checked(partial(all_choices, partial(give, self._copy)), blame)
+        # An original must be built by taking its whole past again, so only states near the start are compared.
         is_compared = not self.system.trusted and len(self._pasts[before]) < MAX_PAST
         if is_compared and found != all_choices(partial(give, self._original)):
             title, span = blame()
@@ -247,6 +249,7 @@ class Transitions:
     def _new_rows(self, host: int, move: Move) -> list[Row]:
         """Return (host, change, sent, label) for each outcome of a move, unless it only uses up a budget."""
         account = self.rules.account(move)
+        # A step that changes nothing leads to the same state with a smaller budget, which allows nothing new.
         consumes = move.kind is LOSE or (move.kind is RECEIVE and not self.system.keeps_messages)
         idle = None if consumes else (self.hosts.listed[host], (), _NO_CHANGE)
         if move.kind is CRASH:  # A restart depends only on the disk.
@@ -271,6 +274,7 @@ class Transitions:
         """Return the number of the moves that a world allows the nodes, and two bits for those of the network."""
         budgets, _, seen, _ = self.worlds.listed[world]
         may_lose, may_copy, may_forge = (budgets[self.rules.accounts[kind]] > 0 for kind in (LOSE, DUPLICATE, FORGE))
+        # Only whether a budget is empty decides the moves. Many worlds thus share a menu and its memoised steps.
         return [(self._menu(tuple(map(bool, budgets)), seen if may_forge else None), may_lose + 2 * may_copy)]
 
     def _new_menu(self, budgets: Budgets, seen: frozenset[int] | None) -> int:

@@ -138,6 +138,7 @@ class Verification:
         transitions = None if self._is_wide else Transitions(rules, invariants, spec, self.monitor)
         try:
             while found is None and hunt.goes_on():
+                # The seed picks the first variant, so that short hunts do not all stay in the first.
                 self._use(variant := (seed + turn) % len(self._systems))
                 with self._active():
                     walks = partial(hunt.walks, *self._parts, progress_of(self.system))

@@ -53,6 +53,7 @@ class Walk(Run):
 
     def _attempt(self, move: Move, rest: Network, choices: Choices) -> Output | None:
         host, freezer = self.hosts[move.node], self.rules.freezer
+        # Whether the bounds allow a step shows only after its handler has changed the node, so keep a copy.
         if move.kind is not LOSE and move.node not in self._frozen:
             self._frozen[move.node] = freezer.freeze(host.node, f"node {host.name}", is_local=True)
         before, self.count = (host.disk, host.timers), self.count + 1
@@ -89,6 +90,7 @@ class Walk(Run):
         rates |= {LOSE: draw.choice((0, 0, 0.1, 0.3)), CRASH: weights[CRASH] / 2}
         share, side = draw.choice((0.6, 1)), set[str]()
         requests = [index for index in range(len(self.system.requests)) if draw.random() < share]
+        # One round of a protocol takes up to a message for each pair of members, so the length grows with the square.
         for _ in range(draw.choice((8, 20, 40)) * max(4, size) ** 2):
             if self.finding is not None or len(self.steps) == most_steps:
                 return
@@ -120,6 +122,7 @@ class Walk(Run):
                 ready.append(number)
             link = (move.source, move.node) if self.system.ordered else None
         if ready:
+            # Mostly deliver in order. With uniform choices, a protocol rarely gets as far as a commit.
             oldest = min(ready, key=lambda one: self._sent_at.get(one, 0))
             number = oldest if draw.random() < rates["in order"] else draw.choice(ready)
             self._sent_at[number] = math.inf  # If it stays in flight, it now comes after all others.
@@ -174,6 +177,7 @@ class Walk(Run):
         queue = deque(rules.moves.listed[number] for number in sorted(self.network, key=order))
         requests = [] if probes else [move for move in rules.requests if move.node in names and self._allows(move)]
         self._is_settling, self.position, self.network, probe_at = True, None, (), 0
+        # The suffix keeps its messages in `queue`, where a property would not see them.
         self._properties = [one for one in self._properties if "messages" not in one.reads]
 
         def give(move: Move) -> bool:
@@ -197,6 +201,7 @@ class Walk(Run):
                 if move in requests and give(move):
                     requests = [other for other in requests if other.source != move.source]
             postponed: list[Move] = []
+            # The limit lets timers expire even if the nodes never stop answering each other.
             for _ in range(20 * len(names) ** 2):
                 if queue and not give(move := queue.popleft()):
                     postponed.append(move)
@@ -204,6 +209,7 @@ class Walk(Run):
             if is_over():
                 return
             if timers := sorted({timer for name in names for timer in self.hosts[name].timers}):
+                # An election may need one node to time out alone, and a view change needs many at once.
                 timer, some = draw.choice(timers), draw.sample(names, draw.choice((1, len(names))))
                 for name in (name for name in some if timer in self.hosts[name].timers):
                     give(Move(TIMER, name, timer))

@@ -21,6 +21,7 @@ BUGS = {
     "does not compare the term": (" or self.term_at(at) != at_term", ""),
     "commits an old term": (" and self.term_at(at) == self.term", ""),
     "keeps conflicting entries": ("if self.log[index : index + 1] != [entry]:", "if index >= len(self.log):"),
+    "acknowledges its whole log": ('"stored", at=at + len(entries)', '"stored", at=len(self.log)'),
     "commits its whole log": ("self.commit = max(self.commit, at)", "self.commit = len(self.log)"),
 }
 """Each bug as a right text and a wrong one."""
