@@ -1,6 +1,29 @@
 """Runs a protocol core as a replicated service, with TCP, a disk and clients.
 
 `Replica` runs one replica of a `StateMachine`. `connect` and `Client` reach the replicas from another program.
+
+Theory of operation
+===================
+
+A core only agrees on a log. It assumes that each member remembers its votes, and that all apply the log with the same
+deterministic code. This package does the core's I/O, and keeps those assumptions true, or stops the member for which
+they fail: a cluster tolerates a stopped member, but not a wrong one.
+
+A command takes this way:
+
+  send      A client numbers it within its session, and sends it again until a member answers (`client`, `delivery`).
+  order     The member passes it to its core, with a time stamp if the state machine needs one (`members`, `clock`).
+  store     A round gives the core all waiting inputs, and makes their effects durable in one write (`replica`).
+  apply     Each member applies the decided command, unless the session shows it to be a copy (`members.sessions`).
+  compare   Members exchange checksums of results and states, and one that is outvoted stops (`peers`).
+
+Now and then a checkpoint of the state replaces the log (`checkpoints`, `snapshots`). A start loads it and applies the
+rest again, so the log must keep its meaning. Hence a new rule takes effect at a position of the log, never at a
+restart. That holds for the versions of a user's class (`classes`) and for the releases of Comitia (`releases`).
+
+`admission` explains which folders and programs may take part. Where the membership is fixed, an operator replaces a
+member by moving the state to a new cluster (`seal`, `admin`). specs/service and specs/replacement have the
+specifications.
 """
 
 from importlib.util import find_spec

@@ -1,17 +1,37 @@
-"""Decides whether a folder fits the settings and the code of a replica, and rebuilds the member from it."""
+"""Decides whether a folder fits the settings and the code of a replica, and rebuilds the member from it.
+
+Theory of operation
+===================
+
+A member that has forgotten a vote can complete a majority that lacks an acknowledged write. One that reads its log with
+other code silently serves another state. Both follow from ordinary mistakes: an emptied folder, a restored copy, an old
+image. So a folder has *notes*, small files beside the log that say who has written it (`storage.metadata`), and a
+member must pass three checks:
+
+  alone     At its start, it compares the notes with its settings and its program: the cluster and its founders, the
+            state machine (`ownership`), and the versions of a class (`classes.history`). A refusal changes no data.
+  replay    While it applies its log again, it compares the outcome with the checksums that it has recorded before.
+  peers     A folder cannot know that it is old, but the other members can. Its *lineage* is the list of its runs, and
+            each member keeps a *sighting* of every other: the latest point of that lineage which it has seen
+            (`storage.lineage`). No message passes unless the sighting is part of the lineage (`peers`).
+
+The last check needs a witness. Suppose that only n1 and n2 have stored a write, n2 is restored from an earlier copy,
+and n1 is down. Then n2 and n3 have nothing against each other, and would lose the write. So a folder whose files are
+not the original ones stays passive until enough members have accepted it that one of them was in each of its quorums.
+The same wait at every start would be simpler, but then no member of three could restart while another is down.
+"""
 
 from __future__ import annotations
 
 import hashlib
 from collections.abc import Callable, Mapping
-from contextlib import suppress
-from dataclasses import dataclass, replace
+from dataclasses import dataclass
 from functools import wraps
-from typing import Any, TypeAlias, cast
+from typing import Any, TypeAlias
 
 from .checkpoints import CANNOT_SAVE
 from .classes.code import is_known_as
-from .classes.history import History, Replayed, refuse_class_data
+from .classes.history import History, refuse_class_data
 from .classes.service import Service, as_machine
 from .clock import NOT_UPGRADED
 from .errors import MachineFailed, ServiceError, StorageRefused
@@ -25,7 +45,7 @@ from .releases import Since
 from .seal import Seal
 from .snapshots.files import StateFiles
 from .storage.interface import Notebook, Recovered, Storage
-from .storage.roster import MANUAL, Origin, Roster, listed, machine_of, note_machine, require_machine
+from .storage.metadata import MANUAL, Metadata, Origin, listed, machine_of, note_machine, require_machine
 
 SMALLEST_TOLERANT_CLUSTER = 3
 
@@ -61,7 +81,9 @@ class Admission:
         self._notebook = storage if isinstance(storage, Notebook) else None
         self._kinds = [type(machine)]
         self._machine = machine = as_machine(machine)
-        self.checked = self._wrap_machine()
+        home = None if self._notebook is None else self._notebook.path_of_note("state").parent
+        limit = Limit("state bytes", protocol.traits.max_state_bytes, self._log)
+        self.checked = CheckedMachine(machine, limit, StateFiles(home, protocol.traits.large_state_bytes))
         self.history: History | None = None
         self.is_new_owner = False
         """True if the folder has data, and did not name this state machine at the start."""
@@ -72,12 +94,6 @@ class Admission:
             self.history = History(machine, self._notebook, self._log)
             machine.faults = protocol.make_faults(nodes, cluster)
             machine.working = lambda: self.checked.files.before_pause(0)
-
-    def _wrap_machine(self) -> CheckedMachine:
-        home = None if self._notebook is None else self._notebook.path_of_note("state").parent
-        traits = self._protocol.traits
-        limit = Limit("state bytes", traits.max_state_bytes, self._log)
-        return CheckedMachine(self._machine, limit, StateFiles(home, traits.large_state_bytes))
 
     @property
     def repair(self) -> str:
@@ -93,7 +109,7 @@ class Admission:
         """True while the state must not be saved, because it may still turn out to differ from the recorded one."""
         return self.history is not None and self.history.is_replaying
 
-    def admit(self, recovered: Recovered, seal: Seal, stop: Callable[[ServiceError], None]) -> tuple[Member, Roster]:
+    def admit(self, recovered: Recovered, seal: Seal, stop: Callable[[ServiceError], None]) -> tuple[Member, Metadata]:
         """Rebuild the member from its stored data. Raises ServiceError if the data does not fit the settings."""
         traits, state, is_new = self._protocol.traits, self._beginning.state, recovered == Recovered()
         notebook = self._notebook
@@ -107,65 +123,45 @@ class Admission:
             is_certain=traits.has_fixed_members or (is_new and notebook is not None),
             commands=self._signatures,
         )
-        roster = self._roster = Roster(notebook, origin, is_new=is_new)
-        if roster.origin.state != origin.state:
+        metadata = self._metadata = Metadata(notebook, origin, is_new=is_new)
+        if metadata.origin.state != origin.state:
             raise StorageRefused(f"{self.name} began with another initial state; start it with the same one; {MANUAL}")
-        founders = roster.origin.founders
+        founders = metadata.origin.founders
         if traits.has_fixed_members and founders.keys() != self.nodes.keys():
             raise StorageRefused(
                 f"{self.name} began with the members {listed(founders)}, not {listed(self.nodes)}, and the members of"
                 f" a {self._protocol.name} cluster are fixed. Restore the node list; {MANUAL}"
             )
         del state  # It may be large.
-        self._open_history(is_new=is_new and not roster.sightings)
+        self._open_history(is_new=is_new and not metadata.sightings)
         if self.history is None:
             try:
                 self.checked.remember_blank_state()
             except MachineFailed as error:
                 self._log.error(CANNOT_SAVE, extra=failure_fields(error))
-        elif self.history.needs_rehearsal:
-            self._rehearse(self.history, recovered, founders)
-        self._rewind(self.checked)
+        self._rewind()
         self._beginning.state = None
-        self._member = self._make_member(self._protocol, self.checked, recovered, founders)
+        self._member = self._make_member(recovered, founders)
         self.checked.files.is_allowed = self._may_use_state_files
         self._check_node_list()
         seal.restore(notebook, self._member.faults)
-        roster.begin_run()
+        metadata.begin_run()
         if self.history is not None:
             self.history.begin_run()
-        if is_owner:
-            self.note_class()
-        return self._member, roster
+        elif is_owner:
+            note_machine(notebook, self.machine_class)
+        return self._member, metadata
 
     def label(self) -> bytes:
         """Return the label for an exported state of a class, unless a member might be too old to load that."""
-        is_known = self._roster.protocol >= Since.LABELLED_STATES
+        is_known = self._metadata.protocol >= Since.LABELLED_STATES
         return self.history.service.label() if self.history is not None and is_known else b""
-
-    def note_class(self) -> None:
-        """Record the class in effect as the folder's owner. Raises StorageFailed."""
-        note_machine(self._notebook, self.machine_class if self.history is None else self.history.class_name)
 
     def _open_history(self, *, is_new: bool) -> None:
         if self.history is not None:
             self.history.open(self._beginning.state, is_new=is_new, is_joining=self._protocol.traits.is_joining)
         elif not is_new:
             refuse_class_data(self._notebook)
-
-    def _rehearse(self, history: History, recovered: Recovered, founders: Mapping[str, str]) -> None:
-        """Replay the log up to the last record before the member takes part. Raises WrongCode if the outcome differs.
-
-        The real replay is compared too, so a log that cannot be salvaged is checked then.
-        """
-        machine, protocol = self._wrap_machine(), replace(cast(Any, self._protocol), trace=None)
-        machine.files.is_read_only = True
-        self._rewind(machine)
-        history.is_rehearsing = True
-        with suppress(Replayed, StorageRefused):
-            self._make_member(protocol, machine, recovered, founders).salvage()
-        history.is_rehearsing = False
-        history.require_checked()
 
     def salvage(self, recovered: Recovered, note_failure: Callable[[bytes], None]) -> Salvaged:
         """Apply every stored command, and change no note; see `Replica.salvage`."""
@@ -185,29 +181,25 @@ class Admission:
         if machine_of(self._notebook) not in [kind.__name__ for kind in self._kinds]:
             require_machine(self._notebook, self.machine_class, "name its class with --machine MODULE:CLASS")
         self._open_history(is_new=recovered == Recovered())
-        self._rewind(self.checked)
-        member = self._make_member(self._protocol, self.checked, recovered, self.nodes)
+        self._rewind()
+        member = self._make_member(recovered, self.nodes)
         position = member.salvage()
-        if self.history is not None:
-            self.history.require_checked()
         label = b"" if self.history is None else self.history.service.label()
         return position, label + self.checked.save(), bool(machine_of(self._notebook)), member.members
 
-    def _rewind(self, machine: CheckedMachine) -> None:
+    def _rewind(self) -> None:
         """Give the machine its state at the start of the log."""
         state = self._beginning.state
         if self.history is not None:
             self.history.rewind(state)
         elif state is not None:
-            machine.load(state)
+            self.checked.load(state)
         if state is not None and isinstance(self._machine, Resumable):
             self._machine.resume_numbers(self._beginning.first_revision, self._beginning.is_successor)
 
-    def _make_member(
-        self, protocol: Consensus, machine: CheckedMachine, recovered: Recovered, founders: Mapping[str, str]
-    ) -> Member:
+    def _make_member(self, recovered: Recovered, founders: Mapping[str, str]) -> Member:
         try:
-            return protocol.make_member(self.name, self.nodes, self._cluster, machine, recovered, founders)
+            return self._protocol.make_member(self.name, self.nodes, self._cluster, self.checked, recovered, founders)
         except ValueError as error:
             if recovered == Recovered():
                 raise
@@ -218,11 +210,11 @@ class Admission:
     def _may_use_state_files(self) -> bool:
         """Return True if all members can fetch state files. Byzantine members must all decide alike, by size alone."""
         member = self._member
-        return member.faults.votes_on_states or member.members - {self.name} <= self._roster.sightings.keys()
+        return member.faults.votes_on_states or member.members - {self.name} <= self._metadata.sightings.keys()
 
     def _check_node_list(self) -> None:
         """Refuse a node list whose strangers could elect a leader of their own. Warn of any other difference."""
-        members, founders = self._member.members, self._roster.origin.founders
+        members, founders = self._member.members, self._metadata.origin.founders
         if not founders or members == self.nodes.keys():
             return
         strangers = self.nodes.keys() - members - founders.keys()

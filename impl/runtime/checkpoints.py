@@ -48,6 +48,9 @@ class Checkpoints:
         self._stored_bytes = 0
         self._written_mark: int | None = None
         self._writing: asyncio.Task[None] | None = None
+        # The calls that wait for the next checkpoint to begin, and for the one under way, if any, to take effect.
+        self._waiting: list[Callable[[], None]] = []
+        self._covered: list[Callable[[], None]] | None = None
 
     def resume(self, member: Member, keeper: StateKeeper, recovered: Recovered) -> None:
         """Continue the log from which `member` has been rebuilt."""
@@ -72,10 +75,17 @@ class Checkpoints:
                 self._writing = None
             if done.record is not None:
                 self._append(done.record)
+        if done.checkpoint is not None or done.is_compacted:
+            for call in self._covered or ():
+                call()
+            self._covered = None
+            if self._waiting:
+                self.make_due()
 
-    def make_due(self) -> None:
-        """Ask for a checkpoint, however short the log is."""
+    def make_due(self, then: Callable[[], None] | None = None) -> None:
+        """Ask for a checkpoint, however short the log is. Call `then` once a later state than this is stored."""
         self._stored_bytes = self._compact_bytes + 1
+        self._waiting += [then] if then else []
 
     def is_due(self) -> bool:
         """Return True if the log is long enough for `begin`. Raises the error of a failed background write."""
@@ -112,6 +122,8 @@ class Checkpoints:
 
     async def begin(self) -> bool:
         """Start to write a checkpoint in the background, while rounds continue. Return False if `save` fails."""
+        if self._covered is None:
+            self._covered, self._waiting = self._waiting, []
         try:
             state = self._member.make_checkpoint()
         except MachineFailed as error:

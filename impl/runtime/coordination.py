@@ -4,14 +4,12 @@ These commands need the agreed time and one order on all replicas, so the store 
 Revisions and the history of changes begin with the first of them: until then, members may have started from snapshots
 of release 0.2.0, which count nothing.
 
-Leases end by `timers`. Until every member speaks wire protocol 4, and so in old logs, the rules of release 0.3.0
-hold instead: a lease ends with the first command whose agreed time is late enough, which clients cause with `Advance`,
-and the history is limited by its number of changes.
+Leases end by `timers`. Until every member speaks wire protocol 4, and so in old logs, `legacy.leases` ends them
+instead, and the history is limited by its number of changes.
 """
 
 from __future__ import annotations
 
-import heapq
 from collections import deque
 from itertools import islice
 from typing import Annotated, NamedTuple, TypeAlias
@@ -19,6 +17,7 @@ from typing import Annotated, NamedTuple, TypeAlias
 import msgspec  # pyright: ignore[reportMissingImports]
 
 from .clock import MICROSECONDS
+from .legacy.leases import Deadlines
 from .table import Table
 from .timers import Ages, SavedTimers, Timers
 
@@ -204,7 +203,7 @@ class Coordination:
         self._history_bytes = sum(map(_size_of, self._history))
         self.owners = {key: number for number, lease in self._leases.items() for key in lease.keys}
         self._now = 0.0
-        self._index_deadlines()
+        self._deadlines = Deadlines(self._leases)
 
     def saved(self) -> Saved:
         """Return the state, to be encoded at once."""
@@ -216,7 +215,7 @@ class Coordination:
 
     def load_timed(self, timed: Timed, earlier: Coordination | None) -> None:
         """Add the rest of a saved state, which replaces an `earlier` one."""
-        self.timers, self._deadlines = Timers(timed.timers, earlier.timers if earlier else None), []
+        self.timers = Timers(timed.timers, earlier.timers if earlier else None)
         self._commands.extend(timed.commands)
 
     def start_timers(self) -> None:
@@ -253,9 +252,8 @@ class Coordination:
             self._history.clear()
             self.revision, self._history_bytes, self._has_gap = self.revision + 1, 0, False
         self._now, self._is_first_change = now, True
-        while self._deadlines and self._deadlines[0][0] <= now:
-            ends, number = heapq.heappop(self._deadlines)
-            if number in self._leases and self._leases[number].ends == ends:
+        if self.timers is None:
+            for number in self._deadlines.expired(now):
                 self._revoke(number)
 
     def skip_to(self, first_revision: int) -> None:
@@ -371,19 +369,11 @@ class Coordination:
         self._last_number = max(self._last_number + 1, int(self._now * MICROSECONDS))
         return self._last_number
 
-    def _index_deadlines(self) -> None:
-        self._deadlines = sorted((lease.ends, number) for number, lease in self._leases.items())
-
     def _renew(self, number: int) -> bool:
-        lease = self._leases[number]
-        if self.timers is not None:
-            self.timers.renew(number, lease.ttl)
-            return True
-        lease.ends = max(lease.ends, self._now + lease.ttl)
-        heapq.heappush(self._deadlines, (lease.ends, number))
-        # Renewals and revocations leave outdated deadlines behind.
-        if len(self._deadlines) > 2 * len(self._leases) + 64:
-            self._index_deadlines()
+        if self.timers is None:
+            self._deadlines.renew(number, self._now)
+        else:
+            self.timers.renew(number, self._leases[number].ttl)
         return True
 
     def _revoke(self, number: int) -> bool:

@@ -13,6 +13,7 @@ import msgspec  # pyright: ignore[reportMissingImports]
 from .clock import NOT_UPGRADED, Context
 from .coordination import Advance, Coordination, KeyPage, Keys, Saved, Timed, decode_request
 from .errors import CommandFailed, ResultTooLarge
+from .legacy.codecs import decode_store, encode_store
 from .releases import FIRST_PROTOCOL, Since
 from .snapshots.parts import encode_slices, merge_slices
 from .storage.backups import TIMED_STORE_MARK
@@ -55,12 +56,9 @@ _PUT = Operation.PUT  # Python 3.11 is slow to look up a member of an enumeratio
 _NOTHING = msgspec.msgpack.encode(None)
 _MAY_BE_EXPIRED = msgspec.msgpack.encode(True)
 _ALL_KEYS = 2**62
-_FORMAT_2, _FORMAT_3 = b"\x93\x02", TIMED_STORE_MARK
-"""Format 1 is the map of values. Format 2 is an array of its number, the values and `Saved`. Format 3 adds `Timed`."""
 _encode = msgspec.msgpack.Encoder().encode
 _decode_lookup = msgspec.msgpack.Decoder(_Lookup).decode
 _decode_command = msgspec.msgpack.Decoder(Command).decode
-_decode_state = msgspec.msgpack.Decoder(dict[str, bytes]).decode
 _decode_flag = msgspec.msgpack.Decoder(bool).decode
 _decode_value = msgspec.msgpack.Decoder(bytes | None).decode
 _decode_keys = msgspec.msgpack.Decoder(list[str]).decode
@@ -191,22 +189,20 @@ class KeyValueStore:
         return self._around(merge_slices(encode_slices(values, msgspec.msgpack.encode), len(values), is_map=True))
 
     def _around(self, values: Iterable[bytes]) -> Iterable[bytes]:
-        """Return the parts of the state, in the oldest format that can hold it."""
+        """Return the parts of the state: an array of the format's number, the values, `Saved` and `Timed`."""
         if self.coordination is None:
-            return values
-        saved, timed = _encode(self.coordination.saved()), self.coordination.timed()
+            return encode_store(values, None)
+        saved, timed = self.coordination.saved(), self.coordination.timed()
         if timed is None:
-            return chain([_FORMAT_2], values, [saved])
-        return chain([_FORMAT_3], values, [saved, _encode(timed)])
+            return encode_store(values, saved)
+        return chain([TIMED_STORE_MARK], values, [_encode(saved), _encode(timed)])
 
     def load(self, state: bytes) -> None:
-        earlier, saved, timed = self.coordination, None, None
-        if state[:2] == _FORMAT_3:
+        earlier, timed = self.coordination, None
+        if state.startswith(TIMED_STORE_MARK):
             _, values, saved, timed = msgspec.msgpack.decode(state, type=tuple[int, dict[str, bytes], Saved, Timed])
-        elif state[:2] == _FORMAT_2:
-            _, values, saved = msgspec.msgpack.decode(state, type=tuple[int, dict[str, bytes], Saved])
         else:
-            values = _decode_state(state)
+            values, saved = decode_store(state)
         self._table = Table(values)
         self.coordination = None if saved is None else Coordination(self._table, saved)
         if self.coordination is not None and timed is not None:

@@ -17,7 +17,7 @@ from .errors import ServiceError
 from .keyvalue import STORE_CLASS
 from .machine import CheckedMachine
 from .storage.interface import Notebook, Recovered
-from .storage.roster import machine_of, note_machine, require_machine
+from .storage.metadata import machine_of, note_machine, require_machine
 
 _ADVICE = "start the member with the service's own program"
 

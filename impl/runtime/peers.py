@@ -37,7 +37,7 @@ from .releases import FIRST_PROTOCOL, WIRE_PROTOCOL, Since
 from .seal import Seal
 from .storage.interface import REPLACED, STOPPED
 from .storage.lineage import Lineage, Sighting
-from .storage.roster import MANUAL, Origin, Roster, listed
+from .storage.metadata import MANUAL, Metadata, Origin, listed
 
 MAX_REPORT_BYTES = 2**22
 FOUNDING_SECONDS = 1.0
@@ -62,14 +62,14 @@ class _Report(msgspec.Struct, frozen=True):
     is_native: bool = False
 
 
-class _Sealed(NamedTuple):
+class _Signed(NamedTuple):
     report: bytes
     signature: bytes
 
 
 _encode = msgspec.msgpack.Encoder().encode
 _decode_report = msgspec.msgpack.Decoder(_Report).decode
-_decode_sealed = msgspec.msgpack.Decoder(_Sealed).decode
+_decode_signed = msgspec.msgpack.Decoder(_Signed).decode
 
 
 class Peers:
@@ -85,7 +85,7 @@ class Peers:
         name: str,
         nodes: Collection[str],
         member: Member,
-        roster: Roster,
+        metadata: Metadata,
         repair: str,
         stop: Callable[[ServiceError], None],
         seal: Seal,
@@ -96,7 +96,7 @@ class Peers:
         self._name = name
         self._nodes = frozenset(nodes)
         self._member = member
-        self._roster = roster
+        self._metadata = metadata
         self._repair = repair
         self._stop = stop
         self._log = Log(member=name)
@@ -113,29 +113,29 @@ class Peers:
         self._finished: dict[str, int] = {}
         self._native: dict[str, int] = {}
         self._joiners: set[str] = set()
-        self._reported_upgrade = member.local_clock.common_protocol = roster.protocol
+        self._reported_upgrade = member.local_clock.common_protocol = metadata.protocol
         member.protocols = self._spoken
 
     @property
     def must_report(self) -> bool:
         """True if an upgrade has become final, and `next_report` has not said so yet."""
-        return self._roster.protocol != self._reported_upgrade
+        return self._metadata.protocol != self._reported_upgrade
 
     @property
     def not_upgraded(self) -> list[str]:
         """The members that keep the upgrade from becoming final."""
-        return [] if self._roster.protocol >= WIRE_PROTOCOL else self._members_before(WIRE_PROTOCOL)
+        return [] if self._metadata.protocol >= WIRE_PROTOCOL else self._members_before(WIRE_PROTOCOL)
 
     @property
     def too_old(self) -> list[str]:
         """The members whose last connection had a wire protocol that is no longer allowed."""
-        return [name for name, protocol in self._spoken.items() if protocol < self._roster.protocol]
+        return [name for name, protocol in self._spoken.items() if protocol < self._metadata.protocol]
 
     @property
     def _founded_protocol(self) -> int:
         """The protocol in which quorums are native, if there is one."""
-        natives = self._native | {self._name: self._roster.native}
-        voters, founders = self._member.voters, self._roster.origin.founders.keys()
+        natives = self._native | {self._name: self._metadata.native}
+        voters, founders = self._member.voters, self._metadata.origin.founders.keys()
         is_founded = (
             bool(founders)
             and min(natives.values()) >= Since.FOUNDING
@@ -151,19 +151,19 @@ class Peers:
     def refusal_of_old(self, name: str) -> str:
         """Note that the member `name` speaks wire protocol 2, and return the reason to refuse it, if any."""
         self._spoken[name] = FIRST_PROTOCOL
-        return _too_old(name) if self._roster.protocol > FIRST_PROTOCOL else ""
+        return _too_old(name) if self._metadata.protocol > FIRST_PROTOCOL else ""
 
     def check_upgrade(self) -> None:
         """Make an upgrade final if all members are known to have had it. Raises StorageFailed."""
-        roster, clock = self._roster, self._member.local_clock
-        if (oldest := min(self._spoken.values())) < roster.native:
-            roster.note_older_member(oldest)
+        metadata, clock = self._metadata, self._member.local_clock
+        if (oldest := min(self._spoken.values())) < metadata.native:
+            metadata.note_older_member(oldest)
         founded = self._founded_protocol if time.monotonic() - clock.demanded_at >= FOUNDING_SECONDS else FIRST_PROTOCOL
-        for protocol in range(WIRE_PROTOCOL, roster.protocol, -1):
+        for protocol in range(WIRE_PROTOCOL, metadata.protocol, -1):
             finished = sum(reported >= protocol for reported in self._finished.values())
             is_unanimous = self._member.members and not self._members_before(protocol)
             if finished > self._tolerated or is_unanimous or protocol <= founded:
-                roster.finish_upgrade(protocol)
+                metadata.finish_upgrade(protocol)
                 clock.common_protocol = protocol
                 return
 
@@ -175,7 +175,7 @@ class Peers:
         to meet every quorum.
         """
         voters = self._member.voters
-        if not self._roster.is_copy or not voters:
+        if not self._metadata.is_copy or not voters:
             return []
         others = voters - {self._name}
         needed = min(len(others), len(voters) - majority(len(voters)) + 1 + self._tolerated)
@@ -189,28 +189,30 @@ class Peers:
         """Return the report for a new connection."""
         return self._report(self._member.results.recent)
 
-    def next_report(self) -> bytes | None:
+    def next_report(self, *, is_replaying: bool) -> bytes | None:
         """Compare results, and return a report if there is progress to report. Called between rounds."""
-        fresh, now = self._member.results.take(), (self._roster.lineage, self._rollout and self._rollout.offer())
+        # The results of a replay may yet turn out to be wrong, and must not outvote a healthy member.
+        fresh = {} if is_replaying else self._member.results.take()
+        now = self._metadata.lineage, self._rollout and self._rollout.offer()
         if fresh or self._has_news:
             self._has_news = False
             self._compare()
         is_urgent = self._member.local_clock.has_stepped() or self.must_report or self._member.successors
         if not fresh and now == self._reported and not is_urgent:
             return None
-        self._reported, self._reported_upgrade = now, self._roster.protocol
+        self._reported, self._reported_upgrade = now, self._metadata.protocol
         return self._report(fresh)
 
     def report_received(self, sender: str, data: bytes) -> None:
         """Handle a report. Raises ValueError if the connection must end."""
         report = self._open(sender, data)
-        difference = self._roster.origin.difference(report.origin) or self._difference_in_code(report)
+        difference = self._metadata.origin.difference(report.origin) or self._difference_in_code(report)
         if difference is not None:
             raise ValueError(f"{sender} is of another cluster: {difference}; {MANUAL}")
-        if report.wire_protocol < self._roster.protocol:
+        if report.wire_protocol < self._metadata.protocol:
             raise ValueError(_too_old(sender))
         # The sender's folder comes first: a stranger from a cluster with the same names must not stop this member.
-        seen = self._roster.sightings.get(sender)
+        seen = self._metadata.sightings.get(sender)
         if seen is not None and report.lineage is not None and (loss := report.lineage.loss(seen)) is not None:
             raise ValueError(f"the folder of {sender} {loss}, so it must not vote; {MANUAL}")
         try:
@@ -249,7 +251,7 @@ class Peers:
                 self._stop(error)
             difference = self._rollout.difference(report.offer)
         if self._rollout is None or report.offer is None:
-            return difference or self._roster.origin.difference_in_commands(report.origin)
+            return difference or self._metadata.origin.difference_in_commands(report.origin)
         return difference
 
     def superseded(self, peer: str, reason: str) -> None:
@@ -260,28 +262,28 @@ class Peers:
                 self._stop_for_good(StorageRefused(reason), REPLACED)
 
     def _report(self, results: Checksums) -> bytes:
-        roster, offer = self._roster, None if self._rollout is None else self._rollout.offer()
-        known = roster.origin, roster.lineage, roster.sightings, self._member.members, results, roster.is_copy
-        later = wall_clock(), self._member.successors, offer, WIRE_PROTOCOL, roster.protocol, roster.native
-        report = _encode(_Report(*known, *later, **flags.report_flags(roster.protocol, roster.native)))
-        return _encode(_Sealed(report, self._faults.sign_report(report)))
+        metadata, offer = self._metadata, None if self._rollout is None else self._rollout.offer()
+        known = metadata.origin, metadata.lineage, metadata.sightings, self._member.members, results, metadata.is_copy
+        later = wall_clock(), self._member.successors, offer, WIRE_PROTOCOL, metadata.protocol, metadata.native
+        report = _encode(_Report(*known, *later, **flags.report_flags(metadata.protocol, metadata.native)))
+        return _encode(_Signed(report, self._faults.sign_report(report)))
 
     def _open(self, sender: str, data: bytes) -> _Report:
         if len(data) > MAX_REPORT_BYTES:
             raise ValueError(f"a report has at most {MAX_REPORT_BYTES} bytes")
-        report, signature = _decode_sealed(data)
+        report, signature = _decode_signed(data)
         if not self._faults.is_report_of(sender, report, signature):
             raise ValueError(f"the report is not signed with the key of the member {sender}")
         return _decode_report(report)
 
     def _check_own_folder(self, sender: str, seen: Sighting | None) -> None:
-        lineage = self._roster.lineage
+        lineage = self._metadata.lineage
         if seen is None or lineage is None:
             return
         loss = lineage.loss(seen)
         if loss is None:
             if self._faults.trusts_peers:
-                self._roster.adopt_generation(seen)
+                self._metadata.adopt_generation(seen)
             return
         self._accusers.add(sender)
         reason = (
@@ -289,20 +291,20 @@ class Peers:
             f" could be lost if it voted. Put back its current folder, or {self._repair}"
         )
         # A joining member waits, because the accuser may only have missed the removal of its predecessor.
-        is_joining = not self._roster.origin.founders and lineage.mark != seen.mark
+        is_joining = not self._metadata.origin.founders and lineage.mark != seen.mark
         if len(self._accusers) > self._tolerated and not is_joining:
             self._stop_for_good(StorageRefused(reason))
         raise ValueError(reason)
 
     def _remember(self, sender: str, lineage: Lineage) -> None:
-        seen = self._roster.sightings.get(sender)
+        seen = self._metadata.sightings.get(sender)
         if seen is None or seen.run.id != lineage.runs[-1].id:
             self._member.results.forget(sender)
         members = self._member.members
         if seen is not None and seen.is_retired and seen.mark == lineage.mark:
             # A late report from the removed folder must not shut out the new one, which has joined as a learner.
             members = self._member.voters
-        self._roster.sight(sender, lineage, is_member=sender in members or not members)
+        self._metadata.sight(sender, lineage, is_member=sender in members or not members)
 
     def _compare(self) -> None:
         mismatch = self._member.results.compare()
@@ -325,7 +327,7 @@ class Peers:
 
     def _stop_for_good(self, error: ServiceError, note: str = STOPPED) -> None:
         self._stop(error)
-        self._roster.forbid_start(str(error), note)
+        self._metadata.forbid_start(str(error), note)
 
 
 def _too_old(name: str) -> str:

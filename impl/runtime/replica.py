@@ -309,7 +309,7 @@ class Replica(Receiver):
         self.log.info("started", extra={"address": self._listen_at, "records": len(recovered.records)})
         self._started_at = time.clock_gettime(_CLOCK)
         self._ticks = 0
-        self._router.is_serving = not self._roster.is_copy
+        self._router.is_serving = not self._metadata.is_copy
         self._running = loop.create_task(self._run())
 
     async def close(self) -> None:
@@ -340,20 +340,20 @@ class Replica(Receiver):
     def _assemble(self, recovered: Recovered) -> None:
         """Create the member and the parts around it. Raises ServiceError if the folder is not admitted."""
         admission = self._admission
-        member, roster = self._member, self._roster = admission.admit(recovered, self._seal, self._stop)
+        member, metadata = self._member, self._metadata = admission.admit(recovered, self._seal, self._stop)
         self._router.member = member
         history = admission.history
         self._rollout = None if history is None else Rollout(self.name, history, self.submit, self.log)
-        self._digests = None if history is None else Digests(history.service, member.results.note)
+        self._digests = None if history is None else Digests(history.service, member.results.note, self.log)
         self._peers = Peers(
-            self.name, self.nodes, member, roster, admission.repair, self._stop, self._seal, self._rollout
+            self.name, self.nodes, member, metadata, admission.repair, self._stop, self._seal, self._rollout
         )
         self._transport = Transport(self._identity, self, self._peers, self._protocol.frame_limit)
         member.address_in_use = self._transport.address_in_use
         self._keeper = StateKeeper(member, self._transport, self._deliver, self._stop, self._save_again)
         self._checkpoints.resume(member, self._keeper, recovered)
         if self._peers.awaited:
-            advice = f"if it is the member's latest data, you may delete {roster.location_note} and start again"
+            advice = f"if it is the member's latest data, you may delete {metadata.location_note} and start again"
             self.log.warning(
                 "the folder is a copy, so the member waits for others to confirm it", extra={"advice": advice}
             )
@@ -412,8 +412,9 @@ class Replica(Receiver):
             self._router.is_serving = False
             if self._timer is not None:
                 self._timer.cancel()
-            if self._rollout is not None:
+            if self._rollout is not None and self._digests is not None:
                 self._rollout.close()
+                self._digests.close()
             member.close(reason)
             await self._exports.close()
             await self._keeper.close()
@@ -433,7 +434,7 @@ class Replica(Receiver):
             is_saved = await self._checkpoints.write_last()
         if self._admission.history is not None:
             self._admission.history.end_run(is_saved=is_saved)
-        self._roster.end_run()
+        self._metadata.end_run()
 
     async def _await_confirmation(self) -> None:
         """Connect to the other members, and stay passive while the folder is an unconfirmed copy."""
@@ -441,13 +442,13 @@ class Replica(Receiver):
         while self._peers.awaited and self._failure is None and not self._is_stopping:
             await asyncio.sleep(self._tick_seconds)
         if self._failure is None and not self._is_stopping:
-            self._roster.accept_location()
+            self._metadata.accept_location()
             self._router.is_serving = True
 
     async def _follow_membership(self) -> None:
         self._connected = self._member.addresses
         if self._member.members:
-            self._roster.retire_all_but(self._member.members)
+            self._metadata.retire_all_but(self._member.members)
         await self._transport.connect(self._connected, self.nodes)
 
     def _report(self) -> None:
@@ -461,18 +462,16 @@ class Replica(Receiver):
             self._transport.drop_members(self._peers.too_old)
         if self._digests is not None:
             self._digests.take_if_idle()
-        report = self._peers.next_report()
+        report = self._peers.next_report(is_replaying=self._admission.is_replaying)
         if report is not None:
             self._transport.send_report(report)
         if self._failure is not None:
             raise self._failure
-        if self._rollout is not None and self._rollout.advance(self._member.members):
-            self._admission.note_class()
-            # A restart from this checkpoint no longer needs the previous version.
-            self._checkpoints.make_due()
+        if self._rollout is not None and self._rollout.advance(self._member):
+            self._checkpoints.make_due(then=self._rollout.retirement())
         if self._reported_at - self._sightings_saved_at > SIGHTINGS_SECONDS:
             self._sightings_saved_at = self._reported_at
-            self._roster.save()
+            self._metadata.save()
 
     async def _wait(self) -> None:
         """Wait until an input arrives or a tick is due."""

@@ -1,9 +1,9 @@
 """Seals a cluster, so that its final state can move to a successor without the loss of an acknowledged write.
 
-This is reconfiguration with a stop sign, which works for protocols with fixed members. An administrator's client seals
-a quorum. A sealed member acknowledges nothing to any other client, and exchanges no message with the members outside
-that quorum, which therefore cannot decide or learn anything new. The administrator's export passes through the log
-after all that was acknowledged, so it has the final state.
+This is reconfiguration with a stop sign, here called a *seal*, for protocols with fixed members. An administrator's
+client seals a quorum. A sealed member acknowledges nothing to any other client, and exchanges no message with the
+members outside that quorum, which therefore cannot decide or learn anything new. The administrator's export passes
+through the log after all that was acknowledged, so it has the final state.
 
 The seal is a note in the member's folder. Any administrator may cancel it, until the client makes it final after the
 export. A member with a final seal talks to no other member. The successor may exist by then, so only a request that

@@ -13,7 +13,7 @@ from ..keyvalue import KeyValueStore, is_store_command
 from ..machine import StateMachine
 from ..storage.disk import read_owner
 from ..storage.interface import STOPPED
-from ..storage.roster import listed
+from ..storage.metadata import listed
 from .succession import after_loss, folders_beside, install, make_backup, require_stopped, successor_of
 
 _NAME_THE_CLASS = "name the service's class with --machine MODULE:CLASS (see docs/operations.md)"

@@ -24,7 +24,8 @@ from ..snapshots.objects import digest_objects
 from .methods import Method, digest_of, methods_of
 from .service import SWITCH, Service, Switch
 
-HASH_SEEDS = "1", "2"
+HASH_SEEDS = "1", "2", "3", "4", "5", "6"
+"""Half of all seeds put a set of two strings in the same order, so two seeds would often miss a dependence on it."""
 
 
 class _Call(NamedTuple):
@@ -73,42 +74,45 @@ class Trial:
         return _observed(self._machine, call, self._observations.append)
 
     def compare(self) -> None:
-        """Replay the calls so far in two new interpreters. Raises AssertionError at the first difference."""
+        """Replay the calls so far in new interpreters. Raises AssertionError at the first difference."""
         kind = self._machine.codes[max(self._machine.codes)].kind
         if "<locals>" in kind.__qualname__:
             raise TypeError(f"{kind.__name__} must be defined outside functions, so that other interpreters find it")
-        file = getattr(sys.modules[kind.__module__], "__file__", None) or ""
-        replays = []
+        for part in [part for own in self._observations for part in own if not own[part]]:
+            raise AssertionError(f"cannot compare {part} of {kind.__name__}: it has mutable objects in a set")
         for seed in HASH_SEEDS:
-            job = _Job(sys.path, kind.__module__, file, kind.__qualname__, self._calls, seed == HASH_SEEDS[-1])
-            done = subprocess.run(
-                [sys.executable, "-c", f"from {__name__} import replay; replay()"],
-                input=msgspec.msgpack.encode(job),
-                env=os.environ | {"PYTHONHASHSEED": seed},
-                capture_output=True,
-                check=False,
-            )
-            if done.returncode:
-                raise AssertionError(f"{kind.__name__} cannot be replayed:\n{done.stderr.decode(errors='replace')}")
-            replays.append(msgspec.msgpack.decode(done.stdout))
-        for number, (call, own, *others) in enumerate(zip(self._calls, self._observations, *replays, strict=True), 1):
-            for part in [part for part in own if not own[part]]:
-                raise AssertionError(f"cannot compare {part} of {kind.__name__}: it has mutable objects in a set")
-            if parts := [part for part in own if any(other and other.get(part) != own[part] for other in others)]:
-                raise AssertionError(
-                    f"{kind.__name__} is not deterministic: after call {number}, {call.name}, another interpreter"
-                    f" differs in {' and '.join(parts)}"
-                )
+            steps = zip(self._calls, self._observations, self._replay(kind, seed), strict=True)
+            for number, (call, own, other) in enumerate(steps, 1):
+                if parts := [part for part in own if other and other.get(part) != own[part]]:
+                    raise AssertionError(
+                        f"{kind.__name__} is not deterministic: after call {number}, {call.name}, another interpreter"
+                        f" differs in {' and '.join(parts)}"
+                    )
+
+    def _replay(self, kind: type, seed: str) -> list[dict[str, str]]:
+        file = getattr(sys.modules[kind.__module__], "__file__", None) or ""
+        job = _Job(sys.path, kind.__module__, file, kind.__qualname__, self._calls, seed == HASH_SEEDS[1])
+        done = subprocess.run(
+            [sys.executable, "-c", f"from {__name__} import replay; replay()"],
+            input=msgspec.msgpack.encode(job),
+            env=os.environ | {"PYTHONHASHSEED": seed},
+            capture_output=True,
+            check=False,
+        )
+        if done.returncode:
+            raise AssertionError(f"{kind.__name__} cannot be replayed:\n{done.stderr.decode(errors='replace')}")
+        return msgspec.msgpack.decode(done.stdout)
 
 
 @contextmanager
 def check_determinism(kind: type) -> Generator[Trial]:
     """Run a test on the class `kind`, and then check that other interpreters get the same results and states.
 
-    The service begins with the oldest version of the class. At the end of the block, two new interpreters with
-    different hash seeds replay its calls; one skips the queries, and saves and loads the state after each command.
-    Raises AssertionError
-    if they differ. The class must be importable, and its constructor must need no arguments.
+    The service begins with the oldest version of the class. At the end of the block, new interpreters with different
+    hash seeds replay its calls; one skips the queries, and saves and loads the state after each command. Raises
+    AssertionError if they differ.
+
+    The class must be importable, and its constructor must need no arguments.
     """
     trial = Trial(kind)
     yield trial

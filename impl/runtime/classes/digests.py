@@ -3,73 +3,124 @@
 Members must take them after the same command, without talking to each other. A busy cluster does so at the first
 command of each period of the agreed time. An idle one does so after its last command.
 
+A large state would block the member, so a forked process reads it, and the period grows with the time that this takes.
+Each member chooses its own period, but always by doubling the shortest. So the start of the longest period is a start
+of all others too.
+
 Equal states must have equal checksums, or a correct member would be stopped. So the order of a dictionary does not
-count, and a key names the layout of the classes, which a restart may extend. The work blocks the member, so only the
-length of a large attribute is compared.
+count, and a key names the layout of the classes, which a restart may extend.
 """
 
 from __future__ import annotations
 
+import asyncio
 import math
 import time
 import zlib
-from collections.abc import Callable, Iterator
+from collections.abc import Callable
 
+import msgspec  # pyright: ignore[reportMissingImports]
+
+from ..errors import MachineFailed, reason_of
+from ..logs import Log
 from ..members.results import Checksums
 from ..snapshots.classes import CONTAINERS
-from ..snapshots.objects import digest_objects
+from ..snapshots.forks import save_in_child
+from ..snapshots.objects import TooLarge, digest_objects
 from .methods import digest_of
 from .service import Service
 
 PERIOD_SECONDS = 2.0
-REST_SECONDS = 0.5
+"""The shortest period."""
+REST_PERIODS = 0.25
 """The time without commands after which a member is idle. It is also the least time between two passes."""
-MAX_ATTRIBUTE_BYTES = 2**16
+PERIOD_TO_WORK = 50
+"""A period is at least this many times as long as the last pass of a forked process."""
+SMALL_ATTRIBUTE_BYTES = 2**16
 
 
-def _checksums_of(service: Service) -> Iterator[tuple[str, str, int]]:
-    """Yield a description, a layout and a checksum for each part of the state that can be compared."""
-    code = service.codes[service.version]
+def _checksums_of(service: Service, max_bytes: float) -> Checksums:
+    """Return a checksum for each part of the state that can be compared. Raises TooLarge for a large attribute."""
+    code, found = service.codes[service.version], Checksums()
+
+    def add(part: str, layouts: object, checksum: int) -> None:
+        found[f"{part} after call {service.progress.commands} (layout {digest_of(layouts)[:8]})"] = checksum
+
     for name in code.fields:
         try:
             if type(value := getattr(service.instance, name)) in CONTAINERS:
-                yield f"the length of {name}", digest_of(code.layouts), len(value)
-            digest = digest_objects(service.instance, [name], MAX_ATTRIBUTE_BYTES, is_orderless=True)
-        except Exception:
-            # It is too large, or cannot be saved, which its checkpoint will log. Neither may fail the last command.
+                add(f"the length of {name}", code.layouts, len(value))
+            digest = digest_objects(service.instance, [name], max_bytes, is_orderless=True)
+        except TooLarge:
+            raise
+        except Exception:  # It cannot be saved, which its checkpoint will log. That must not fail the last command.
             continue
         if digest is not None:
-            yield f"the attribute {name}", digest_of((code.layouts, digest.layouts)), zlib.crc32(digest.value)
+            add(f"the attribute {name}", (code.layouts, digest.layouts), zlib.crc32(digest.value))
+    return found
 
 
 class Digests:
     """Passes the checksums of `service` to `note`, whenever they are due."""
 
-    def __init__(self, service: Service, note: Callable[[Checksums], None]) -> None:
-        self._service, self._note = service, note
-        self._period = self._noted = self._seen = 0
-        self._noted_at = self._seen_at = -math.inf
+    def __init__(self, service: Service, note: Callable[[Checksums], None], log: Log) -> None:
+        self._service, self._note, self._log = service, note, log
+        self._period_seconds = PERIOD_SECONDS
+        self._period_end = 0.0
+        self._taken = self._seen = 0
+        self._taken_at = self._seen_at = -math.inf
+        self._child: asyncio.Task[bytes] | None = None
         service.commanded = self._after_command
 
     def _after_command(self, agreed_time: float) -> None:
-        if (period := int(agreed_time / PERIOD_SECONDS)) != self._period:
-            self._period = period
+        if agreed_time >= self._period_end:
+            self._period_end = (agreed_time // self._period_seconds + 1) * self._period_seconds
             # A replay passes many periods at once.
-            if time.monotonic() - self._noted_at >= REST_SECONDS:
-                self._take()
+            self._take_if_rested(self._taken_at)
 
     def take_if_idle(self) -> None:
         """Take the checksums if no command has come for a while. Called between rounds."""
         if (position := self._service.progress.commands) != self._seen:
             self._seen, self._seen_at = position, time.monotonic()
-        elif position != self._noted and time.monotonic() - self._seen_at >= REST_SECONDS:
-            self._take()
+        elif position != self._taken:
+            self._take_if_rested(self._seen_at)
 
-    def _take(self) -> None:
+    def _take_if_rested(self, since: float) -> None:
         service = self._service
-        self._noted = position = service.progress.commands
+        if self._child is not None or time.monotonic() - since < REST_PERIODS * self._period_seconds:
+            return
+        self._taken, self._taken_at = service.progress.commands, time.monotonic()
         # Release 0.3.0 has let members begin with different states. A class with `state_digest` says what counts.
         if service.is_extended and not service.has_released_log and not hasattr(service, "state_digest"):
-            parts = _checksums_of(service)
-            self._note({f"{part} after call {position} (layout {layout[:8]})": one for part, layout, one in parts})
-        self._noted_at = time.monotonic()
+            try:
+                self._note(_checksums_of(service, SMALL_ATTRIBUTE_BYTES))
+                self._period_seconds = PERIOD_SECONDS
+            except TooLarge:
+                self._fork()
+
+    def _fork(self) -> None:
+        try:
+            self._child = save_in_child(lambda: [msgspec.msgpack.encode(_checksums_of(self._service, math.inf))])
+        except OSError as error:
+            self._give_up(reason_of(error))
+        else:
+            self._child.add_done_callback(self._receive)
+
+    def _receive(self, child: asyncio.Task[bytes]) -> None:
+        self._child = None
+        try:
+            self._note({} if child.cancelled() else msgspec.msgpack.decode(child.result()))
+        except MachineFailed as error:
+            self._give_up(str(error))
+        else:
+            periods = max(1, PERIOD_TO_WORK * (time.monotonic() - self._taken_at) / PERIOD_SECONDS)
+            self._period_seconds = PERIOD_SECONDS * 2 ** math.ceil(math.log2(periods))
+
+    def _give_up(self, reason: str) -> None:
+        self._log.warning("cannot compare the state with the other members", extra={"reason": reason})
+        self._period_seconds *= 2
+
+    def close(self) -> None:
+        """End the forked process, if there is one."""
+        if self._child is not None:
+            self._child.cancel()

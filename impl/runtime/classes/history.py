@@ -1,14 +1,17 @@
 """Keeps a folder's log from being replayed with other code, or from another first state.
 
-The note `versions` has the commands, attributes and first state of each version that has been in effect. The note
-`results` has checksums of the results and of the state, at recent positions. A replay must reproduce them. So any
-change that matters is noticed, wherever it is in the program, and no other change is.
+The note `versions` has the commands, attributes and first state of each version that has been in effect. A program that
+differs in these cannot start. The bodies of commands may differ only where that cannot change the past unnoticed:
 
-After a crash, the log may have commands whose effect no record shows. So while a member runs, the note also has the
-`build` of its class, and another build must not replay those commands.
+- A clean stop under crash faults writes a checkpoint. Nothing is replayed, so any code may follow.
+- Byzantine members can save a state only where all others do, so they always replay a few commands. Their clean stop
+  writes a *record* to the note `results`: checksums of all results so far, and of the state. A member whose replay does
+  not reproduce its record stops. Until then it saves no state and reports no result, so the right code can follow.
+- After a crash, the log may have commands whose effect no record shows. So a member stores its `build` in that note
+  before it answers a call, and only a clean stop removes it. Another build cannot start.
 
-A clean stop under crash faults writes a checkpoint, and so needs no record: nothing is replayed. Byzantine members can
-save a state only where all others do, so they always replay a few commands, and compare them.
+A build does not cover libraries, the environment or Python itself. So a running member also writes a record every
+second. Comparing with the other members cannot replace that: after a power cut and an update, all would err alike.
 """
 
 from __future__ import annotations
@@ -28,7 +31,7 @@ from ..legacy.sources import has_same_files
 from ..logs import Log, exception_fields
 from ..snapshots.objects import Digest, TooLarge
 from ..storage.interface import BODIES, RESULTS, VERSIONS, Notebook
-from ..storage.roster import commands_of, listed, read_json_note
+from ..storage.metadata import commands_of, listed, note_machine, read_json_note
 from .build import Build
 from .code import Code
 from .service import EXTENDED, Progress, Service, class_in, version_in
@@ -38,10 +41,6 @@ RECORD_SECONDS = 1.0
 SMALL_STATE_BYTES = 2**17
 """A larger state is recorded only at a clean stop, because its digest would delay commands."""
 _DECLARE = "Keep the previous code, and declare the change with @version; see docs/classes.md"
-
-
-class Replayed(WrongCode):
-    """Ends a rehearsal, because nothing is left to compare."""
 
 
 class _Version(msgspec.Struct):
@@ -70,7 +69,7 @@ class _Results(msgspec.Struct):
     records: list[_Record] = []
     """The last record, after the last one with a state if it has none."""
     builds: dict[int, Build] = {}
-    """By version; empty if the last run has ended with a record or a checkpoint of its state."""
+    """By version; empty if a record of the state or a checkpoint covers every call that has been applied."""
     running: dict[int, tuple[object, list[int]]] = {}
     """Release 0.4.0 has stored this in place of `builds`."""
     format: int = FORMAT
@@ -83,26 +82,18 @@ class History:
         if notebook is None and max(service.codes) > 1:
             raise ValueError("a class with versions needs a folder, or a storage with the methods of Notebook")
         self.service = service
-        self.is_rehearsing = self.is_new = False
+        self.is_new = False
         self._builds = {number: code.build for number, code in service.codes.items()}
-        # The names that have been edited since a run that did not end cleanly.
-        self._edited: set[str] = set()
+        # True from the start of a run until its builds are stored.
+        self._owes_builds = False
         self.note = _Versions(1)
         self._notebook, self._log = notebook, log
         self._records: list[_Record] = []
-        # The recorded states that the rehearsal has reproduced.
-        self._confirmed: set[bytes] = set()
         self._recorded_at = -math.inf
         self._is_large = self._has_initial_state = False
         self.uses_first_state = True
         """False if the log begins with a saved state that has all attributes."""
         service.moved, service.switch_failed = self._compare, self._note_failed_switch
-
-    @property
-    def class_name(self) -> str:
-        """The name of the class of the latest version that has been in effect, or else of the oldest one."""
-        codes = self.service.codes
-        return codes[max([min(codes), *self.note.versions])].kind.__name__
 
     # Starting --------------------------------------------------------------------------------------------------------
 
@@ -130,10 +121,10 @@ class History:
             )
         for number in self.note.versions.keys() & codes.keys():
             self._adopt(self.note.versions[number], codes[number])
-            if number in results.builds:
-                self._edited.update(name for name, _ in results.builds[number].items() - self._builds[number].items())
-            elif number in results.running and not has_same_files(codes[number].kind, results.running[number][1]):
-                self._edited.add("its files")
+            if edited := {name for name, _ in results.builds.get(number, {}).items() - self._builds[number].items()}:
+                raise self._unrecorded(listed(edited))
+            if number in results.running and not has_same_files(codes[number].kind, results.running[number][1]):
+                raise self._unrecorded("its files")
 
     def _adopt(self, known: _Version, code: Code) -> None:
         """Give `code` its stored first state. Raises WrongCode if it is not the `known` version."""
@@ -148,6 +139,13 @@ class History:
         if stored != code.first_state:
             self._log.warning("the constructor makes another first state, so the stored one is used")
             code.first_state = stored
+
+    def _unrecorded(self, edited: str) -> WrongCode:
+        return WrongCode(
+            f"the code has changed ({edited}), and the last run on {self._path.parent} has not stopped cleanly, so its"
+            f" calls must be applied again. {_DECLARE}. If the change is harmless, let the previous code catch up and"
+            f" stop it cleanly, or delete {self._path}"
+        )
 
     def _unreadable(self, error: TypeError) -> WrongCode:
         return WrongCode(f"the log in {self._path.parent} was written for other attributes: {error}")
@@ -197,10 +195,6 @@ class History:
     # Comparing -------------------------------------------------------------------------------------------------------
 
     @property
-    def needs_rehearsal(self) -> bool:
-        return bool(self._records or self._edited)
-
-    @property
     def is_replaying(self) -> bool:
         """True while the service is behind its last record. Its state must not be saved or recorded then."""
         if not self._records:
@@ -211,33 +205,20 @@ class History:
     def _compare(self) -> None:
         now = self.service.progress
         for then, state, is_orderless in self._records:
-            # A rehearsal also applies undecided commands, which may differ from the recorded ones.
+            # `salvage` also applies undecided commands, which may differ from the recorded ones.
             if then.commands == now.commands and (then.base, then.inputs) == (now.base, now.inputs):
                 if then.results != now.results:
                     raise self._refusal("other results")
-                if state is not None and state.value not in self._confirmed:
-                    self._confirm(state, is_orderless)
-        if self.is_rehearsing and not self.is_replaying and not self._edited:
-            raise Replayed
-
-    def _confirm(self, state: Digest, is_orderless: bool) -> None:
-        try:
-            if not self.service.has_state(state, is_orderless=is_orderless):
-                raise self._refusal("another state")
-        except TypeError as error:
-            raise self._unreadable(error) from None
-        self._confirmed.add(state.value)
-
-    def require_checked(self) -> None:
-        """Raise WrongCode if edited code has replayed commands whose effect no record shows."""
-        now = self.service.progress
-        is_recorded = any(state and then == now for then, state, _ in self._records)
-        if self._edited and now.inputs and self.service.has_applied and not is_recorded:
-            raise WrongCode(
-                f"the code has changed ({listed(self._edited)}), and the last run on {self._path.parent} has not"
-                f" recorded the effect of its last calls. {_DECLARE}. If the change is harmless, let the previous code"
-                f" catch up and stop it cleanly, or delete {self._path}"
-            )
+                try:
+                    if state is not None and not self.service.has_state(state, is_orderless=is_orderless):
+                        raise self._refusal("another state")
+                except TypeError as error:
+                    raise self._unreadable(error) from None
+        if self._owes_builds and self.service.has_applied and not self.is_replaying:
+            self._owes_builds = False
+            with suppress(StorageFailed):  # It must not become the command's outcome. The next write fails too.
+                self.store_versions()
+                self._write_results(self._builds)
 
     def _refusal(self, difference: str) -> WrongCode:
         return WrongCode(
@@ -259,20 +240,19 @@ class History:
     # Recording -------------------------------------------------------------------------------------------------------
 
     def begin_run(self) -> None:
-        """Store the versions of an admitted folder. Raises StorageFailed."""
-        self.store_versions()
-        self._write_results(self._builds)
+        """Take over an admitted folder, or prepare to once the replay has passed. Raises StorageFailed."""
+        self._owes_builds = True
+        if not self.is_replaying:
+            self.store_versions()
 
     def _write_results(self, builds: dict[int, Build]) -> None:
         if self._notebook is not None:
             self._notebook.write_note(RESULTS, msgspec.json.encode(_Results(self._records, builds)) + b"\n")
 
     def _note_failed_switch(self, position: int) -> None:
-        # A rehearsal also applies undecided commands, whose position another may take.
-        if not self.is_rehearsing:
-            self.service.failed_switches.add(position)
-            with suppress(StorageFailed):  # It must not become the command's outcome. The next write fails too.
-                self.store_versions()
+        self.service.failed_switches.add(position)
+        with suppress(StorageFailed):  # It must not become the command's outcome. The next write fails too.
+            self.store_versions()
 
     def end_run(self, *, is_saved: bool) -> None:
         """Record a clean stop. With `is_saved`, a checkpoint has every applied command. Raises StorageFailed."""
@@ -283,14 +263,16 @@ class History:
             self.record(is_last=True)
 
     def store_versions(self) -> None:
-        """Store the versions that have been in effect so far. Raises StorageFailed."""
-        for number, code in self.service.codes.items():
+        """Store the versions that have been in effect so far, and the latest one's class. Raises StorageFailed."""
+        codes = self.service.codes
+        for number, code in codes.items():
             if self.note.first is not None and self.note.first <= number <= self.service.version:
                 self.note.versions[number] = _Version(code.signatures, code.layouts, code.first_state)
         self.note.failed_switches = sorted(self.service.failed_switches)
         content = msgspec.json.encode(self.note) + b"\n"
         if self._notebook is not None and self._notebook.read_note(VERSIONS) != content:
             self._notebook.write_note(VERSIONS, content)
+        note_machine(self._notebook, codes[max([min(codes), *self.note.versions])].kind.__name__)
 
     def record(self, *, is_last: bool = False) -> None:
         """Record the results and a small state, if that is due, or any state if it `is_last`. Raises StorageFailed."""

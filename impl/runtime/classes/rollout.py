@@ -16,12 +16,15 @@ import math
 import time
 from collections import Counter
 from collections.abc import Awaitable, Callable, Collection
+from functools import partial
+from typing import cast
 
 import msgspec  # pyright: ignore[reportMissingImports]
 
 from ..errors import CommandFailed, ServiceError
 from ..keyvalue import lacks_store
 from ..logs import Log, exception_fields
+from ..members.member import Member
 from .code import Fingerprint
 from .history import History
 from .methods import digest_of
@@ -48,8 +51,6 @@ class Offer(msgspec.Struct, frozen=True):
     uses_first_state: bool
     vote: Switch | None = None
     failed_switches: frozenset[int] = frozenset()
-    build: str = ""
-    """That of the `current` version. It may differ between members, because harmless edits need no version."""
 
 
 class Rollout:
@@ -63,7 +64,7 @@ class Rollout:
         self._offers: dict[str, Offer | None] = {}
         self._vote: Switch | None = None
         self._problem, self._trial_at, self._started_at = "", -math.inf, time.monotonic()
-        self._settles_at = math.inf
+        self._settles_at, self._switched_at = math.inf, 0
         self._submitting: asyncio.Task[None] | None = None
 
     @property
@@ -79,8 +80,7 @@ class Rollout:
         uses_first_state = self._history.uses_first_state and not note.has_released_log
         versions = {number: one for number, one in self._own.items() if number <= self._current}
         failed = frozenset(self._service.failed_switches)
-        later = self._vote, failed, self._builds.get(self._current, "")
-        return Offer(note.first, self._current, versions, note.has_released_log, uses_first_state, *later)
+        return Offer(note.first, self._current, versions, note.has_released_log, uses_first_state, self._vote, failed)
 
     def reconsider(self, other: Offer | None) -> None:
         """Let a founder that starts late take an earlier first version from its first peer. Raises StorageFailed."""
@@ -112,23 +112,17 @@ class Rollout:
 
     def hear(self, peer: str, offer: Offer | None, liars: int) -> None:
         """Keep the offer of an accepted peer, of which `liars` may lie. Raises StorageFailed."""
-        was_other, self._offers[peer] = self._has_other_build(peer), offer
-        if self._has_other_build(peer) and not was_other:
-            self._log.warning("a member has other source text for the version in effect", extra={"peer": peer})
+        self._offers[peer] = offer
         witnesses = Counter(position for one in self._offers.values() if one for position in one.failed_switches)
         self._service.failed_switches.update(position for position, count in witnesses.items() if count > liars)
         if self._history.note.first is None and (first := 1 if offer is None else offer.first):
             self._history.join(first, has_released_log=offer is None or offer.has_released_log)
 
-    def _has_other_build(self, peer: str) -> bool:
-        offer = self._offers.get(peer)
-        return offer is not None and offer.build not in ("", self._builds.get(offer.current, offer.build))
-
     def status(self, members: Collection[str]) -> dict[str, object]:
         """Return the version in effect, and the members that the next one waits for."""
         status: dict[str, object] = {"version": self._service.version}
-        if others := sorted(filter(self._has_other_build, members)):
-            status["other_builds"] = others
+        if min(self._own) < self._service.version:
+            status["oldest_needed_version"] = self._service.stored_version
         if self._current and self._current + 1 in self._own:
             switch = self._next_switch()
             status["next_version_waits_for"] = sorted(set(members).difference(switch.votes if switch else ()))
@@ -168,18 +162,18 @@ class Rollout:
             self._problem = f"{type(error).__name__}: {error}"[:MAX_PROBLEM_CHARACTERS]
             self._log.error("the next version of the class cannot convert the state", extra=exception_fields(error))
 
-    def advance(self, members: Collection[str]) -> bool:
-        """Record the history, and propose the next version. Return True once, soon after one has taken effect.
+    def advance(self, member: Member) -> bool:
+        """Record the history, and propose the next version. Return True once, when a checkpoint can have a new one.
 
         Called between rounds. Raises StorageFailed.
         """
-        history, number = self._history, self._service.version
+        history, number, members = self._history, self._service.version, member.members
         is_new = number == self._current and number in self._own and number not in history.note.versions
         if is_new:
             history.store_versions()
             self._log.info("a new version of the class is in effect", extra={"version": number})
         if is_new or self._service.has_switched:
-            self._service.has_switched = False
+            self._service.has_switched, self._switched_at = False, cast(int, member.status()["applied"])
             # The pause for a checkpoint must not add to that for the conversion.
             self._settles_at = time.monotonic() + SETTLING_SECONDS * (1 + sum(name < self._name for name in members))
         history.record()
@@ -188,10 +182,14 @@ class Rollout:
         is_idle = self._submitting is None or self._submitting.done()
         if switch is not None and is_idle and self._name in members and switch.votes.keys() >= set(members):
             self._submitting = asyncio.create_task(self._propose(switch, sorted(members)))
-        if time.monotonic() < self._settles_at:
+        if time.monotonic() < self._settles_at or member.savable_position < self._switched_at:
             return False
         self._settles_at = math.inf
         return True
+
+    def retirement(self) -> Callable[[], None]:
+        """Return a function to call once a checkpoint of the current version has made the earlier ones unnecessary."""
+        return partial(setattr, self._service, "stored_version", self._service.version)
 
     async def _propose(self, switch: Switch, members: list[str]) -> None:
         await asyncio.sleep(TURN_SECONDS * members.index(self._name))

@@ -26,13 +26,13 @@ from ..clock import NOT_UPGRADED, Context, Need
 from ..errors import WrongCode, reason_of
 from ..faults import CrashFaults, FaultModel
 from ..keyvalue import NO_STORE_YET, KeyValueStore, is_store_command
+from ..legacy.codecs import RELEASED_NESTING, ReleasedType
 from ..logs import Log
 from ..machine import is_outcome
 from ..releases import FIRST_PROTOCOL
 from ..snapshots.forks import save_in_child
 from ..snapshots.objects import (
     NESTING,
-    RELEASED_NESTING,
     Digest,
     convert_objects,
     digest_objects,
@@ -137,6 +137,8 @@ class Service:
         self.coordinated_store.load(KeyValueStore().save())
         self.coordinated_store.protocol = FIRST_PROTOCOL
         self._first_version = number
+        self.stored_version = number
+        """The version of the state from which a restart would replay the log."""
         self._code: Code | None = None
         self.has_switched = False
         """Set when a version takes effect, also in a replay, and cleared once a checkpoint has been planned."""
@@ -263,11 +265,8 @@ class Service:
         if not given.keys() <= method.arguments.keys():
             raise TypeError(f"{name} has no parameter {min(given.keys() - method.arguments.keys())!r}")
         as_released = self.has_released_log and not self.is_extended
-        kinds = method.arguments
-        arguments = {
-            one: (kinds[one].decode_as_released if as_released else kinds[one].decode)(raw)
-            for one, raw in given.items()
-        }
+        kinds = {one: ReleasedType(kind) for one, kind in method.arguments.items()} if as_released else method.arguments
+        arguments = {one: kinds[one].decode(raw) for one, raw in given.items()}
         for one, raw in given.items() if self.is_extended else ():
             kinds[one].refuse_unknown_fields(arguments[one], raw)
         try:
@@ -276,7 +275,7 @@ class Service:
             code.drop_unsaved(self.instance)
             if code.tables and not as_released:
                 code.restore_tables()
-        return method.result.encode(result, as_released=not self.is_extended)
+        return (method.result if self.is_extended else ReleasedType(method.result)).encode(result)
 
     def _switch(self, switch: Switch) -> None:
         """Put the next version into effect. A repeated or late command changes nothing."""
@@ -418,7 +417,7 @@ class Service:
         getattr(self.instance, "__dict__", {}).clear()
         self.instance.__class__ = code.kind
         self._become(code, load_objects(self.instance, objects, self.working))
-        self.has_applied = False
+        self.has_applied, self.stored_version = False, code.number
 
 
 def _is_for_store(call: bytes) -> bool:

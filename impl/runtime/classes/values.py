@@ -8,13 +8,13 @@ import typing
 from collections.abc import Iterable, Iterator
 from datetime import date, datetime, time, timedelta
 from decimal import Decimal
-from functools import cache
+from functools import cache, partial
 from typing import Any
 from uuid import UUID
 
 import msgspec  # pyright: ignore[reportMissingImports]
 
-from ..snapshots.classes import require_fixed_default, set_attribute
+from ..snapshots.classes import ATOMS, require_fixed_default, set_attribute
 
 _COLLECTIONS = list, tuple, set, frozenset
 _SENT_AS_TEXT = Decimal, UUID, date, time, timedelta
@@ -27,7 +27,7 @@ class ValueType:
     """The codec of one annotation. Raises TypeError if the type cannot be encoded."""
 
     def __init__(self, annotation: Any, place: str) -> None:
-        self.decode_as_released = msgspec.msgpack.Decoder(annotation).decode
+        self._decode = msgspec.msgpack.Decoder(annotation).decode
         self._place = place
         self.info = msgspec.inspect.type_info(annotation)
         parts = _types_in(self.info)
@@ -35,6 +35,7 @@ class ValueType:
         if "CustomType" in kinds:
             raise TypeError(f"{place}: {annotation!r} cannot be encoded; use built-in types and dataclasses")
         self._has_sets = bool(kinds & {"SetType", "FrozenSetType"})
+        self._has_any = "AnyType" in kinds
         self._has_times = "DateTimeType" in kinds
         self._may_change = bool(kinds & {"DataclassType", "StructType", "DateTimeType", "AnyType"})
         self._has_records = any(hasattr(part, "fields") for part in parts)
@@ -42,7 +43,7 @@ class ValueType:
 
     def decode(self, data: Any) -> Any:
         """Return the value in `data`. A record's `__post_init__` may reject the sent fields, but not replace them."""
-        value = self.decode_as_released(data)
+        value = self._decode(data)
         return _with_sent_fields(value, data) if self._has_hooks else value
 
     def require_successor_of(self, earlier: ValueType) -> None:
@@ -64,18 +65,18 @@ class ValueType:
         for problem in _unknown_fields(self.info, sent):
             raise TypeError(f"{self._place}: {problem}")
 
-    def encode(self, value: object, *, is_exact: bool = False, as_released: bool = False) -> bytes:
+    def encode(self, value: object, *, is_exact: bool = False) -> bytes:
         """Return bytes that are the same on all replicas. Raises TypeError if `value` is not of this type.
 
-        With `is_exact`, it must arrive as it is. `as_released` gives the bytes of release 0.3.0, which converts times
-        to UTC and keeps the changes of `__post_init__`.
+        With `is_exact`, it must arrive as it is.
         """
-        has_times = self._has_times and not as_released
+        has_times = self._has_times
         try:
-            data = _encode(_plain(value, has_times) if has_times else value)
-            checked = self.decode_as_released(data) if as_released else self.decode(data)
+            checked = self.decode(_encode(_plain(value, has_times) if has_times else value))
             if is_exact and self._may_change:
                 _refuse_changes(value, checked)
+            elif self._has_any:
+                _sort_untyped_sets(value, checked)
         except (TypeError, OverflowError, msgspec.ValidationError) as error:
             raise TypeError(f"{self._place}: {error}") from None
         return _encode(_plain(checked, has_times) if self._has_sets or has_times else checked)
@@ -189,6 +190,29 @@ def _refuse_changes(value: Any, decoded: Any) -> None:
                 raise TypeError(f"{type(key).__name__}.__post_init__ would change a key or the item of a set")
     for pair in pairs:
         _refuse_changes(*pair)
+
+
+def _sort_untyped_sets(value: Any, decoded: Any) -> None:
+    """Sort the lists in `decoded` that were sets in `value`, which the annotation has not named."""
+    pairs: Iterable[tuple[Any, Any]] = ()
+    if isinstance(value, dict) and isinstance(decoded, dict):
+        pairs = zip(value.values(), decoded.values(), strict=False)
+    elif isinstance(value, _COLLECTIONS) and isinstance(decoded, list | tuple):
+        pairs = zip(value, decoded, strict=False)
+    elif names := _fields_of(type(value)):
+        find = decoded.get if isinstance(decoded, dict) else partial(getattr, decoded)
+        pairs = [(getattr(value, name, None), find(name, None)) for name in names]
+    for inner, arrived in pairs:
+        if type(inner) not in ATOMS:
+            _sort_untyped_sets(inner, arrived)
+    # Numbers hash alike in every process, so logs of release 0.4.0 may have such a result in the set's own order.
+    if isinstance(value, set | frozenset) and isinstance(decoded, list) and _has_text(decoded):
+        decoded.sort(key=_encode)
+
+
+def _has_text(decoded: Any) -> bool:
+    inner = decoded.values() if isinstance(decoded, dict) else decoded if isinstance(decoded, list) else ()
+    return isinstance(decoded, str | bytes) or any(map(_has_text, inner))
 
 
 def _plain(value: Any, has_times: bool) -> Any:

@@ -1,1 +1,1 @@
-"""Reads what earlier releases have stored or send. Old logs must always replay, so none of this can be migrated."""
+"""The formats and rules of earlier releases. Old logs must always replay, so none of this can be migrated."""

@@ -177,6 +177,11 @@ class AgreementMember(ByzantineMember):
     def held_states(self) -> Iterable[bytes]:
         return [snapshot.parts[0].data for snapshot in self.core.held_snapshots]
 
+    @property
+    def savable_position(self) -> float:
+        snapshot = self.core.snapshot
+        return snapshot.height if snapshot is not None and self.states.latest_bytes else self.ledger.height
+
     def make_checkpoint(self) -> bytes | None:
         # A large state is saved only when all members do. A restart applies the decisions after the core's snapshot.
         state = None if self.states.latest_bytes else self.ledger.save()

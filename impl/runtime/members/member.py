@@ -6,6 +6,7 @@ core and returns what to send and store, and `apply` updates the state machine a
 
 from __future__ import annotations
 
+import math
 from abc import ABC, abstractmethod
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from dataclasses import dataclass, field
@@ -132,6 +133,11 @@ class Member(ABC):
     def replays_nothing(self) -> bool:
         """True if a start from the last checkpoint applies none of the commands that have been applied so far."""
         return False
+
+    @property
+    def savable_position(self) -> float:
+        """The position of the state that a checkpoint would have, if that is not simply the current state."""
+        return math.inf
 
     @abstractmethod
     def checkpoint_written(self) -> None:

@@ -137,6 +137,10 @@ class PbftMember(ByzantineMember):
         # A start takes a checkpoint to have a state, which shows whether the state machine is the right one.
         return super().needs_checkpoint and self._durable.state is not None
 
+    @property
+    def savable_position(self) -> float:
+        return self.core.low
+
     def make_checkpoint(self) -> bytes | None:
         return PBFT_CODEC.encode((CHECKPOINT_FORMAT, self._records, self._durable))
 

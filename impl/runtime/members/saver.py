@@ -1,7 +1,7 @@
 """Saves a large state in the background, while a member of a crash-tolerant protocol keeps applying commands.
 
-A core expects the state after the last applied command. So the commands that are applied while a thread writes the file
-are added to it as a journal, and loading the file applies them again.
+A core expects the state after the last applied command. So the commands that are applied while a thread writes the
+file, the *tail* of the log, are added to it, and loading the file applies them again.
 """
 
 from __future__ import annotations
@@ -13,7 +13,7 @@ import msgspec  # pyright: ignore[reportMissingImports]
 from ..snapshots.files import StateFiles
 from .sessions import Sessions
 
-_decode_journal = msgspec.msgpack.Decoder(list[tuple[int, list[bytes]]]).decode
+_decode_tail = msgspec.msgpack.Decoder(list[tuple[int, list[bytes]]]).decode
 
 
 class Saver:
@@ -22,41 +22,41 @@ class Saver:
     def __init__(self, sessions: Sessions, files: StateFiles) -> None:
         self._sessions = sessions
         self._files = files
-        self.has_journal = False
+        self.has_tail = False
         """True if loading the last saved or loaded state applies commands."""
-        self._journal: list[tuple[int, Sequence[bytes]]] | None = None
+        self._tail: list[tuple[int, Sequence[bytes]]] | None = None
 
     def note(self, index: int, envelopes: Sequence[bytes]) -> None:
         """Record that the entry at `index` has been applied."""
-        if self._journal is not None:
-            self._journal.append((index, envelopes))
+        if self._tail is not None:
+            self._tail.append((index, envelopes))
 
     def poll(self) -> bytes | None:
         """Return the current state or a reference to its durable file, or None while that file is being written.
 
         Raises MachineFailed or StorageFailed.
         """
-        if self._journal is None:
+        if self._tail is None:
             state = self._files.begin_save(self._sessions.save)
-            self._journal = [] if state is None else None
-            self.has_journal &= state is None
+            self._tail = [] if state is None else None
+            self.has_tail &= state is None
             return state
         if self._files.is_writing:
             return None
-        journal, self._journal = self._journal, None
-        self.has_journal = bool(journal)
-        return self._files.finish_save(msgspec.msgpack.encode(journal))
+        tail, self._tail = self._tail, None
+        self.has_tail = bool(tail)
+        return self._files.finish_save(msgspec.msgpack.encode(tail))
 
     def load(self, state: bytes) -> None:
         """Replace the state by one that `poll` returned, and abandon a save in progress."""
-        self._journal = None
+        self._tail = None
         self._files.cancel_save()
-        journal = self._files.load(state, self._sessions.load)
-        # This member may have applied some of the journal before, and must not count those results twice.
+        tail = self._files.load(state, self._sessions.load)
+        # This member may have applied some of the tail before, and must not count those results twice.
         results = self._sessions.results
         fresh, results.fresh = results.fresh, {}
-        entries = _decode_journal(journal) if journal else []
-        self.has_journal = bool(entries)
+        entries = _decode_tail(tail) if tail else []
+        self.has_tail = bool(entries)
         for index, envelopes in entries:
             for enveloped in envelopes:
                 self._sessions.apply(index, enveloped)

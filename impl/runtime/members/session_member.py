@@ -78,7 +78,7 @@ class SessionMember(Member):
 
     @property
     def replays_nothing(self) -> bool:
-        return not self.needs_checkpoint and not self._saver.has_journal
+        return not self.needs_checkpoint and not self._saver.has_tail
 
     def _keep_time(self) -> None:
         """End the waits that are over, and propose the ages of the timers that are due. Called once a tick."""

@@ -24,6 +24,7 @@ import msgspec  # pyright: ignore[reportMissingImports]
 
 from ..clock import NOT_UPGRADED, AgreedClock, Need
 from ..errors import MachineFailed
+from ..legacy.codecs import released_sessions
 from ..logs import LOGGER, exception_fields
 from ..machine import Readable, StateMachine, is_outcome
 from ..network.requests import Status
@@ -132,9 +133,9 @@ class _Saved(NamedTuple):
     machine: Any
     """Bytes. An earlier release stored a string if `save` returned one."""
     clock: tuple[int, int] = (0, 0)
-    """The agreed time and index. It is omitted before the first stamp, because release 0.2.0 must read the state."""
+    """The agreed time and index."""
     has_timers: bool = False
-    """True if wire protocol 4 is in effect. It is omitted otherwise, because release 0.3.0 must read the state."""
+    """True if wire protocol 4 is in effect."""
 
 
 _encode = msgspec.msgpack.Encoder().encode
@@ -259,7 +260,7 @@ class Sessions:
         ]
         clock = self.clock
         saved = _Saved(sessions, self.machine.save(), (clock.microseconds, clock.index), clock.protocol >= Since.TIMERS)
-        return _encode(saved if saved.has_timers else saved[: 3 if clock.microseconds else 2])
+        return _encode(saved if saved.has_timers else released_sessions(saved, bool(clock.microseconds)))
 
     def load(self, state: bytes) -> None:
         """Replace the state by one that `save` returned."""

@@ -99,7 +99,11 @@ class Connection(asyncio.Protocol):
         if self.is_open:
             self.flush()
             self._is_over(error)
+            # TLS would wait for the other side to close too, and leak the socket if the event loop ends first.
+            would_linger = self.transport.get_extra_info("ssl_object") and not self.transport.get_write_buffer_size()
             self.transport.close()
+            if would_linger:
+                self.transport.abort()
 
     def abort(self, error: Exception | None = None) -> None:
         """End the connection at once, and drop what is unsent."""

@@ -1,10 +1,10 @@
 """Keeps large saved states in files. The protocol's core gets a short reference as its snapshot.
 
     reference   8 magic bytes  SHA-256 of the file: 32 bytes  size of the file: u64
-    file        length of the wrapper: u64  the wrapper  the state machine's state  the journal  its length: u64
+    file        length of the wrapper: u64  the wrapper  the state machine's state  the tail  its length: u64
 
 The wrapper is what a member saves, such as its client sessions, with an empty value in place of the state machine's
-state. So that state is never copied, and is in memory only while it is being written or loaded. The journal is
+state. So that state is never copied, and is in memory only while it is being written or loaded. The tail is
 empty unless the state was saved in the background; see `members.saver`.
 """
 
@@ -201,13 +201,13 @@ class StateFiles:
         if self._background is not None:
             await asyncio.wait([self._background.done])
 
-    def finish_save(self, journal: bytes) -> bytes:
-        """Add `journal` to the file of `begin_save`, and return its reference. Raises the thread's error."""
+    def finish_save(self, tail: bytes) -> bytes:
+        """Add `tail` to the file of `begin_save`, and return its reference. Raises the thread's error."""
         background, self._background = self._background, None
         assert self.folder is not None and background is not None
         with _writing_to(self.folder), closing(background.draft) as draft:
             background.done.result()
-            draft.append(journal + _LENGTH.pack(len(journal)))
+            draft.append(tail + _LENGTH.pack(len(tail)))
             draft.finish()
         self.latest_bytes = size_of(draft.reference)
         return draft.reference
@@ -221,7 +221,7 @@ class StateFiles:
         return background.done
 
     def _split(self, save: Callable[[], bytes], threshold: int, *, takes_parts: bool) -> bytes | Iterator[bytes]:
-        """Return the result of `save`, or the parts of its file up to the journal."""
+        """Return the result of `save`, or the parts of its file up to the tail."""
         if self.folder is not None and self.is_allowed():
             self._detaches_from, self.takes_parts = threshold, takes_parts
         try:
@@ -248,7 +248,7 @@ class StateFiles:
     # Loading ---------------------------------------------------------------------------------------------------------
 
     def load(self, state: bytes, load: Callable[[bytes], None]) -> bytes:
-        """Call `load` with what `save` was given, and return the journal.
+        """Call `load` with what `save` was given, and return the tail.
 
         Raises StorageDamaged if the file is missing or damaged.
         """
@@ -259,12 +259,12 @@ class StateFiles:
         self.latest_bytes = size_of(state)
         self.before_pause(self.latest_bytes)
         self._write_all()
-        wrapper, self._machine_state, journal = self._read(state)
+        wrapper, self._machine_state, tail = self._read(state)
         try:
             load(wrapper)
         finally:
             self._machine_state = None
-        return journal
+        return tail
 
     def attach(self) -> bytes | None:
         """Return the state machine's state during a `load` from a file, or else None."""

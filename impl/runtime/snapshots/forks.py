@@ -11,6 +11,7 @@ from collections.abc import Callable, Iterable
 from contextlib import suppress
 from typing import NoReturn
 
+from ..embedding import in_thread
 from ..errors import MachineFailed
 
 _READ_BYTES = 2**20
@@ -39,7 +40,7 @@ def save_in_child(save: Callable[[], Iterable[bytes]]) -> asyncio.Task[bytes]:
             with suppress(ProcessLookupError):
                 os.kill(child, signal.SIGKILL)
         ours.close()
-        loop.run_in_executor(None, _reap, child)
+        in_thread(_reap, child)
 
     task = loop.create_task(_receive(ours))
     task.add_done_callback(release)

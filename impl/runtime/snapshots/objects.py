@@ -46,8 +46,6 @@ from .parts import encode_slices, merge_slices
 FORMAT, FORMAT_WITH_TABLE = 2, 3
 NESTING = 8
 """The height at which an immutable object moves to the table."""
-RELEASED_NESTING = 200
-"""The height while a member may run release 0.3.0, which has no table and fails not far above this."""
 PROGRESS_OBJECTS = 2**15
 LARGE_ITEMS = 2**17
 _SHARED = "<shared>"

@@ -30,18 +30,7 @@ from typing import ParamSpec, TypeVar
 
 from ..embedding import keep_from_forks
 from ..errors import StorageDamaged, StorageFailed, StorageRefused, reason_of
-from .files import (
-    DRAFT_SUFFIX,
-    copy_access,
-    make_folder,
-    replace,
-    sync,
-    sync_folder,
-    unmark_if_linked,
-    use_draft,
-    write_all,
-    write_draft,
-)
+from .files import DRAFT_SUFFIX, copy_access, make_folder, replace, sync, sync_folder, use_draft, write_all, write_draft
 from .interface import LOCATION, MEMBER, NOTES, REPLACED, Recovered
 from .segments import (
     SEGMENT_HEADER_BYTES,
@@ -300,12 +289,12 @@ class DiskStorage:
         content = path.read_bytes()[: segment.end]
         if path.stat().st_nlink > 1:  # A copy that is made of hard links must not change.
             os.close(replace(path, [content]))
-        seal = encode_batch(self._header.salt, self._next_batch, ())
+        empty = encode_batch(self._header.salt, self._next_batch, ())
         descriptor = os.open(path, os.O_RDWR)
         try:
             os.ftruncate(descriptor, segment.end)
             os.lseek(descriptor, segment.last, os.SEEK_SET)
-            for batch in (content[segment.last :], seal):
+            for batch in (content[segment.last :], empty):
                 write_all(descriptor, batch)
                 sync(descriptor)
             sync_folder(self.folder)
@@ -313,7 +302,7 @@ class DiskStorage:
             os.close(descriptor)
             raise
         self._descriptor = descriptor
-        self._size = segment.end + len(seal)
+        self._size = segment.end + len(empty)
         self._next_batch += 1
 
     # Writing ---------------------------------------------------------------------------------------------------------
@@ -344,7 +333,6 @@ class DiskStorage:
 
     def _begin_segment(self) -> None:
         assert self._descriptor is not None, "the storage is not open"
-        unmark_if_linked(self.path_of_note(LOCATION))  # A copy that is made of hard links will lack the new segment.
         before = self._descriptor
         self._open_segment(self._header.number + 1)
         os.close(before)

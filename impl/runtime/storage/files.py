@@ -17,7 +17,6 @@ from pathlib import Path
 DRAFT_SUFFIX = ".draft"
 _UNSUPPORTED = errno.ENOTSUP, errno.EOPNOTSUPP, errno.ENOTTY, errno.EINVAL
 _AT_FDCWD, _STATX_BTIME = -100, 0x800
-_KEEP_SIZE, _MARK_BYTES, _BLOCK_BYTES = 1, 3 * 2**15, 512
 _STATX = struct.Struct("=I76xqI164x")
 """Linux's `struct statx`: the mask of valid fields, and the birth time in seconds and nanoseconds."""
 
@@ -129,7 +128,7 @@ def copy_access(model: Path, path: Path, mask: int = 0o777) -> None:
             os.chown(path, wanted.st_uid, -1)
 
 
-def birth_stamp(path: Path) -> bytes:
+def identity_of(path: Path) -> bytes:
     """Return a word that survives chmod and chown, and that no copy of the file has.
 
     It is empty if there is no such file, or if the file system does not record when files were created.
@@ -146,30 +145,6 @@ def birth_stamp(path: Path) -> bytes:
             seconds = whole + nanoseconds / 1e9 if valid & _STATX_BTIME else 0
     # On macOS a copy can keep the birth time, but gets an inode that was never used. On Linux it is the reverse.
     return f"{status.st_ino}:{seconds}:{status.st_mtime_ns}".encode() if seconds > 0 else b""
-
-
-def mark_original(path: Path) -> None:
-    """Reserve blocks after the end of a short file, if the system can.
-
-    They survive chmod and chown. A copy does not get them, and writing a copy over the file frees them.
-    """
-    if sys.platform == "linux" and (allocate := getattr(ctypes.CDLL(None), "fallocate64", None)):
-        # Without the mark, the file is merely taken for a copy.
-        with suppress(OSError), path.open("r+b") as file:
-            allocate(file.fileno(), _KEEP_SIZE, ctypes.c_int64(0), ctypes.c_int64(_MARK_BYTES))
-
-
-def is_original(path: Path) -> bool:
-    """Return True if a short file has the mark of `mark_original`. No unit of allocation has that size."""
-    return path.is_file() and path.stat().st_blocks * _BLOCK_BYTES == _MARK_BYTES
-
-
-def unmark_if_linked(path: Path) -> None:
-    """Remove the mark of `mark_original` from a file that has another name too. Raises OSError."""
-    if is_original(path) and path.stat().st_nlink > 1:
-        with path.open("r+b") as file:
-            file.truncate(path.stat().st_size)
-            os.fsync(file.fileno())
 
 
 def _draft_of(path: Path) -> Path:

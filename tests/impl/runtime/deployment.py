@@ -13,6 +13,7 @@ from comitia.impl.protocols import BYZANTINE
 from comitia.impl.runtime import cluster as cluster_module
 from comitia.impl.runtime import create_cluster, open_client, open_replica
 from comitia.impl.runtime.cluster import read_cluster, write_cluster
+from comitia.impl.runtime.errors import WrongCode
 from comitia.impl.runtime.processes import free_addresses
 
 from .harness import Counter, until
@@ -49,6 +50,14 @@ class Deployment:
                 self.replicas[name]._checkpoints.write_last = mock.AsyncMock(return_value=False)
             await self.replicas.pop(name).close()
 
+    async def refuses_replay(self, machine, match):
+        """Start n1 with a program whose replay must differ from the record. It stops there, or fails to start."""
+        with pytest.raises(WrongCode, match=match):
+            await self.start("n1", machine=machine)
+            await asyncio.wait_for(self.replicas["n1"].run(), PATIENCE_SECONDS)
+        if "n1" in self.replicas:
+            await self.stop("n1")
+
     def wipe(self, name):
         shutil.rmtree(self.folder / name)
 
@@ -57,7 +66,7 @@ class Deployment:
 
         def is_level():
             running = self.replicas.values()
-            met = all(self.replicas.keys() - {one.name} <= one._roster.sightings.keys() for one in running)
+            met = all(self.replicas.keys() - {one.name} <= one._metadata.sightings.keys() for one in running)
             return met and {one.machine.total for one in running} == {total}
 
         await until(is_level, PATIENCE_SECONDS)

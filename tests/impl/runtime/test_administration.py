@@ -30,7 +30,7 @@ from comitia.impl.runtime.network.requests import Kind, Status
 from comitia.impl.runtime.seal import SealRequest
 from comitia.impl.runtime.storage.backups import Backup, read_backup, write_backup
 from comitia.impl.runtime.storage.disk import DiskStorage
-from comitia.impl.runtime.storage.roster import Origin, Roster
+from comitia.impl.runtime.storage.metadata import Metadata, Origin
 
 from .deployment import PATIENCE_SECONDS, deployed
 from .harness import run, until
@@ -293,8 +293,8 @@ def test_a_crash_after_the_upgrade_of_a_folder_neither_makes_nor_hides_a_copy(tm
     folder, origin = tmp_path / "n1", Origin({})
     with closing(DiskStorage(folder)) as storage:
         storage.recover()
-        (roster := Roster(storage, origin, is_new=True)).begin_run()
-        roster.end_run()
+        (metadata := Metadata(storage, origin, is_new=True)).begin_run()
+        metadata.end_run()
     (folder / "identity.json").write_text('{"format": 2}')
     status = (folder / "identity.json").stat()
     (folder / "location").write_text(f"{status.st_ino} {status.st_ctime_ns}")
@@ -303,7 +303,7 @@ def test_a_crash_after_the_upgrade_of_a_folder_neither_makes_nor_hides_a_copy(tm
     for _ in ("before the upgrade", "after it"):
         with closing(DiskStorage(folder)) as storage:
             storage.recover()
-            assert Roster(storage, origin, is_new=False).is_copy == is_copied
+            assert Metadata(storage, origin, is_new=False).is_copy == is_copied
             storage.append([b"record"])
 
 

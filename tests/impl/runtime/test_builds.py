@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import asyncio
 import importlib
 import json
 import sys
@@ -16,6 +17,7 @@ from typing import Any
 
 import pytest
 from comitia.impl.runtime import (
+    Context,
     Diverged,
     ServiceError,
     back_up,
@@ -27,11 +29,15 @@ from comitia.impl.runtime import (
     restore,
     version,
 )
-from comitia.impl.runtime.classes import digests
+from comitia.impl.runtime.classes import determinism, digests, rollout
 from comitia.impl.runtime.classes.build import build_of
+from comitia.impl.runtime.classes.history import History
 from comitia.impl.runtime.classes.service import Service
 from comitia.impl.runtime.classes.values import ValueType
 from comitia.impl.runtime.cluster import PROTOCOLS
+from comitia.impl.runtime.logs import Log
+from comitia.impl.runtime.replica import REPORT_SECONDS
+from msgspec.msgpack import decode, encode
 
 from .deployment import PATIENCE_SECONDS, deployed
 from .harness import run, until
@@ -83,6 +89,21 @@ class Reversing(Account):
     def deposit(self, name: str, amount: int) -> None:
         super().deposit(name, amount)
         self.amounts = dict(reversed(self.amounts.items()))
+
+
+@dataclass
+class Tally:
+    STEP = 1
+    total: int = 0
+
+    @command
+    def add(self, amount: int) -> int:
+        self.total += self.STEP * amount
+        return self.total
+
+
+class DoubleTally(Tally):
+    STEP = 2
 
 
 @version(2)
@@ -190,9 +211,11 @@ def test_a_backup_needs_its_class_and_version(tmp_path):
     run(main)
 
 
+@pytest.mark.parametrize("is_large", [False, True])
 @pytest.mark.parametrize("is_busy", [False, True])
-def test_a_member_with_another_state_stops_but_not_for_the_order_of_keys(tmp_path, monkeypatch, is_busy):
-    monkeypatch.setattr(digests, "REST_SECONDS", 0)
+def test_a_member_with_another_state_stops_but_not_for_the_order_of_keys(tmp_path, monkeypatch, is_busy, is_large):
+    monkeypatch.setattr(digests, "REST_PERIODS", 0)
+    monkeypatch.setattr(digests, "PERIOD_TO_WORK", 0)
     monkeypatch.setattr(digests, "PERIOD_SECONDS", 0.001 if is_busy else 1e12)
     if is_busy:
         monkeypatch.setattr(digests.Digests, "take_if_idle", lambda _: None)
@@ -201,11 +224,71 @@ def test_a_member_with_another_state_stops_but_not_for_the_order_of_keys(tmp_pat
         async with deployed(tmp_path, "raft", machine=Account, started=["n1"]) as cluster:
             await cluster.start("n2", machine=Reversing)
             await cluster.start("n3", machine=Doubling)
-            for name, amount in (("ada", 0), ("bob", 0), ("eve", 1)):
+            for name, amount in (
+                ("ada" * (digests.SMALL_ATTRIBUTE_BYTES if is_large else 1), 0),
+                ("bob", 0),
+                ("eve", 1),
+            ):
+                # A member skips a pass while its last one is under way.
+                await until(lambda: not any(one._digests._child for one in cluster.replicas.values()))
                 await deposit(cluster, amount, name)
             await cluster.stops("n3", Diverged, "the attribute amounts after call .* differs from that of n1, n2")
             assert await deposit(cluster, 1) == 2
-            assert "n2" in cluster.replicas["n1"].status()["other_builds"]
+
+    run(main)
+
+
+def test_members_with_different_periods_share_the_longer_one(monkeypatch):
+    monkeypatch.setattr(digests, "REST_PERIODS", 0)
+    taken = {}
+    for seconds in (2, 8):
+        service, taken[seconds] = Service(Account()), []
+        service.extend(0)
+        monkeypatch.setattr(digests, "PERIOD_SECONDS", seconds)
+        digests.Digests(service, taken[seconds].extend, Log())
+        for step in range(30):
+            service.apply(encode(("deposit", {"name": "ada", "amount": 1})), Context(0, 1001 + 0.7 * step))
+    assert 4 < len(taken[8]) < len(taken[2]) and set(taken[8]) < set(taken[2])
+
+
+def test_a_wrong_replay_outvotes_nobody(tmp_path, monkeypatch):
+    """Two members of three are started with an undeclared edit, and never get to the end of their replay."""
+
+    async def main():
+        async with deployed(tmp_path, "raft", machine=Tally) as cluster:
+            async with connect_async(cluster.file, Tally, timeout=PATIENCE_SECONDS) as tally:
+                await tally.add(1)
+            await until(lambda: all(one.machine.total for one in cluster.replicas.values()))
+            await cluster.stop("n1", "n2", keeps_log=True)
+            monkeypatch.setattr(History, "_compare", lambda _: None)
+            monkeypatch.setattr(History, "is_replaying", property(lambda self: self.service.instance.STEP == 2))
+            await cluster.start("n1", "n2", machine=DoubleTally)
+            await until(lambda: cluster.replicas["n1"].machine.total == cluster.replicas["n2"].machine.total == 2)
+            await asyncio.sleep(3 * REPORT_SECONDS)
+            assert "disagrees" not in cluster.replicas["n3"].status()
+
+    run(main)
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("protocol", ["raft", "zab", "tendermint"])
+def test_the_status_says_when_the_previous_version_may_go(tmp_path, monkeypatch, protocol):
+    alone = version(2)(type("Fee", (Fee,), {}))
+
+    async def main():
+        async with deployed(tmp_path, protocol, size=1, machine=Account) as cluster:
+            await deposit(cluster, 10)
+            monkeypatch.setattr(rollout, "SETTLING_SECONDS", 1e9)
+            await restart(cluster, n1=Fee)
+            assert (await status(cluster, "n1", lambda one: one["version"] == 2))["oldest_needed_version"] == 1
+            await cluster.stop(keeps_log=True)
+            await cluster.refuses_replay(alone, "needs version 1")
+            monkeypatch.setattr(rollout, "SETTLING_SECONDS", 0)
+            await cluster.start(machine=Fee)
+            await status(cluster, "n1", lambda one: one.get("oldest_needed_version") == 2)
+            await cluster.stop(keeps_log=True)
+            await cluster.start(machine=alone)
+            assert await deposit(cluster, 10) == 19
 
     run(main)
 
@@ -303,7 +386,9 @@ def test_a_large_pbft_state_needs_no_previous_version_after_its_next_checkpoint(
                 await restart(cluster, n1=Fee)
                 switched = (await status(cluster, "n1", lambda one: one["version"] == 2))["applied"]
                 while cluster.replicas["n1"].status()["stable"] < switched:
+                    assert cluster.replicas["n1"].status()["oldest_needed_version"] == 1
                     await account.deposit("ada", 1)
+                await status(cluster, "n1", lambda one: one["oldest_needed_version"] == 2)
             await restart(cluster, n1=alone)
             assert await deposit(cluster, 10) == 9
 
@@ -318,9 +403,9 @@ def test_a_folder_does_not_claim_a_later_protocol(tmp_path, monkeypatch):
             monkeypatch.setattr(peers, "WIRE_PROTOCOL", later := peers.WIRE_PROTOCOL + 1)
             await cluster.start("n1", "n2")
             await status(cluster, "n1", lambda one: one["not_upgraded"] == ["n3"])
-            assert cluster.replicas["n1"]._roster.protocol == later - 1
+            assert cluster.replicas["n1"]._metadata.protocol == later - 1
             await cluster.start("n3")
-            await until(lambda: cluster.replicas["n1"]._roster.protocol == later)
+            await until(lambda: cluster.replicas["n1"]._metadata.protocol == later)
             assert await cluster.client.submit(b"1") == b"1"
 
     run(main)
@@ -380,7 +465,8 @@ class Drawing(Raffle):
 
 
 @pytest.mark.slow
-def test_the_helper_finds_a_command_that_is_not_deterministic():
+def test_the_helper_finds_a_command_that_is_not_deterministic(monkeypatch):
+    monkeypatch.setattr(determinism, "HASH_SEEDS", ("1", "2"))
     with check_determinism(Drawing) as trial:
         trial.service.enter(list("abcdefghij"))
         with pytest.raises(ZeroDivisionError):
@@ -391,6 +477,40 @@ def test_the_helper_finds_a_command_that_is_not_deterministic():
     trial.service.draw()
     with pytest.raises(AssertionError, match=r"after call 5, draw, .* differs in the attribute winner"):
         trial.compare()
+
+
+class Words:
+    @command
+    def count(self, text: str) -> dict[str, int]:
+        return {word: len(word) for word in set(text.split())}
+
+
+@pytest.mark.slow
+def test_the_helper_finds_a_result_in_the_order_of_a_small_set():
+    with pytest.raises(AssertionError, match="differs in the result"), check_determinism(Words) as trial:
+        trial.service.count("a b")
+
+
+@dataclass
+class Tagged:
+    tags: Any
+
+
+@pytest.mark.parametrize(
+    ("annotation", "wrap"),
+    [
+        (Any, lambda tags: tags),
+        (dict, lambda tags: {"b": 1, "a": [tags]}),
+        (list, lambda tags: (Tagged(tags),)),
+        (list[Tagged], lambda tags: [Tagged(tags)]),
+    ],
+)
+def test_a_result_does_not_show_the_order_of_a_set_that_its_annotation_hides(annotation, wrap):
+    kind, words = ValueType(annotation, "x"), sorted("abcdefghij")
+    assert kind.encode(wrap(set(words))) == kind.encode(wrap(words))
+    assert kind.encode(wrap({(1, word) for word in words})) == kind.encode(wrap([(1, word) for word in words]))
+    # Release 0.4.0 has given this on every member, so its logs and its members must not be contradicted.
+    assert decode(kind.encode(wrap({8, 1}))) == decode(encode(wrap([8, 1])))
 
 
 @pytest.mark.parametrize("value", [Decimal(1), uuid.UUID(int=1)])

@@ -200,10 +200,6 @@ def test_changed_commands_are_refused_and_leave_the_folder_intact(tmp_path, shop
                 ({"def order": "def buy"}, "removed: order; added: buy"),
                 ({"@query": "@command"}, "added: count"),
                 ({"@command": "@query"}, "removed: amend, order"),
-                ({"110": "120"}, "another state than before"),
-                ({"return len(self.orders)": "return 7"}, "other results than before"),
-                ({"#attribute": "visits: int = 0", "return len": "self.visits += 1; return len"}, "another state"),
-                ({"#field": "note: str = ''", "self.price(qty)": "self.price(qty), note='x'"}, "another state"),
             ]:
                 with pytest.raises(ServiceError, match=f"{message}.*@version"):
                     await cluster.start(machine=shop(edits))
@@ -211,6 +207,19 @@ def test_changed_commands_are_refused_and_leave_the_folder_intact(tmp_path, shop
                     await survey(cluster.file, shop(edits))
                 # Opening a log appends a mark to it.
                 assert all(path.read_bytes().startswith(before[path]) for path in (cluster.folder / "n1").iterdir())
+            for edits, message in [
+                ({"110": "120"}, "another state than before"),
+                ({"return len(self.orders)": "return 7"}, "other results than before"),
+                ({"#attribute": "visits: int = 0", "return len": "self.visits += 1; return len"}, "another state"),
+                ({"#field": "note: str = ''", "self.price(qty)": "self.price(qty), note='x'"}, "another state"),
+            ]:
+                await cluster.refuses_replay(shop(edits), f"{message}.*@version")
+                with pytest.raises(ServiceError, match=message):
+                    await survey(cluster.file, shop(edits))
+                # The member has voted, but its log has only grown, and nothing else that describes the data is new.
+                kept = before.keys() - {cluster.folder / "n1" / name for name in ("member.json", "location")}
+                assert {*(cluster.folder / "n1").iterdir()} == before.keys()
+                assert all(path.read_bytes().startswith(before[path]) for path in kept)
             harmless = {
                 "110 * qty": "qty * 110",
                 "def count": "def size",
@@ -329,8 +338,7 @@ def test_a_joining_member_replays_each_version_and_the_previous_one_can_be_dropp
             await place_orders(cluster, cluster.machine, 1)
             await cluster.stop(keeps_log=True)
             alone = SECOND | {"@dataclass\nclass Shop": "@version(2)\n@dataclass\nclass Shop"}
-            with pytest.raises(ServiceError, match="needs version 1 of the class"):
-                await cluster.start(machine=shop(alone))
+            await cluster.refuses_replay(shop(alone), "needs version 1 of the class")
             await cluster.start(machine=(second := shop(SECOND, SHOP)))
             await until(lambda: cluster.replicas["n1"]._member.core.log.snapshot_index, PATIENCE_SECONDS)
             await place_orders(cluster, second, 1)
@@ -426,12 +434,11 @@ def test_a_logged_query_changes_only_with_a_version(tmp_path, shop, protocol):
 
     async def main():
         async with deployed(tmp_path / "site", protocol, size=1, machine=shop()) as cluster:
-            await until(lambda: cluster.replicas["n1"]._roster.protocol >= 4, PATIENCE_SECONDS)
+            await until(lambda: cluster.replicas["n1"]._metadata.protocol >= 4, PATIENCE_SECONDS)
             await place_orders(cluster, cluster.machine, 1)
             assert await count(cluster) == 1
             await cluster.stop(keeps_log=True)
-            with pytest.raises(ServiceError, match=r"other results.*@version"):
-                await cluster.start(machine=shop(edits))
+            await cluster.refuses_replay(shop(edits), r"other results.*@version")
             await cluster.start(machine=shop(edits, SHOP))
             await until(lambda: cluster.replicas["n1"].status()["version"] == 2, PATIENCE_SECONDS)
             assert await count(cluster) == -1

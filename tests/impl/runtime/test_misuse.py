@@ -93,7 +93,7 @@ def test_recover_blames_no_class_for_an_early_lease_and_names_a_cluster_that_nev
         async with deployed(tmp_path, "raft", machine=KeyValueStore, started=("n1", "n2")) as cluster:
             async with connect_async(cluster.file, timeout=PATIENCE_SECONDS) as store:
                 for replica in cluster.replicas.values():
-                    replica._roster.note_older_member(3)
+                    replica._metadata.note_older_member(3)
                 with pytest.raises(NotUpgraded):
                     await store.grant(5)
             await back_up(cluster.file, tmp_path / "backup")

@@ -58,7 +58,7 @@ def test_a_restored_member_waits_for_a_witness_and_is_refused(tmp_path):
             await cluster.client.submit(b"1")
             await cluster.level(2)
             written = cluster.replicas["n2"]._storage.writes
-            await until(lambda: cluster.replicas["n1"]._roster.sightings["n2"].run.writes >= written)
+            await until(lambda: cluster.replicas["n1"]._metadata.sightings["n2"].run.writes >= written)
             await cluster.stop()
             (tmp_path / "n2").rename(tmp_path / "current")
             (tmp_path / "backup").rename(tmp_path / "n2")

@@ -7,8 +7,10 @@ import logging
 import struct
 
 import msgspec
+import psutil
 import pytest
 import trustme
+import uvloop
 from comitia.impl.raft import VoteRequest
 from comitia.impl.runtime import Client, NotLeader, Tls
 from comitia.impl.runtime.members.raft_member import encode_message
@@ -167,6 +169,27 @@ def test_with_tls_members_and_clients_prove_themselves(tmp_path):
         await cluster.stop()
 
     run(main)
+
+
+@pytest.mark.parametrize("run_loop", [asyncio.run, uvloop.run])
+def test_tls_leaves_no_socket_open_when_the_event_loop_ends(tmp_path, run_loop):
+    authority, sockets = trustme.CA(), psutil.Process().net_connections
+
+    async def main():
+        cluster = Service(["n1"])
+        await cluster.start(tls=make_tls(tmp_path, authority, "n1"))
+        async with Client(cluster.nodes, tls=make_tls(tmp_path, authority, "somebody")) as client:
+            assert await client.submit(b"1") == b"1"
+            # Neither side reads the other's farewell, as if that were in another process, and slow.
+            for connection in (*cluster.replicas["n1"]._transport.incoming, *client._routes._callers.values()):
+                connection.hold("test")
+            client._session = None
+        await cluster.stop()
+        await asyncio.sleep(0)
+        return sockets()
+
+    before = sockets()
+    assert set(run_loop(main())) <= set(before)
 
 
 def test_files_that_are_no_certificates_are_named(tmp_path):

@@ -18,8 +18,8 @@ from comitia.impl.runtime.cluster import PROTOCOLS
 from comitia.impl.runtime.members import hotstuff, tendermint
 from comitia.impl.runtime.processes import free_addresses
 from comitia.impl.runtime.snapshots.files import StateFiles, size_of
-from comitia.impl.runtime.storage.files import birth_stamp, is_original
-from comitia.impl.runtime.storage.roster import Roster
+from comitia.impl.runtime.storage.files import identity_of
+from comitia.impl.runtime.storage.metadata import Metadata
 from comitia.impl.zab.core import ZabCore
 
 from .deployment import PATIENCE_SECONDS, deployed
@@ -176,7 +176,7 @@ def test_a_chmod_makes_no_copy_but_older_files_do(tmp_path, action):
             await cluster.start("n1")
             await cluster.stop()
             assert max(copy.glob("log-*")).read_bytes() == log
-            has_birth_times = bool(birth_stamp(folder))
+            has_birth_times = bool(identity_of(folder))
             if action == "chmod":
                 for path in folder.iterdir():
                     path.chmod(0o640)
@@ -194,14 +194,14 @@ def test_a_chmod_makes_no_copy_but_older_files_do(tmp_path, action):
     run(main)
 
 
-@pytest.mark.parametrize("action", ["chmod", "overwrite", "hard links", "hard links before a new segment"])
-def test_a_chmod_makes_no_copy_after_a_crash_either(tmp_path, monkeypatch, action):
-    monkeypatch.setattr(Roster, "end_run", lambda _self: None)
+@pytest.mark.parametrize("action", ["nothing", "chmod", "overwrite", "hard links", "hard links before a new segment"])
+def test_after_a_crash_the_others_confirm_a_folder_whose_files_were_touched(tmp_path, monkeypatch, action):
+    monkeypatch.setattr(Metadata, "end_run", lambda _self: None)
     folder, copy = tmp_path / "n1", tmp_path / "copy"
 
     async def main():
         async with deployed(tmp_path, "raft", started=["n1"]) as cluster:
-            has_marks, identity = is_original(folder / "location"), folder / "identity.json"
+            identity = folder / "identity.json"
             created = identity.stat().st_ctime_ns
             shutil.copytree(folder, copy, copy_function=os.link if "links" in action else shutil.copy2)
             if action == "hard links":
@@ -215,10 +215,10 @@ def test_a_chmod_makes_no_copy_after_a_crash_either(tmp_path, monkeypatch, actio
                 copy.rename(folder)
             elif action == "overwrite":
                 shutil.copytree(copy, folder, dirs_exist_ok=True)
-            while identity.stat().st_ctime_ns == created:
+            while action != "nothing" and identity.stat().st_ctime_ns == created:
                 for path in folder.iterdir():
                     path.chmod(0o640)
             await cluster.start("n1")
-            assert ("waits_for" in cluster.replicas["n1"].status()) == (action != "chmod" or not has_marks)
+            assert ("waits_for" in cluster.replicas["n1"].status()) == (action != "nothing")
 
     run(main)

@@ -102,7 +102,7 @@ class Deployment:
 
         def have_met() -> bool:
             return all(
-                host.status() and self.hosts.keys() - {host.name} <= host.replica._roster.sightings.keys()
+                host.status() and self.hosts.keys() - {host.name} <= _met_by(host.replica)
                 for host in self.hosts.values()
             )
 
@@ -156,3 +156,8 @@ def _contents(host: Host) -> tuple[bytes, ...]:
     queries = [store.Command(store.Operation.GET, key) for key in (*SHARED_KEYS, "last")]
     queries.append(store.Command(store.Operation.KEYS, OWN_PREFIX, limit=100_000))
     return tuple(host.machine.read(store._encode(query)) for query in queries) if host.status() else ()
+
+
+def _met_by(replica):
+    """Return the members that a replica has met. Earlier releases have another name for its metadata."""
+    return (getattr(replica, "_metadata", None) or replica._roster).sightings.keys()

@@ -8,7 +8,7 @@ from comitia.impl.runtime.classes.service import Switch
 from comitia.impl.runtime.client import Client
 from comitia.impl.runtime.coordination import Coordination
 from comitia.impl.runtime.storage.lineage import Lineage
-from comitia.impl.runtime.storage.roster import Origin, Roster
+from comitia.impl.runtime.storage.metadata import Metadata, Origin
 
 
 def _accept_any_folder() -> None:
@@ -18,13 +18,13 @@ def _accept_any_folder() -> None:
 
 def _trust_the_node_list() -> None:
     """Take the first members of the cluster from the node list of each start, and do not compare them."""
-    read_notes = Roster.__init__
+    read_notes = Metadata.__init__
 
     def forget_origin(self, notebook, origin, **options) -> None:
         read_notes(self, notebook, origin, **options)
         self.origin = origin
 
-    Roster.__init__ = forget_origin
+    Metadata.__init__ = forget_origin
     Origin.difference = lambda _self, _other: None
 
 
@@ -42,7 +42,6 @@ def _follow_the_wall_clock() -> None:
 def _trust_the_replay() -> None:
     """Do not compare a replay with the recorded results and state."""
     History._compare = lambda _self: None
-    History.needs_rehearsal = False
 
 
 def _trust_backups() -> None:

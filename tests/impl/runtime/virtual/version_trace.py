@@ -6,7 +6,7 @@ from collections import Counter
 
 import msgspec
 from comitia.checker.virtual.loop import CURRENT
-from comitia.impl.runtime.classes.history import History, Replayed
+from comitia.impl.runtime.classes.history import History
 from comitia.impl.runtime.classes.methods import digest_of
 from comitia.impl.runtime.classes.service import SWITCH, Service
 from comitia.impl.runtime.errors import WrongCode
@@ -37,8 +37,6 @@ class VersionTrace:
         self._recorded: Counter[str] = Counter()
         self._histories: dict[str, History] = {}
         self._edits = {0}
-        # The events of a rehearsal count only if it is refused. It may guess wrongly at undecided commands.
-        self._rehearsed: list[dict] = []
         for kind, name, wrapper in (
             (History, "rewind", self._start),
             (History, "record", self._record),
@@ -69,13 +67,12 @@ class VersionTrace:
                 f'state["{name}"].version': service.version,
                 f'state["{name}"].first': service.instance.first,
             }
-        events = self._rehearsed if self._histories[name].is_rehearsing else self.events
-        events.append({"action": action, "args": {"m": name, **arguments}, "obs": observed})
+        self.events.append({"action": action, "args": {"m": name, **arguments}, "obs": observed})
 
     def _start(self, rewind, history: History, state: bytes | None) -> None:
         rewind(history, state)
         name = CURRENT.get().host
-        self._histories[name], self._rehearsed = history, []
+        self._histories[name] = history
         if name in self._running:
             self._emit("Crash")
         self._running.add(name)
@@ -88,12 +85,8 @@ class VersionTrace:
         name = CURRENT.get().host
         try:
             count(service, command, result)
-        except Replayed:
-            # The rehearsal has passed, so the real replay must reach the same position.
-            raise
         except WrongCode:
             self._emit("Refuse")
-            self.events += self._rehearsed
             self._running.discard(name)
             raise
         position, is_switch = _position(service), command.startswith(SWITCH)

@@ -22,7 +22,7 @@ import msgspec  # pyright: ignore[reportMissingImports]
 from ..errors import ServiceError, StorageDamaged, StorageRefused, reason_of
 from ..legacy.flags import native_protocol
 from ..releases import FIRST_PROTOCOL, WIRE_PROTOCOL, Since
-from .files import birth_stamp, is_original, mark_original, unmark_if_linked
+from .files import identity_of
 from .interface import LOCATION, MACHINE, MEMBER, REPLACED, STOPPED, UPGRADED, Notebook
 from .lineage import Lineage, Sighting
 
@@ -75,7 +75,7 @@ class _Note(msgspec.Struct):
     """Release 0.4.0 has stored this in place of `native`."""
 
 
-class Roster:
+class Metadata:
     """The notes of one member. Without a `notebook` nothing is stored, and the member has no lineage.
 
     `origin` describes the current settings. It replaces the stored one only if the member `is_new`, which means that it
@@ -146,8 +146,8 @@ class Roster:
         self._is_open &= self.is_copy
         self._write()
         notebook = self._notebook
-        if notebook is not None and not self.is_copy and (stamp := birth_stamp(notebook.path_of_note(MEMBER))):
-            notebook.write_note(LOCATION, notebook.location.encode() + _STOPPED_WITH + stamp)
+        if notebook is not None and not self.is_copy and (identity := identity_of(notebook.path_of_note(MEMBER))):
+            notebook.write_note(LOCATION, notebook.location.encode() + _STOPPED_WITH + identity)
 
     def accept_location(self) -> None:
         """Stop treating the folder as a copy."""
@@ -155,7 +155,6 @@ class Roster:
         notebook = self._notebook
         if notebook is not None and not self._is_located:
             notebook.write_note(LOCATION, notebook.location.encode())
-            mark_original(notebook.path_of_note(LOCATION))
             self._is_located = True
         if not self._is_open:
             self._is_open = True
@@ -258,14 +257,12 @@ def _is_copy(notebook: Notebook, recorded: bytes, note: _Note) -> bool:
     """Return True unless the folder is certainly the one whose location was `recorded`.
 
     Every run replaces member.json, so if that is still the very file of the last clean stop, no run has followed.
-    After a crash, only the mark of `mark_original` tells a chmod from an older copy that was written over the files.
+    After a crash, a chmod looks like an older copy that was written over the files, so the others must decide.
     """
-    location, _, stamp = recorded.partition(_STOPPED_WITH)
-    if stamp and not note.is_open and (found := birth_stamp(notebook.path_of_note(MEMBER))):
-        return found != stamp
-    now = notebook.location.encode()
-    is_same_file = location.split()[:1] == now.split()[:1]
-    return location != now and not (is_same_file and is_original(notebook.path_of_note(LOCATION)))
+    location, _, identity = recorded.partition(_STOPPED_WITH)
+    if identity and not note.is_open and (found := identity_of(notebook.path_of_note(MEMBER))):
+        return found != identity
+    return location != notebook.location.encode()
 
 
 def _outdate_links(notebook: Notebook) -> None:
@@ -274,7 +271,6 @@ def _outdate_links(notebook: Notebook) -> None:
     try:
         if path.exists() and path.stat().st_nlink > 1:
             path.touch()
-        unmark_if_linked(notebook.path_of_note(LOCATION))
     except OSError as error:
         raise StorageRefused(f"{path}: {reason_of(error)}") from error
 

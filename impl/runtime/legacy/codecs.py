@@ -1,0 +1,42 @@
+"""Encodes values and states as releases 0.2.0 and 0.3.0 do, for their logs and for as long as they may be members."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable
+from itertools import chain
+from typing import Any
+
+import msgspec  # pyright: ignore[reportMissingImports]
+
+from ..classes.values import ValueType
+from ..coordination import Saved
+
+RELEASED_NESTING = 200
+"""The height at which `snapshots.objects` moves an object to its table, which 0.3.0 lacks. That fails not far above."""
+_STORE_FORMAT_2 = b"\x93\x02"
+"""Format 1 of the store is the map of values. Format 2 is an array of its number, the values and `Saved`."""
+
+
+class ReleasedType(ValueType):
+    """The codec of 0.3.0, which converts times to UTC, keeps the changes of `__post_init__`, and sorts fewer sets."""
+
+    def __init__(self, current: ValueType) -> None:  # pyright: ignore[reportMissingSuperCall]
+        vars(self).update(vars(current))
+        self._has_times = self._has_hooks = self._has_any = False
+
+
+def encode_store(values: Iterable[bytes], saved: Saved | None) -> Iterable[bytes]:
+    """Return the parts of a store without timers, in the oldest format that can hold it."""
+    return values if saved is None else chain([_STORE_FORMAT_2], values, [msgspec.msgpack.encode(saved)])
+
+
+def decode_store(state: bytes) -> tuple[dict[str, bytes], Saved | None]:
+    """Return the content of a store without timers."""
+    if state.startswith(_STORE_FORMAT_2):
+        return msgspec.msgpack.decode(state, type=tuple[int, dict[str, bytes], Saved])[1:]
+    return msgspec.msgpack.decode(state, type=dict[str, bytes]), None
+
+
+def released_sessions(saved: tuple[Any, ...], has_time: bool) -> tuple[Any, ...]:
+    """Return saved sessions without the field for timers, and for 0.2.0 also without the agreed time."""
+    return saved[: 3 if has_time else 2]
