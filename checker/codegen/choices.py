@@ -84,8 +84,7 @@ def _split(bound: ir.Bound) -> list[ir.Bound]:
 def _may_prune(walk: PathWriter, bounds: Sequence[ir.Bound], body: ir.Expr, context: Context) -> bool:
     emitter = walk.emitter
     if len(bounds) == 1:
-        plan = _witness_plan(walk, Evaluated(None), bounds, body, context)
-        return plan is not None and not walk.has_faster_filter(bounds[0], body, context, len(plan[1]))
+        return _witness_plan(walk, Evaluated(None), bounds, body, context) is not None
     inner = context.bind({local: Evaluated(None) for bound in bounds for local in bound.locals})
     parts = emitter.parts([bound.set for bound in bounds], context)
     return (

@@ -30,8 +30,6 @@ class Optimisations(Struct, eq=True):
     bit_sets: bool = True
     dropped_type_tests: bool = True
     dropped_bounds_checks: bool = True
-    bit_set_prefilter: bool = True
-    subset_pruning: bool = True
     memoisation: bool = True
     freeing_rounds: bool = True
     refinement_cache: bool = True
@@ -65,8 +63,6 @@ class Optimisations(Struct, eq=True):
             "invariant_cache",
             "choice_pruning",
             "packed_states",
-            "bit_set_prefilter",
-            "subset_pruning",
             "memoisation",
             "freeing_rounds",
             "refinement_cache",
@@ -84,11 +80,14 @@ class Optimisations(Struct, eq=True):
 
 
 SWITCHES = names_of(Optimisations())
+REMOVED = ("bit_set_prefilter", "subset_pruning")
+"""The switches of optimisations that no longer exist. Scripts may still name them."""
 
 
 def configured() -> Optimisations:
     """Return all optimisations except those that the environment switches off."""
-    names = os.environ.get(DISABLE_VARIABLE, "").replace(",", " ").split()
+    given = os.environ.get(DISABLE_VARIABLE, "").replace(",", " ").split()
+    names = [name for name in given if name not in REMOVED]
     for name in names:
         if name not in SWITCHES:
             known = ", ".join(SWITCHES)

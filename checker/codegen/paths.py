@@ -265,10 +265,6 @@ class PathWriter(ABC):
         """True if the loop of a choice may skip the elements that fail the conjuncts after it."""
         return self.emitter.optimisations.choice_pruning and not (self.coverage and self.coverage.everything)
 
-    def has_faster_filter(self, bound: ir.Bound, body: ir.Expr, context: Context, conjuncts: int) -> bool:
-        """Test whether the generator has a better way than probes to apply the first `conjuncts` of a loop's body."""
-        return False
-
     @abstractmethod
     def candidates(self, source: Expr) -> AbstractContextManager[Any]:
         """Start a loop over the probes or the elements of a pruned choice, and yield the loop variable."""

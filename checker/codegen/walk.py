@@ -35,8 +35,6 @@ from .tree import Const, Expr, NextValue, call, prim
 
 LONG_ARM_SIZE = 2_000
 """The number of IR nodes from which an arm of an IF or CASE counts as long."""
-LoopBody = tuple[Context, ir.Expr]
-"""A loop's context (its name bindings) and its body. The body omits conjuncts that are tested before the loop."""
 
 
 class Walk(PathWriter):
@@ -207,31 +205,28 @@ class Walk(PathWriter):
             self.call(call(name))
             return
         self.is_once = False
-        with self.path(), self._witness_loops(node.bounds, node.body, context) as (inner, body):
+        with self.path(), self._witness_loops(node.bounds, node.body, context) as inner:
             self.begin_iteration()
             self.passed(node)
-            self.witnessed(node, body, inner, then)
+            self.witnessed(node, inner, then)
 
     @contextmanager
-    def _witness_loops(self, bounds: Sequence[ir.Bound], body: ir.Expr, context: Context) -> Iterator[LoopBody]:
+    def _witness_loops(self, bounds: Sequence[ir.Bound], body: ir.Expr, context: Context) -> Iterator[Context]:
         r"""Start the loops of an `\E`, over a pruned set if `body` allows that."""
         if self.is_random:
             with shuffled_witnesses(self, bounds, context) as inner:
-                yield inner, body
+                yield inner
             return
         with pruned_witnesses(self, bounds, body, context) as inner:
             if inner is not None:
-                yield inner, body
+                yield inner
                 return
-        with self.search_loops(bounds, body, context) as opened:
-            yield opened
+        with self.search_loops(bounds, body, context) as inner:
+            yield inner
 
-    def witnessed(self, node: ir.Quantifier, body: ir.Expr, context: Context, then: Continuation) -> None:
-        r"""Translate the body of an `\E` in an action, inside the loops over its bound variables.
-
-        `body` omits the conjuncts that were already used to filter the elements of those loops.
-        """
-        self.walk(body, context, then)
+    def witnessed(self, node: ir.Quantifier, context: Context, then: Continuation) -> None:
+        r"""Translate the body of an `\E` in an action, inside the loops over its bound variables."""
+        self.walk(node.body, context, then)
 
     def every(self, node: ir.Quantifier, context: Context, then: Continuation) -> None:
         """Translate an `\\A` in an action as the conjunction of its instances.
@@ -453,16 +448,16 @@ class Walk(PathWriter):
         TLC does the same (SetPredValue.elements).
         """
         self.is_once = False
-        with self.path(), self.tested_elements(index, right.bound, right.predicate, context) as (inner, predicate):
+        with self.path(), self.tested_elements(index, right.bound, right.predicate, context) as inner:
             self.begin_iteration()
-            self.emitter.guard(predicate, inner, self.fail())
+            self.emitter.guard(right.predicate, inner, self.fail())
             self.passed(node)
             element = self.emitter.value(ir.LocalRef(node.span, right.bound.locals[0]), inner)
             self.assign(index, self.stored(index, element), then)
 
     def tested_elements(
         self, index: int, bound: ir.Bound, predicate: ir.Expr, context: Context
-    ) -> AbstractContextManager[LoopBody]:
+    ) -> AbstractContextManager[Context]:
         r"""Start the loop over S for `x' \in {y \in S : p}`. The caller tests p (`predicate`) inside the loop.
 
         `index` is the number of the state variable x.
@@ -472,7 +467,7 @@ class Walk(PathWriter):
     @abstractmethod
     def search_loops(
         self, bounds: Sequence[ir.Bound], body: ir.Expr, context: Context
-    ) -> AbstractContextManager[LoopBody]:
+    ) -> AbstractContextManager[Context]:
         """Start the loops that look for values of the bound variables for which `body` is TRUE.
 
         The loops may skip values that fail the first conjuncts of `body`.

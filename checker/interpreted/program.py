@@ -15,7 +15,7 @@ import warnings
 import weakref
 from collections import Counter
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
-from contextlib import contextmanager, nullcontext, suppress
+from contextlib import contextmanager, suppress
 from functools import cache, cached_property
 from itertools import product
 from types import CodeType, TracebackType
@@ -307,31 +307,6 @@ class Program(Namespace):
     def evaluate(self, node: ir.Expr, values: Values = NO_VALUES) -> Value:
         """Evaluate an expression that reads no state."""
         return self.compile_value(node, state=False, values=values)()
-
-    def tabulated(
-        self, node: ir.Expr, parameter: ir.Local, arguments: Sequence[Value], values: Values = NO_VALUES
-    ) -> list[Value | None]:
-        """Evaluate `node`, which reads no state variable, with `parameter` bound to each of `arguments` in turn.
-
-        Return the list of results, with None where the evaluation fails or takes too long.
-        """
-        emitter, name = self.emitter(None, None), self.function_name("V")
-        names, context = _with_parameters(emitter, [parameter], self.context(values))
-        try:
-            with self._function(emitter, name, names, node):
-                emitter.writer.return_(emitter.value(node, context).code)
-            function = self.install(emitter, name)
-        except (SpecError, RecursionError, NameError, *FAILURES):
-            return [None] * len(arguments)
-        found: list[Value | None] = []
-        limit = step_limit(MAX_STEPS) if may_be_costly(self, node) else nullcontext()
-        with frozen_strings(), suppress(TooCostly), limit:
-            for argument in arguments:
-                try:
-                    found.append(function(argument))
-                except (SpecError, RecursionError, NameError, NewString, *FAILURES):
-                    found.append(None)
-        return found + [None] * (len(arguments) - len(found))
 
     # --- functions ----------------------------------------------------------------------------------------------------
 

@@ -3,19 +3,19 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
-from contextlib import ExitStack, suppress
+from contextlib import suppress
 from functools import cached_property
 from pathlib import Path
 from typing import TYPE_CHECKING
 
 from ...model.diagnostics import InputError, UnsupportedModelError
-from ...model.structs import Struct, replace
+from ...model.structs import Struct
 from ..analysis.reachable import searched
 from ..compiled.driver.process import HINT, SearchFailed
 from ..compiled.interface import Interface, NotCompilable
 from ..compiled.optimise.effects import Dependence, callback_uses, dependence_of_search
 from ..compiled.toolchain import build
-from ..compiled.toolchain.translation import StartedPart, Translation
+from ..compiled.toolchain.translation import Translation
 from ..engine.interface import COMPILED, DEPTH_FIRST
 from ..interpreted.predicates import compile_predicates
 from ..interpreted.runtime import EVALUATION_FAILURES
@@ -50,7 +50,6 @@ class Compilation:
 
     def __init__(self, run: Run, plan: Plan) -> None:
         self._run, self.plan, self._lineage = run, plan, lineage_of(run)
-        self._cleanup = ExitStack()
 
     @cached_property
     def compiler(self) -> build.Compiler:
@@ -63,10 +62,6 @@ class Compilation:
             return build.has_runtime(self.compiler)
         except build.CompilerMissing:
             return False
-
-    def close(self) -> None:
-        """Stop the compilers that `generate` has started, and delete their files."""
-        self._cleanup.close()
 
     @cached_property
     def _cache(self) -> TranslationCache | None:
@@ -86,9 +81,8 @@ class Compilation:
         """Translate and build the model. Raise SpecError if either step fails."""
         if (built := self.cached()) is not None:
             return built
-        with self._cleanup:
-            unit, translation = self.translate(will_build=True)
-            return Built(self.plan, unit, self.build(translation))
+        unit, translation = self.translate()
+        return Built(self.plan, unit, self.build(translation))
 
     def cached(self) -> Built | None:
         """Return the executable of an earlier run, if the model has not changed since."""
@@ -96,38 +90,20 @@ class Compilation:
             found = self._cache and self._cache.restore(self.compiler)
             return found and Built(self.plan, *found)
 
-    def generate(self, *, will_build: bool = False) -> tuple[Unit, Translation]:
-        """Generate the C++, and remember it for the next run. Raise NotCompilable.
-
-        With `will_build`, compilers may start meanwhile, so the caller must call `close`.
-        """
+    def generate(self) -> tuple[Unit, Translation]:
+        """Generate the C++, and remember it for the next run. Raise NotCompilable."""
         unit = self.make_unit()
-        started = self._start_pipeline(unit) if will_build else ()
-        translation = replace(unit.translation(), started=started)
+        translation = unit.translation()
         if translation.is_incremental:
             unit.numbers.save()
         if self._cache is not None:
             self._cache.store(unit, translation.digest)
         return unit, translation
 
-    def _start_pipeline(self, unit: Unit) -> Sequence[StartedPart]:
-        """Arrange that functions are compiled as `unit` finishes them. Return the list that will hold the parts."""
-        from ..compiled.toolchain.pipeline import Pipeline
-
-        if unit.numbers.lineage is None or not unit.optimisations.parallel_compilation:
-            return ()
-        try:
-            pipeline = Pipeline(self.compiler, unit.so_far)
-        except build.CompilerMissing:  # building reports that
-            return ()
-        self._cleanup.callback(pipeline.close)
-        unit.on_function = pipeline.add
-        return pipeline.parts
-
-    def translate(self, *, will_build: bool = False) -> tuple[Unit, Translation]:
+    def translate(self) -> tuple[Unit, Translation]:
         """Generate the C++. Raise UnsupportedModelError if the generator does not support the model."""
         try:
-            return self.generate(will_build=will_build)
+            return self.generate()
         except NotCompilable as unsupported:
             hint = "`--engine interpreted` supports it"
             raise UnsupportedModelError(str(unsupported), unsupported.span, hint=hint) from unsupported

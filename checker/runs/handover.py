@@ -147,8 +147,6 @@ class CompilerHandover:
         if self._builder is not None and self._compiler is not None:
             self._compiler.jobs.stop()
             self._builder.join()
-        if self._compilation is not None:
-            self._compilation.close()
 
     def _should_pause(self) -> bool:
         """Return whether to pause the interpreter while the C++ compiler runs.
@@ -176,9 +174,8 @@ class CompilerHandover:
             compilation.require_restartable()
             compiler = compilation.compiler
             with watched_by(None), deeper_stack():  # this may run at the bottom of a recursion in the specification
-                unit, translation = compilation.generate(will_build=True)
+                unit, translation = compilation.generate()
         except (NotCompilable, build.CompilerMissing) as reason:
-            compilation.close()
             span = reason.span if isinstance(reason, NotCompilable) else None
             place = "" if span is None else f" ({span.place})"
             warn(f"interpreted, which is slower: {reason}{place}")
@@ -203,7 +200,6 @@ class CompilerHandover:
         from .compilation import Built
 
         self._builder = None
-        self.compilation.close()
         if self._failure is None:
             assert self._unit is not None and self._executable is not None
             self.built, search = Built(self._plan, self._unit, self._executable), self._run.traversal

@@ -14,10 +14,9 @@ from ...codegen.context import Binding, Context
 from ...codegen.coverage import Coverage
 from ...codegen.paths import Entry, Instances
 from ...codegen.tree import Do, Expr, Let, Name, NextValue, Return, Statement, StateWord, call, prim, printed
-from ...codegen.walk import LoopBody, Walk
+from ...codegen.walk import Walk
+from ..optimise.field_prefilter import field_prefilter
 from ..optimise.layouts import Array, Enumeration, Layout
-from ..optimise.prefilter_plans import BitSetPrefilter, SubsetPruning
-from ..optimise.prefilters import choose_prefilter
 from .bits import word_count
 from .cpp import CURRENT_STATE, FALSE, NULLPTR, TRUE, UNSET, Cpp, Elements, atom, equality, method, type_of
 from .domains import field_domains, field_loops, loop_domain
@@ -179,13 +178,13 @@ class CppWalk(Walk):
 
     # --- loops --------------------------------------------------------------------------------------------------------
 
-    @contextmanager
-    def search_loops(self, bounds: Sequence[ir.Bound], body: ir.Expr, context: Context) -> Iterator[LoopBody]:
-        prefilter, rest = None, body
+    def search_loops(
+        self, bounds: Sequence[ir.Bound], body: ir.Expr, context: Context
+    ) -> AbstractContextManager[Context]:
+        prefilter = None
         if len(bounds) == 1:
-            prefilter, rest = choose_prefilter(self.emitter, bounds[0], body, context, self.action_name)
-        with self.emitter.loops(bounds, context, [body], prefilter=prefilter) as inner:
-            yield inner, rest
+            prefilter = field_prefilter(self.emitter, bounds[0], body, context, self.action_name)
+        return self.emitter.loops(bounds, context, [body], prefilter=prefilter)
 
     def elements(
         self, index: int, node: ir.Expr, context: Context, *, of_powerset: bool
@@ -202,24 +201,18 @@ class CppWalk(Walk):
         return self.emitter.each(domain, "e")
 
     @contextmanager
-    def tested_elements(self, index: int, bound: ir.Bound, predicate: ir.Expr, context: Context) -> Iterator[LoopBody]:
+    def tested_elements(self, index: int, bound: ir.Bound, predicate: ir.Expr, context: Context) -> Iterator[Context]:
         emitter, layout = self.emitter, self.emitter.unit.layout(index)
-        prefilter, rest = choose_prefilter(emitter, bound, predicate, context, self.action_name)
+        prefilter = field_prefilter(emitter, bound, predicate, context, self.action_name)
         fields = field_domains(emitter, bound.set, layout, context) if prefilter is None and layout else None
         if fields is None:
             with emitter.loops([bound], context, [predicate], prefilter=prefilter) as inner:
-                yield inner, rest
+                yield inner
             return
         assert isinstance(layout, Array)
         emitter.prepare_loop([predicate], context)
         with field_loops(emitter, layout, fields) as element:
-            yield context.bind({bound.locals[0]: atom(element)}), rest
-
-    def has_faster_filter(self, bound: ir.Bound, body: ir.Expr, context: Context, conjuncts: int) -> bool:
-        prefilter, _ = choose_prefilter(self.emitter, bound, body, context, self.action_name)
-        if isinstance(prefilter, SubsetPruning):
-            return len(prefilter.conditions) >= conjuncts
-        return isinstance(prefilter, BitSetPrefilter)
+            yield context.bind({bound.locals[0]: atom(element)})
 
     def candidates(self, source: Expr) -> AbstractContextManager[Cpp]:
         return self.emitter.each(Elements(source), "e")

@@ -19,12 +19,11 @@ from ...codegen.tree import Expr, Name, Role, Statement, StateWord, call, has_ro
 from ...operators import builtin_of, native_of
 from ..optimise.expression_layouts import layout_of
 from ..optimise.layouts import BitSet, Booleans, Integers, Layout
-from ..optimise.prefilter_plans import Prefilter
 from . import functions, logic, sets, updates  # noqa: F401  # importing them registers their nodes
 from .bits import word_count
 from .cpp import TRUE_VALUE, UNSET, Bits, Cpp, Integer, Kind, LoopDomain, Range, atom, type_of
 from .domains import bit_loop, loop_domain
-from .emitter import TESTS, VALUES, Emitter
+from .emitter import TESTS, VALUES, Emitter, FieldPrefilter
 from .memo import is_worth_memoising, memoised
 from .operators import native_call, operator_value
 from .packed import component, decoded, encoded
@@ -287,7 +286,7 @@ class CppEmitter(Emitter):
         context: Context,
         needed: Sequence[ir.Node],
         after: Statement | None = None,
-        prefilter: Prefilter | None = None,
+        prefilter: FieldPrefilter | None = None,
     ) -> Iterator[Context]:
         self.prepare_loop(needed, context)
         plan: list[tuple[ir.Bound, ir.Local | None, LoopDomain]] = []

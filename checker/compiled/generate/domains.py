@@ -12,17 +12,15 @@ from ...codegen.context import Binding, Context
 from ...codegen.tree import Const, call, join, prim
 from ..notation import INTEGER_LIMIT
 from ..optimise.expression_layouts import known_value, layout_of, layout_of_enumerated_sets
+from ..optimise.field_prefilter import field_prefilter
 from ..optimise.layouts import Array, BitSet, Layout
-from ..optimise.prefilter_plans import BitSetPrefilter, FieldPrefilter, Prefilter, SubsetPruning
-from ..optimise.prefilters import choose_prefilter
 from .bit_sets import enumerated_set_as_bit_set
 from .bits import bit_set_words
 from .cpp import Bits, Cpp, Elements, Integer, LoopDomain, Range, atom, method
-from .emitter import Emitter
+from .emitter import Emitter, FieldPrefilter
 from .membership import is_interval
 from .memo import memoised_elements, memoised_search
 from .packed import decoded, encoded
-from .prefilters import filtered_bits, filtered_by_field, pruned_subsets
 from .printer import CONTINUE
 from .rounds import guard_round
 
@@ -30,27 +28,20 @@ MAX_FIELD_LOOPS = 8
 """The maximum number of fields for which a set of records or functions is enumerated by nested loops."""
 
 
-def loop_domain(emitter: Emitter, node: ir.Expr, context: Context, prefilter: Prefilter | None = None) -> LoopDomain:
+def loop_domain(
+    emitter: Emitter, node: ir.Expr, context: Context, prefilter: FieldPrefilter | None = None
+) -> LoopDomain:
     """Evaluate the set `node` as the domain of a loop, leaving out the elements that `prefilter` rejects."""
-    match prefilter:
-        case SubsetPruning():
-            return Elements(pruned_subsets(emitter, prefilter, context))
-        case BitSetPrefilter():
-            return prefiltered_bits(emitter, node, context, prefilter)
-        case FieldPrefilter():
-            whole = _whole_domain(emitter, node, context, may_memoise=False)
-            if not isinstance(whole, Elements):
-                return whole
-            return Elements(filtered_by_field(emitter, prefilter, whole.source, context))
-        case None:
-            return _whole_domain(emitter, node, context, may_memoise=True)
-
-
-def prefiltered_bits(emitter: Emitter, node: ir.Expr, context: Context, prefilter: BitSetPrefilter) -> Bits:
-    """Emit the bit set of those elements of `node` that pass the tests made before the loop (`prefilter`)."""
-    bits = _bits_of(emitter, node, context)
-    assert bits is not None
-    return filtered_bits(emitter, prefilter, bits, context)
+    whole = _whole_domain(emitter, node, context, may_memoise=prefilter is None)
+    if prefilter is None or not isinstance(whole, Elements):
+        return whole
+    name = emitter.name("prefilter", "FieldPrefilter")
+    key, wanted = (emitter.value(one, context).boxed for one in (prefilter.key, prefilter.wanted))
+    coverage = emitter.unit.coverage
+    point = None if coverage is None else coverage.conjunct(prefilter.conjunct, prefilter.action)
+    on_skip = Const(None, "NO_HIT") if point is None else Const(2 * emitter.unit.place_of(point) + 1)
+    emitter.writer.let(name)
+    return Elements(method(name, "filter", whole.source, key, wanted, on_skip))
 
 
 def _whole_domain(emitter: Emitter, node: ir.Expr, context: Context, *, may_memoise: bool) -> LoopDomain:
@@ -136,10 +127,14 @@ def bit_loop(emitter: Emitter, domain: Bits, hint: str) -> Iterator[Cpp]:
 
 @contextmanager
 def element_loop(
-    emitter: Emitter, bound: ir.Bound, prefilter: Prefilter | None, context: Context, body: ir.Node
+    emitter: Emitter, bound: ir.Bound, condition: ir.Expr, context: Context
 ) -> Iterator[tuple[Cpp, Context]]:
-    """Open a loop over one `x \\in S`. Yield the element, and a context in which the bound names refer to it."""
-    emitter.prepare_loop([body], context)
+    """Open a loop over one `x \\in S`. Yield the element, and a context in which the bound names refer to it.
+
+    The loop may skip elements for which `condition` is FALSE.
+    """
+    prefilter = field_prefilter(emitter, bound, condition, context, None)
+    emitter.prepare_loop([condition], context)
     domain = loop_domain(emitter, bound.set, context, prefilter)
     env: dict[object, Binding] = dict(context.env)
     with emitter.each(domain, "e" if bound.is_tuple else bound.locals[0].name) as element:
@@ -157,9 +152,8 @@ def explicit_filter(emitter: Emitter, node: ir.SetFilter, context: Context) -> C
 
 def _matches(emitter: Emitter, node: ir.SetFilter, context: Context) -> Cpp:
     result = emitter.writer.let(emitter.name("l", "Collector", is_mutable=True))
-    prefilter, predicate = choose_prefilter(emitter, node.bound, node.predicate, context)
-    with element_loop(emitter, node.bound, prefilter, context, node.predicate) as (element, inner):
-        guard_round(emitter, node, predicate, inner, CONTINUE)
+    with element_loop(emitter, node.bound, node.predicate, context) as (element, inner):
+        guard_round(emitter, node, node.predicate, inner, CONTINUE)
         emitter.writer.do(method(result, "add", element.boxed))
     return Cpp(method(result, "filtered"), "set")
 

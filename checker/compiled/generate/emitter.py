@@ -13,6 +13,7 @@ from contextlib import AbstractContextManager, contextmanager
 
 from ....model.semantics import ir
 from ....model.source import Span
+from ....model.structs import Struct
 from ....model.values.core import Value
 from ...analysis.facts import TOO_DEEP
 from ...codegen.bindings import State
@@ -22,7 +23,6 @@ from ...codegen.emitter import BaseEmitter
 from ...codegen.tree import Do, Expr, Name, Role, Statement, StateWord, call, prim
 from ..interface import NotCompilable
 from ..optimise.layouts import Layout
-from ..optimise.prefilter_plans import Prefilter
 from .bits import word_count
 from .cpp import CURRENT_STATE, FALSE, NULLPTR, TRUE, UNSET, Cpp, LoopDomain, atom, failure, global_name
 from .unit_base import UnitBase
@@ -32,6 +32,16 @@ HITS = global_name("hits", "u64[]")
 """The C++ array of coverage counters. Each covered expression has two counters, one for TRUE and one for FALSE."""
 UNASSIGNED = failure("unassigned")
 """A C++ expression that raises the error for reading a variable that has no value yet."""
+
+
+class FieldPrefilter(Struct):
+    """Lets a loop skip each element for which the conjunct `element[key] = wanted` is FALSE."""
+
+    conjunct: ir.Expr
+    key: ir.Literal
+    wanted: ir.Expr
+    action: str | None
+    """The action of Next that the loop belongs to, if any. Coverage is counted under that name."""
 
 
 class Emitter(BaseEmitter[Cpp]):
@@ -102,7 +112,7 @@ class Emitter(BaseEmitter[Cpp]):
         context: Context,
         needed: Sequence[ir.Node],
         after: Statement | None = None,
-        prefilter: Prefilter | None = None,
+        prefilter: FieldPrefilter | None = None,
     ) -> AbstractContextManager[Context]:
         r"""Open nested loops over a quantifier's `x \in S` clauses (`bounds`), and yield the context of the loop body.
 

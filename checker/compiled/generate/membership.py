@@ -13,7 +13,6 @@ from ..notation import INTEGER_LIMIT
 from ..optimise.expression_layouts import UNION, known_value, layout_of, layout_of_enumerated_sets
 from ..optimise.layout_facts import is_comparable_with, is_within, members_of
 from ..optimise.layouts import WORD_BITS, Array, BitSet, Enumeration, Layout
-from ..optimise.leading_conjuncts import binary_operands
 from .bit_sets import enumerated_set_as_bit_set
 from .bits import bit_set_constant, has_bit, is_empty, word_literal
 from .cpp import FALSE, TRUE, Cpp, atom, layout_name
@@ -190,10 +189,10 @@ def _by_set_operator(emitter: Emitter, item: Cpp, node: ir.Expr, context: Contex
     if is_interval(node):
         low, high = (emitter.number(arg, context) for arg in node.args)
         return call("member_of_interval", item.expr if item.kind == "int" else item.boxed, low, high)
-    operands = binary_operands(node)
-    if operands is None or operands[0] != UNION:
+    if not isinstance(node, ir.Builtin) or node.operator.name != UNION:
         return None
-    _, left, right = operands
+    left, right = node.args
+    assert isinstance(left, ir.Expr) and isinstance(right, ir.Expr)
     if not emitter.is_certain_set(left, context) or not emitter.is_certain_set(right, context):
         return None  # TLC evaluates both sets of a union, so stopping at the first match could hide an error
     if emitter.is_lazy_set(left, context) and not emitter.is_lazy_set(right, context):

@@ -8,14 +8,12 @@ from ....model.semantics import ir
 from ...codegen.context import Binding, Context
 from ...codegen.tree import Do, Expr, Name, Set, call, prim
 from ..optimise.expression_layouts import layout_of
+from ..optimise.field_prefilter import field_prefilter
 from ..optimise.layouts import BitSet, Layout
-from ..optimise.leading_conjuncts import is_empty_conjunction
-from ..optimise.prefilter_plans import BitSetPrefilter
-from ..optimise.prefilters import choose_forall_prefilter, choose_prefilter
 from .bit_sets import new_bit_set
-from .bits import bit, is_empty
+from .bits import bit
 from .cpp import FALSE, NULLPTR, TRUE, UNSET, Cpp, atom, method, type_of
-from .domains import element_loop, explicit_filter, prefiltered_bits
+from .domains import element_loop, explicit_filter
 from .emitter import Emitter, emits_test, emits_value
 from .memo import memoised_search
 from .packed import encoded
@@ -28,12 +26,11 @@ NOT_CHOSEN = prim("~{}", call("u64", 0))
 
 @emits_test(ir.Quantifier)
 def quantifier(emitter: Emitter, node: ir.Quantifier, context: Context) -> Expr:
-    writer, prefilter, body = emitter.writer, None, node.body
-    if len(node.bounds) == 1:
-        choose = choose_forall_prefilter if node.is_forall else choose_prefilter
-        prefilter, body = choose(emitter, node.bounds[0], body, context)
-    if not node.is_forall and isinstance(prefilter, BitSetPrefilter) and is_empty_conjunction(body):
-        return prim("!{}", is_empty(*prefiltered_bits(emitter, node.bounds[0].set, context, prefilter)))
+    writer, body = emitter.writer, node.body
+    condition = _antecedent(body) if node.is_forall else body
+    prefilter = None
+    if condition is not None and len(node.bounds) == 1:
+        prefilter = field_prefilter(emitter, node.bounds[0], condition, context, None)
     result = writer.let(emitter.name("q", "bool", is_mutable=True), TRUE if node.is_forall else FALSE)
     leave = When(prim("!{}", result) if node.is_forall else result, BREAK)
     with emitter.loops(node.bounds, context, [node.body], after=leave, prefilter=prefilter) as inner:
@@ -44,6 +41,13 @@ def quantifier(emitter: Emitter, node: ir.Quantifier, context: Context) -> Expr:
             writer.set(result, TRUE)
             writer.add(BREAK)
     return result
+
+
+def _antecedent(node: ir.Expr) -> ir.Expr | None:
+    """Return p if `node` is `p => q`."""
+    if isinstance(node, ir.Builtin) and node.operator.name == "=>" and isinstance(node.args[0], ir.Expr):
+        return node.args[0]
+    return None
 
 
 @emits_value(ir.Choose)
@@ -57,9 +61,8 @@ def choose(emitter: Emitter, node: ir.Choose, context: Context) -> Cpp:
 def _first_match(emitter: Emitter, node: ir.Choose, layout: Layout | None, context: Context) -> Cpp:
     writer = emitter.writer
     result = writer.let(emitter.name("c", type_of(layout), is_mutable=True), UNSET if layout is None else NOT_CHOSEN)
-    prefilter, body = choose_prefilter(emitter, node.bound, node.body, context)
-    with element_loop(emitter, node.bound, prefilter, context, node.body) as (element, inner):
-        guard_round(emitter, node, body, inner, CONTINUE)
+    with element_loop(emitter, node.bound, node.body, context) as (element, inner):
+        guard_round(emitter, node, node.body, inner, CONTINUE)
         writer.set(result, element.boxed if layout is None else encoded(layout, element))
         writer.add(BREAK)
     has_failed = call("is_unset", result) if layout is None else prim("{} == {}", result, NOT_CHOSEN)
@@ -79,12 +82,9 @@ def set_filter(emitter: Emitter, node: ir.SetFilter, context: Context) -> Cpp:
 
 def _bit_set_filter(emitter: Emitter, node: ir.SetFilter, layout: BitSet, context: Context) -> Cpp:
     """Emit `{x \\in S : p}` as a bit set. S must be a bit set too."""
-    prefilter, predicate = choose_prefilter(emitter, node.bound, node.predicate, context)
-    if isinstance(prefilter, BitSetPrefilter) and is_empty_conjunction(predicate):
-        return Cpp(prefiltered_bits(emitter, node.bound.set, context, prefilter).bit_set, layout, True)
     result = new_bit_set(emitter, layout.element)
-    with element_loop(emitter, node.bound, prefilter, context, node.predicate) as (item, inner):
-        emitter.guard(predicate, inner, CONTINUE)
+    with element_loop(emitter, node.bound, node.predicate, context) as (item, inner):
+        emitter.guard(node.predicate, inner, CONTINUE)
         emitter.writer.do(prim("{} |= {}", result, bit(layout.element, encoded(layout.element, item))))
     return Cpp(result, layout, True)
 

@@ -11,7 +11,6 @@ from collections.abc import Mapping, Sequence
 from ....model.problem import NamedExpr, Problem
 from ....model.semantics import ir
 from ....model.source import formula_at
-from ....model.structs import replace
 from ....model.values import core
 from ....model.values.core import Value
 from ....model.values.order import string_order
@@ -50,7 +49,6 @@ ARRAYS = {
     "D": "const Domain*",
     "memos": "__thread Memo",
     "sites": "__thread MemoSite",
-    "known_subsets": "__thread KnownSubsets",
 }
 """The element types of the global arrays that are filled at run time."""
 MAX_WRITTEN_ELEMENTS = 5_000
@@ -291,10 +289,6 @@ class Unit(UnitBase):
         ]
         # Call `_tail` first: it may add record domains, and the array sizes must count them.
         tail = self._tail(len(variables))
-        return replace(self.so_far(), head="\n".join(head), tail="\n".join(tail), announced=())
-
-    def so_far(self) -> Translation:
-        """Return the functions that are finished, with the tables and arrays that they use."""
         sizes = self.numbers.sizes
         steps = _by_number({printed(table): number for table, number in self._steps.items()}, "nullptr")
         arrays = [
@@ -307,7 +301,7 @@ class Unit(UnitBase):
             for (type_, text), name in self._tables.items()
         }
         may_split, lineage = self.optimisations.parallel_compilation, self.numbers.lineage
-        return Translation("", arrays, self._bodies, "", may_split, tables, lineage, self._announced)
+        return Translation("\n".join(head), arrays, self._bodies, "\n".join(tail), may_split, tables, lineage)
 
     def _tail(self, variable_count: int) -> list[str]:
         """Return the lines that follow all functions: the start-up code and the tables that the runtime reads."""

@@ -6,7 +6,7 @@ The subclass `unit.Unit` uses the emitters. It implements the abstract methods a
 from __future__ import annotations
 
 from abc import ABC, abstractmethod
-from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
+from collections.abc import Iterable, Iterator, Mapping, Sequence
 from contextlib import contextmanager
 from functools import cache, partial
 from typing import Never
@@ -30,7 +30,7 @@ from ..interface import CallbackSite, Interface, NotCompilable
 from ..notation import NotEncodable, encode
 from ..optimise.effects import Dependence
 from ..optimise.folding import Folding
-from ..optimise.layouts import Enumeration, Layout, Layouts
+from ..optimise.layouts import Layout, Layouts
 from ..toolchain.translation import Definition
 from .bits import word_count
 from .compile_cost import compile_cost
@@ -88,9 +88,6 @@ class UnitBase(Interface, ABC):
         """The range of each loop counter whose bounds are constant."""
         self.with_complete_facts: set[object] = set()
         """The IR nodes for which `memo.has_complete_facts` is already known to be True."""
-        self.on_function: Callable[[Definition], None] = lambda _: None
-        """Receives each function when it is finished."""
-        self._announced: list[str] = []
         self._label_numbers: dict[tuple[Label, Conditions], int] = {}
         self._starts = [0]
         self._functions: dict[ir.Definition, Function] = {}
@@ -101,7 +98,6 @@ class UnitBase(Interface, ABC):
         self._domains: dict[frozenset[str], Name] = {}
         self._tables: dict[tuple[str, str], Name] = {}
         self._steps: dict[Name, int] = {}
-        self._by_element: dict[tuple[object, ...], tuple[ir.Expr, Sequence[Value | None]]] = {}
 
     @abstractmethod
     def constant(self, node: ir.Expr) -> Cpp | None:
@@ -134,8 +130,7 @@ class UnitBase(Interface, ABC):
 
     def function_name(self, hint: str) -> Name:
         """Return an unused name for a top-level function."""
-        self._announced.append(name := self.fresh(hint))
-        return global_name(name)
+        return global_name(self.fresh(hint))
 
     def define(self, text: str) -> None:
         """Add a C++ definition, to be placed after all functions."""
@@ -148,7 +143,6 @@ class UnitBase(Interface, ABC):
             verify([function])
         cost = partial(compile_cost, function)
         self._bodies.append(Definition(printed(function.name), prototype_of(function), source_of(function), cost))
-        self.on_function(self._bodies[-1])
 
     @contextmanager
     def attempt(self, *failures: type[Exception]) -> Iterator[None]:
@@ -262,16 +256,6 @@ class UnitBase(Interface, ABC):
         if key not in self._tables:
             self._tables[key] = global_name(f"T{self.numbers.new('T', key[1][:KEY_CHARACTERS])}")
         return self._tables[key]
-
-    def by_element(
-        self, element: Enumeration, local: ir.Local, node: ir.Expr, others: Mapping[ir.Local, Value]
-    ) -> Sequence[Value | None]:
-        """Evaluate `node` at translation time, once for each value in `element` bound to `local`. Cache the results."""
-        key = (id(node), element.number, *others.values())
-        found = self._by_element.get(key)
-        if found is None:
-            found = self._by_element[key] = (node, self.program.tabulated(node, local, element.values, others))
-        return found[1]
 
     # --- numbered things ----------------------------------------------------------------------------------------------
 

@@ -292,15 +292,15 @@ class NextWalk(CppWalk):
         """
         return bool(self.fair.conditions) and self._is_certain and self.splitting and then is self._whole
 
-    def witnessed(self, node: ir.Quantifier, body: ir.Expr, context: Context, then: Continuation) -> None:
+    def witnessed(self, node: ir.Quantifier, context: Context, then: Continuation) -> None:
         was_certain = self._is_certain
-        domains = self.fair.domains(node) if self._is_disjunct(then) and body is node.body else None
+        domains = self.fair.domains(node) if self._is_disjunct(then) else None
         self._is_certain = domains is not None
         for local, domain in (domains or {}).items():
             binding = context.env[local]
             assert isinstance(binding, bindings.Evaluated)
             self._witnesses[binding] = _Witness(binding, domain)
-        super().witnessed(node, body, context, then)
+        super().witnessed(node, context, then)
         self._is_certain = was_certain
 
     def called(self, node: ir.Call, context: Context, then: Continuation) -> None:

@@ -9,10 +9,8 @@ from __future__ import annotations
 
 from ....model.semantics import ir
 from ...codegen.context import Context, Evaluated
-from ..generate.emitter import Emitter
+from ..generate.emitter import Emitter, FieldPrefilter
 from .expression_layouts import deferred_of
-from .leading_conjuncts import binary_operands, match_leading
-from .prefilter_plans import FieldPrefilter
 
 
 def field_prefilter(
@@ -22,22 +20,21 @@ def field_prefilter(
 
     Return None if there is none. The caller must ensure that the loop body does nothing unless `condition` holds.
     """
-    if not emitter.optimisations.field_prefilter or emitter.is_init:
+    if not emitter.optimisations.field_prefilter or emitter.is_init or bound.is_tuple or len(bound.locals) > 1:
         return None
-
-    def match(conjunct: ir.Expr) -> tuple[FieldPrefilter, bool] | None:
-        operands = binary_operands(conjunct)
-        if operands is None or operands[0] != "=" or emitter.analysis.is_closed(bound.set):
-            return None
-        _, left, right = operands
-        for field, wanted in ((left, right), (right, left)):
-            key = _key_of_field(field, bound.locals[0])
-            if key is not None and _exists_before_loop(emitter, wanted, bound.locals[0], context):
-                return FieldPrefilter(conjunct, key, wanted, action), False
+    # Only the first conjunct may move before the loop: it may guard the later ones against an evaluation error.
+    first = condition
+    while isinstance(first, ir.Junction) and first.is_and and first.items:
+        first = first.items[0]
+    if not isinstance(first, ir.Builtin) or first.operator.name != "=" or emitter.analysis.is_closed(bound.set):
         return None
-
-    found, _ = match_leading(condition, match)
-    return found[0] if found else None
+    left, right = first.args
+    assert isinstance(left, ir.Expr) and isinstance(right, ir.Expr)
+    for field, wanted in ((left, right), (right, left)):
+        key = _key_of_field(field, bound.locals[0])
+        if key is not None and _exists_before_loop(emitter, wanted, bound.locals[0], context):
+            return FieldPrefilter(first, key, wanted, action)
+    return None
 
 
 def _key_of_field(node: ir.Expr, element: ir.Local) -> ir.Literal | None:

@@ -269,13 +269,9 @@ def build(
     compiler = compiler or find_compiler()
     own = replace(compiler, jobs=compiler.jobs.subgroup())
 
-    def stop() -> None:
-        for one in (own.jobs, *translation.started):
-            one.stop()
-
     def make(target: Path, folder: Path) -> None:
         work = partial(_compile_program, own, translation, folder, target)
-        interruptible(work, stop, lambda: progress(own.jobs.count()) if progress else None)
+        interruptible(work, own.jobs.stop, lambda: progress(own.jobs.count()) if progress else None)
 
     return find_or_make(specification_key(compiler, translation.digest), PROGRAM, make)
 
@@ -303,25 +299,25 @@ def describe_exit(status: int) -> str:
 
 def _compile_program(compiler: Compiler, translation: Translation, folder: Path, target: Path) -> None:
     if not translation.is_incremental:
-        _compile_parts(compiler, translation.parts(processors()), list, folder, target)
+        _compile_parts(compiler, translation.parts(processors()), [], folder, target)
         return
     from .incremental import IncrementalBuild
 
     plan = IncrementalBuild(translation, folder.parent, specification_key(compiler), processors())
-    plan.keep(_compile_parts(compiler, plan.sources, plan.other_objects, folder, target))
+    plan.keep(_compile_parts(compiler, plan.sources, list(plan.files), folder, target))
 
 
 def _compile_parts(
-    compiler: Compiler, parts: Sequence[str], others: Callable[[], list[Path]], folder: Path, target: Path
+    compiler: Compiler, parts: Sequence[str], others: Sequence[Path], folder: Path, target: Path
 ) -> list[Path]:
-    """Compile the parts, and link them with the object files from `others`. Return the object file of each part."""
+    """Compile the parts, and link them with the object files `others`. Return the object file of each part."""
     objects = [folder / f"specification_{index}.o" for index in range(len(parts))]
     commands = list(map(_write_part, parts, objects))
     with _runtime_in_background(compiler) as runtime:
         headers = _found_headers(compiler) or (_headers(compiler) if _is_busy(folder.parent) else [])
         _compile_with_fallback(compiler, [*compiler.quick_build_flags, *headers], *commands)
         library = _standard_library(compiler)
-        linked = [*map(str, [*runtime(), *others(), *objects])]
+        linked = [*map(str, [*runtime(), *others, *objects])]
     # The linker keeps the first copy of an inline function. The runtime's copies are better optimised, so they go
     # first.
     _compile_with_fallback(compiler, [*library, *_linker(compiler)], [*linked, "-o", str(target)])
@@ -333,21 +329,6 @@ def _write_part(text: str, made: Path) -> list[str]:
     source = made.with_suffix(".cpp")
     source.write_text(text, encoding="utf-8")
     return ["-I", str(RUNTIME), "-c", str(source), "-o", str(made)]
-
-
-@contextmanager
-def compiling(compiler: Compiler, text: str, made: Path) -> Iterator[Callable[[], None]]:
-    """Compile generated code during a `with` block. Yield a function that waits for `made` or raises."""
-    arguments, speedups = _write_part(text, made), [*compiler.quick_build_flags, *_found_headers(compiler)]
-
-    def wait() -> None:
-        try:
-            finish()
-        except CompilationFailed:
-            _compile(compiler, SPECIFICATION_OPTIMISATION, arguments)
-
-    with _running(compiler, SPECIFICATION_OPTIMISATION, [*speedups, *arguments]) as finish:
-        yield wait
 
 
 @contextmanager
@@ -529,30 +510,18 @@ def _compile_with_fallback(compiler: Compiler, speedups: Sequence[str], *command
 
 def _compile(compiler: Compiler, optimisation: str, *commands: Sequence[str]) -> None:
     """Run the compiler once for each argument list, in parallel. Each list ends with the output file."""
-    try:
-        with _running(compiler, optimisation, *commands) as finish:
-            finish()
-    except OSError as error:
-        raise CompilationFailed(str(error)) from error
-
-
-@contextmanager
-def _running(compiler: Compiler, optimisation: str, *commands: Sequence[str]) -> Iterator[Callable[[], None]]:
-    """Start compilers, which end with the `with` block at the latest. Yield a function that waits for them."""
     started: list[subprocess.Popen[str]] = []
-
-    def finish() -> None:
+    try:
+        for arguments in commands:
+            started.append(compiler.jobs.start([*compiler.command, *compiler.flags(optimisation), *arguments]))
         for process, (*_, made) in zip(started, commands, strict=True):
             output, errors = process.communicate()
             if process.returncode != 0:
                 raise CompilationFailed(errors.strip() or output.strip() or describe_exit(process.returncode))
             if not os.path.isfile(made) or not os.path.getsize(made):
                 raise CompilationFailed(f"`{shlex.join(compiler.command)}` reported success, but wrote no output")
-
-    try:
-        for arguments in commands:
-            started.append(compiler.jobs.start([*compiler.command, *compiler.flags(optimisation), *arguments]))
-        yield finish
+    except OSError as error:
+        raise CompilationFailed(str(error)) from error
     finally:
         _terminate(started)
         for pipe in chain.from_iterable(map(_pipes, started)):

@@ -26,7 +26,7 @@ class Linkage:
     def __init__(self, translation: Translation) -> None:
         self._translation = translation
         self.functions = {one.name: one for one in translation.functions}
-        self.names = {*translation.tables, *self.functions, *translation.announced}
+        self.names = {*translation.tables, *self.functions}
         self._symbols: dict[str, str] = {}
         self._table_digests = {name: digest_of(text) for name, text in translation.tables.items()}
         self._uses = cache(lambda name: self.names & self.functions[name].identifiers)
@@ -37,11 +37,6 @@ class Linkage:
             found |= new
             new = {used for name in new if name in self.functions for used in self._uses(name)} - found
         return sorted(found)
-
-    def with_callees(self, function: Definition) -> list[Definition]:
-        """Return a function and all that it reaches, or nothing if one of them is unfinished."""
-        names = [name for name in self.reachable([function.name]) if name not in self._translation.tables]
-        return [self.functions[name] for name in names] if self.functions.keys() >= set(names) else []
 
     def symbol(self, name: str) -> str:
         if name not in self._symbols:
@@ -89,13 +84,12 @@ class ObjectIndex:
 
 
 class IncrementalBuild:
-    """Divides a program into the `sources` to compile, and object files that exist or are being compiled."""
+    """Divides a program into the `sources` to compile, and the object `files` of earlier versions."""
 
     def __init__(self, translation: Translation, folder: Path, tools: str, most_parts: int) -> None:
         linkage, self._index = Linkage(translation), ObjectIndex(translation, folder, tools)
-        self._started = [one for one in translation.started if (one.tools, one.path.parent.parent) == (tools, folder)]
-        self._files = {one.path: one.symbols for one in self._started} or self._index.read()
-        compiled = {symbol for symbols in self._files.values() for symbol in symbols}
+        self.files = self._index.read()
+        compiled = {symbol for symbols in self.files.values() for symbol in symbols}
         ending = [*(array.definition for array in translation.arrays), translation.tail]
         roots = linkage.names & identifiers_in("\n".join(ending))
         needed = filter(None, map(linkage.functions.get, linkage.reachable(roots)))
@@ -104,12 +98,6 @@ class IncrementalBuild:
         self._symbols = [[linkage.symbol(one.name) for one in share] for share in split]
         self.sources = [*map(linkage.source_of, split), linkage.source(roots, ending)]
 
-    def other_objects(self) -> list[Path]:
-        """Return the object files that must be linked with those of `sources`, once they are complete."""
-        for part in self._started:
-            part.wait()
-        return list(self._files)
-
     def keep(self, objects: Sequence[Path]) -> None:
         """Cache all object files except that of the last of `sources`, which has this version's data."""
-        self._index.write(self._files | dict(zip(objects[:-1], self._symbols, strict=True)))
+        self._index.write(self.files | dict(zip(objects[:-1], self._symbols, strict=True)))

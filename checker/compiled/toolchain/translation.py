@@ -5,7 +5,6 @@ from __future__ import annotations
 import re
 from collections.abc import Callable, Mapping, Sequence
 from functools import cached_property
-from pathlib import Path
 
 from ....model.structs import Struct, field
 from .cache import digest_of
@@ -68,16 +67,6 @@ class Definition(Struct):
         return digest_of(self.text)
 
 
-class StartedPart(Struct):
-    """An object file whose compiler was started during the translation. `wait` raises if that fails."""
-
-    tools: str
-    symbols: list[str]
-    path: Path
-    wait: Callable[[], None]
-    stop: Callable[[], None]
-
-
 class Translation(Struct):
     """The sections of a generated translation unit, in order. `head` opens a namespace, and `tail` closes it."""
 
@@ -90,9 +79,6 @@ class Translation(Struct):
     """The definitions of the constant arrays, by name. Each part has its own copy."""
     lineage: str | None = None
     """Names the model whose earlier versions may have compiled some of the functions."""
-    announced: Sequence[str] = ()
-    """If the translation is still under way: the names of its functions, finished or not."""
-    started: Sequence[StartedPart] = ()
 
     @property
     def text(self) -> str:

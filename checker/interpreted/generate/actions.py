@@ -15,7 +15,7 @@ from ...codegen.context import Binding, Context, Evaluated
 from ...codegen.coverage import Coverage
 from ...codegen.paths import Entry, Instances
 from ...codegen.tree import Expr, Name, NextValue, Return, call, prim
-from ...codegen.walk import LoopBody, Walk
+from ...codegen.walk import Walk
 from . import builtins, membership
 from .expressions import MAX_LOOPS, Emitter, Exit
 from .field_prefilter import filtered_bound
@@ -137,13 +137,13 @@ class PythonWalk(Walk):
         with self.emitter.writer.loop(element, source):
             yield self.emitter.operand(element)
 
-    @contextmanager
-    def search_loops(self, bounds: Sequence[ir.Bound], body: ir.Expr, context: Context) -> Iterator[LoopBody]:
+    def search_loops(
+        self, bounds: Sequence[ir.Bound], body: ir.Expr, context: Context
+    ) -> AbstractContextManager[Context]:
         emitter = self.emitter
         if len(bounds) == 1 and emitter.program.runs_in_any_order and emitter.optimisations.field_prefilter:
             bounds = [filtered_bound(emitter, bounds[0], body, context)]
-        with emitter.loops(bounds, context, [body]) as inner:
-            yield inner, body
+        return emitter.loops(bounds, context, [body])
 
     def begin_iteration(self) -> None:
         """Write nothing. This hook lets the compiled engine skip loop iterations, which the interpreter never does."""

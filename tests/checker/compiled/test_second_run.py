@@ -9,7 +9,6 @@ import shutil
 import subprocess
 import sys
 from collections import Counter
-from contextlib import suppress
 from itertools import count
 from pathlib import Path
 from random import Random
@@ -20,22 +19,19 @@ import pytest
 from comitia.checker.codegen.optimisations import DISABLE_VARIABLE
 from comitia.checker.compiled.external.files import File
 from comitia.checker.compiled.generate import outlining
-from comitia.checker.compiled.generate.unit import Unit
-from comitia.checker.compiled.interface import NotCompilable
-from comitia.checker.compiled.toolchain import build, pipeline, translation
+from comitia.checker.compiled.toolchain import build, translation
 from comitia.checker.compiled.toolchain.incremental import Linkage
-from comitia.checker.engine.interface import Checkpointing, Interrupted, Limits, Options, Simulation
+from comitia.checker.engine.interface import Checkpointing, Limits, Options, Simulation
 from comitia.checker.results.check_result import CheckResult
 from comitia.checker.runs import compiled
 from comitia.checker.runs.auto import AutoEngine
 from comitia.checker.runs.compilation import Compilation
 from comitia.checker.runs.compiled import CompiledEngine
 from comitia.checker.runs.handover import CompilerHandover
-from comitia.checker.runs.interpreted import InterpretedEngine, InterpretedSearch
+from comitia.checker.runs.interpreted import InterpretedSearch
 from comitia.checker.runs.run import Engine
 from comitia.checker.targets.catalog import find_target
 from comitia.checker.targets.loading import load_problem
-from comitia.model.cache_limit import SCRATCH
 from comitia.model.caching import CACHE_VARIABLE
 from comitia.model.problem import Problem
 from comitia.model.verifying import VERIFY_VARIABLE
@@ -134,11 +130,6 @@ class Project:
             owner, name, lambda *args, **named: self.work.update([owner.__name__]) or method(*args, **named)
         )
 
-    def compile_early(self, characters: int) -> None:
-        """Start compilers during the translation, regardless of timing."""
-        self.patch.setattr(pipeline, "SMALLEST_CHARACTERS", characters)
-        self.patch.setattr(pipeline, "processors", lambda: 100)
-
     def problem(self) -> Problem:
         return load_problem(find_target(str(self.folder / "Jobs.tla")))
 
@@ -171,7 +162,6 @@ def facts(result: CheckResult) -> str:
 @pytest.mark.parametrize("seed", range(20))
 def test_random_edits(project: Project, seed: int, capfd: pytest.CaptureFixture[str]) -> None:
     random = Random(seed)
-    project.compile_early(1000)
     project.chosen |= {name: random.choice(CHOICES[name]) for name in ("length", "config", "log")}
     for _ in range(10):
         for name in random.sample(list(CHOICES), random.randint(1, 2)):
@@ -253,37 +243,6 @@ def test_the_interpreter_is_skipped_while_the_search_is_long(project: Project) -
     assert (facts(project.check(AutoEngine())), list(project.work)) == (facts(first), [])
     assert project.check(AutoEngine(), guard=r"/\ FALSE").engine == "compiled"
     assert project.check(AutoEngine()).engine == "interpreted"
-
-
-@pytest.mark.parametrize("speedups", [[], ["--no-such-flag"]])
-def test_parts_compiled_during_the_translation_are_linked_and_reused(project: Project, speedups: list[str]) -> None:
-    expected, assembled, early = facts(project.check(InterpretedEngine())), Unit._assembled, set[str]()
-    project.compile_early(50)  # so that a part is due while the recursive Sum is unfinished
-    project.patch.setattr(build, "_found_headers", lambda _: speedups)
-    project.patch.setattr(Unit, "_assembled", lambda unit: early.update(project.compiled) or assembled(unit))
-    assert facts(project.check(disabled="packed_states")) == expected
-    assert {"init", "Sum"} <= early and project.sources.count("void init() {") == 1
-    project.check(guard=CHOICES["guard"][1])
-    assert project.compiled == {"Start", "next"}
-
-
-@pytest.mark.parametrize("failure", [KeyboardInterrupt(), NotCompilable("no", None)], ids=["interrupt", "refusal"])
-@pytest.mark.parametrize("engine", [CompiledEngine(), AutoEngine(1, 0.0)], ids=["compiled", "auto"])
-def test_an_abandoned_translation_ends_its_compilers(project: Project, engine: Engine, failure: BaseException) -> None:
-    start, started = build.Jobs.start, list[subprocess.Popen[str]]()
-
-    def fail(_: Unit) -> None:
-        raise failure
-
-    project.compile_early(500)
-    project.patch.setattr(Unit, "_assembled", fail)
-    project.patch.setattr(
-        build.Jobs, "start", lambda jobs, _: started.append(start(jobs, ["sleep", "500"])) or started[-1]
-    )
-    with suppress(Interrupted):
-        project.check(engine)
-    assert started and all(one.wait() < 0 for one in started)
-    assert not list(project.folder.glob(f"cache/{SCRATCH}*"))
 
 
 def test_a_verifying_run_is_always_a_first_run(project: Project) -> None:

@@ -95,11 +95,6 @@ struct CodesIn {
     }
 };
 
-// Return `number - low`, clamped to the index range of a table with `count` entries.
-INLINED u64 place_between(i64 number, i64 low, u64 count) {
-    return number <= low ? 0 : u64(number) - u64(low) < count ? u64(number) - u64(low) : count - 1;
-}
-
 // Return `number - low` if that is an index into a table with `count` entries. Otherwise return `count`.
 INLINED u64 place_or_last(i64 number, i64 low, u64 count) {
     u64 place = u64(number) - u64(low);
